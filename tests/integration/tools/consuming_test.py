@@ -18,7 +18,7 @@ SEND = """#!/bin/sh
 read -r event
 echo "$event" >> "$0.log"
 case $event in
-    *bad*) echo starting >&2; printf '\\ano such address\\r\\n' >&2; exit 1 ;;
+    *'"id":"bad"'*) echo starting >&2; printf '\\ano such address\\r\\n' >&2; exit 1 ;;
 esac
 """
 

@@ -5,41 +5,122 @@
 
 struct counting {
     struct consumer_state *state;
-    uint32_t count;
+    uint32_t count, looked;
     int64_t oldest_at;
+    uint64_t version; /* Of the last event that was read from the history of an order. */
 };
 
 static bool
-count_event(void *context, const struct event_record *event, const struct definition *definition)
+continues_counting(const struct counting *counting)
+{
+    return counting->count < QO_CONSUMER_LAG_MAX && counting->looked < QO_CONSUMER_LAG_LOOK_MAX;
+}
+
+static void
+count_event(struct counting *counting, const struct event_record *event)
+{
+    if (counting->count == 0 || event->at < counting->oldest_at) {
+        counting->oldest_at = event->at;
+    }
+    counting->count++;
+}
+
+/* -- Orders that catch up ------------------------------------------------------------------ */
+
+static bool
+count_event_of_order(void *context, const struct event_record *event,
+                     const struct definition *definition)
+{
+    struct counting *counting = context;
+    const struct consumer_names *filters = counting->state->filters;
+    if (consumer_accepts_place(filters, event, definition) &&
+        consumer_accepts_name(filters, event, definition)) {
+        count_event(counting, event);
+    }
+    counting->version = event->version;
+    counting->looked++;
+    return continues_counting(counting);
+}
+
+static void
+count_order(struct counting *counting, struct bytes id, const struct consumer_order *order)
+{
+    struct feed_history_page page = {.more = true};
+    counting->version = order->resumes ? order->version : order->version - 1;
+    while (page.more && continues_counting(counting)) {
+        const struct feed_history history = {
+            .id = id, .from_version = counting->version + 1, .limit = QO_LIMIT_MAX};
+        if (!feed_read_history(counting->state->view, &history, count_event_of_order, counting,
+                               &page)) {
+            return;
+        }
+    }
+}
+
+/* After its failed event is done or skipped, an order keeps its own position until it has caught
+ * up. Its remaining events are not in the stream, and it no longer waits for a retry. */
+static void
+count_orders_catching_up(struct counting *counting)
+{
+    struct consumer_state *state = counting->state;
+    struct consumer_key prefix = consumer_key_of(CONSUMER_ORDER, state->record.number);
+    struct consumer_rows *rows =
+        store_consumer_rows_begin(store_view_store(state->view), state->view, &prefix, NULL);
+    struct bytes id, value;
+    while (continues_counting(counting) && store_consumer_rows_next(rows, &id, &value)) {
+        struct consumer_order order;
+        struct consumer_failed failed;
+        if (!consumer_order_decode(value, &order)) {
+            qo_fatal(FATAL_CORRUPT, "a parked order of a consumer does not decode");
+        }
+        if (order.resumes || !consumer_state_failed(state, order.seq, &failed)) {
+            count_order(counting, id, &order);
+        }
+    }
+    store_consumer_rows_end(rows);
+}
+
+/* -- The stream ---------------------------------------------------------------------------- */
+
+static bool
+count_event_of_stream(void *context, const struct event_record *event,
+                      const struct definition *definition)
 {
     struct counting *counting = context;
     struct consumer_order order;
     if (event->seq >= counting->state->shards[event->shard].position &&
         consumer_accepts_name(counting->state->filters, event, definition) &&
         !consumer_state_order(counting->state, event->id, &order)) {
-        counting->oldest_at = counting->count == 0 ? event->at : counting->oldest_at;
-        counting->count++;
+        count_event(counting, event);
     }
-    return counting->count < QO_CONSUMER_LAG_MAX;
+    return continues_counting(counting);
+}
+
+static void
+count_stream(struct counting *counting)
+{
+    struct consumer_state *state = counting->state;
+    struct feed_page page = {.next_seq = UINT64_MAX,
+                             .high_seq = store_view_applied(state->view)->seq};
+    for (uint32_t i = 0; i < state->shards_count; i++) {
+        uint64_t position = state->shards[i].position;
+        page.next_seq = position < page.next_seq ? position : page.next_seq;
+    }
+    while (continues_counting(counting) && page.next_seq <= page.high_seq && !page.lost) {
+        struct feed_filter filter = consumer_feed_filter(state, page.next_seq);
+        page = feed_read(state->view, &filter, count_event_of_stream, counting);
+        counting->looked += page.looked;
+    }
 }
 
 uint32_t
 consumer_state_lag(struct consumer_state *state, int64_t *oldest_at)
 {
     struct counting counting = {.state = state};
-    struct feed_page page = {.next_seq = UINT64_MAX,
-                             .high_seq = store_view_applied(state->view)->seq};
-    uint32_t looked = 0;
-    for (uint32_t i = 0; i < state->shards_count; i++) {
-        uint64_t position = state->shards[i].position;
-        page.next_seq = position < page.next_seq ? position : page.next_seq;
+    if (state->record.orders > 0) {
+        count_orders_catching_up(&counting);
     }
-    while (counting.count < QO_CONSUMER_LAG_MAX && page.next_seq <= page.high_seq && !page.lost &&
-           looked < QO_CONSUMER_LAG_LOOK_MAX) {
-        struct feed_filter filter = consumer_feed_filter(state, page.next_seq);
-        page = feed_read(state->view, &filter, count_event, &counting);
-        looked += page.looked;
-    }
+    count_stream(&counting);
     *oldest_at = counting.oldest_at;
     QO_POST(counting.count <= QO_CONSUMER_LAG_MAX);
     return counting.count;

@@ -196,6 +196,27 @@ class Consumers(quorder.Test):
         taken = self.take("failures", limit=10)
         self.assertEqual([e["version"] for e in taken["events"]], [2])
 
+    def test_lag_counts_the_events_behind_a_retry(self):
+        self.put("lagging", retry_ms=[1], events=["create", "move"])
+        [seq] = self.create("lagging")
+        for event in ("move", "rest", "move"):
+            self.send(event, "lagging")
+        taken = self.take("lagging", limit=10)
+        _, second, _ = taken["events"]
+        self.call("done", name="lagging", lease=taken["lease"], failed=[{"seq": seq}])
+        self.assertEqual(self.status("lagging"), (None, False, 0, 1, 0))
+        taken = self.take("lagging", wait_ms=60000)
+        self.call("done", name="lagging", lease=taken["lease"])
+        self.assertEqual(self.call("list", name="lagging")["consumers"][0]["oldest_at"], second["at"])
+        self.send("rest", "lagging")
+        self.send("move", "lagging")
+        for lag in (3, 2, 1):
+            self.assertEqual(self.status("lagging"), (None, False, lag, 0, 0))
+            taken = self.take("lagging", limit=1, wait_ms=60000)
+            self.assertEqual(self.status("lagging"), (None, False, lag, 0, 0))
+            self.call("done", name="lagging", lease=taken["lease"])
+        self.assertEqual(self.status("lagging"), (None, False, 0, 0, 0))
+
     def test_operations_are_part_of_done(self):
         self.put("operating")
         self.create("operated", machine="counter")
@@ -250,18 +271,11 @@ class Consumers(quorder.Test):
                 self.cluster.kill(leader)
                 self.cluster.restart(leader)
         with self.cluster.client(self.rng) as client:
-            def status():
+            def is_finished():
                 [consumer] = client.call("consumer.list", name="busy")["consumers"]
-                return tuple(consumer[key] for key in STATUS)
+                return tuple(consumer[key] for key in STATUS) == (None, False, 0, 0, 0)
 
-            def all_counted():
-                """The status alone is not enough. After the retry of an event has succeeded, `parked` no
-                longer counts its order, but `lag` does not count the later events of the order yet."""
-                counters = client.call("order.get_many", ids=[f"{order}-counter" for order in orders])
-                return (all(counter["version"] > rounds for counter in counters["orders"])
-                        and status() == (None, False, 0, 0, 0))
-
-            eventually(lambda: all_counted() or any(w.fault for w in workers), what="the end of all events")
+            eventually(lambda: is_finished() or any(w.fault for w in workers), what="the end of all events")
             for worker in workers:
                 worker.ending.set()
             for worker in workers:

@@ -36,9 +36,9 @@ bool consumer_state_order(struct consumer_state *state, struct bytes id,
 bool consumer_state_event(struct consumer_state *state, uint64_t seq, struct buf *bytes,
                           struct event_record *event_out, const struct definition **definition_out);
 
-/* Counts the events that are still to be processed, except those of parked orders, up to
- * QO_CONSUMER_LAG_MAX. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. `oldest_at_out`: the time
- * of the first one, or 0. */
+/* Counts the events that are not done, up to QO_CONSUMER_LAG_MAX. Omits the events of orders that
+ * wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. `oldest_at_out`: the
+ * time of the first one, or 0. */
 uint32_t consumer_state_lag(struct consumer_state *state, int64_t *oldest_at_out);
 
 /* -- filters.c ----------------------------------------------------------------------------- */

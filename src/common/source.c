@@ -77,8 +77,9 @@ decode_utf16(struct bytes file, size_t at, bool big, struct buf *out, size_t *at
     return upper == 0 && at == file.size;
 }
 
-bool
-source_word_is_latin(struct bytes word)
+/* Returns false for most words in Cyrillic, Greek or Chinese, which have few ASCII letters. */
+static bool
+is_latin(struct bytes word)
 {
     size_t high = 0;
     for (size_t i = 0; i < word.size; i++) {
@@ -105,7 +106,7 @@ source_word_is_clear(struct bytes word)
         capitals = is_capital ? capitals + 1 : 0;
         is_after_small = !is_capital && byte != 0xdf; /* Ignores `ß`, which has no capital. */
     }
-    return source_word_is_latin(word);
+    return is_latin(word);
 }
 
 /* Appends text in an unknown code page as UTF-8. Returns false if a word is ambiguous

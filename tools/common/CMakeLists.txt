@@ -3,7 +3,7 @@
 # orders from users' files.
 qo_module(tools
     SOURCES
-        base64.c endpoints.c files/csv.c files/evidence.c files/input.c files/items.c files/values.c
+        base64.c endpoints.c files/csv.c files/input.c files/items.c files/values.c
         json.c options.c signing.c table.c text.c times.c yaml.c yaml_read.c
     HEADERS
         include/tools/base64.h include/tools/csv.h include/tools/endpoints.h

@@ -221,7 +221,7 @@ class People(quorder.Test):
         self.assertIn("invalid name `café`", err)
         path.write_bytes(("# Genève\n" + DEFINITION).encode("latin-1"))
         _, err = self.ctl(1, "machine", "put", str(path))
-        self.assertIn("select its encoding by the word in line 1: 'Genève' --encoding windows-1252", err)
+        self.assertIn("select its encoding by the word in line 1:\n  --encoding windows-1252  'Genève'", err)
         out, _ = self.ctl(0, "machine", "put", str(path), "--encoding", "windows-1252", "-o", "json")
         self.assertFalse(json.loads(out)["changed"])
 

@@ -9,10 +9,9 @@
 
 #include "common/assert.h"
 #include "common/source.h"
-#include "files/evidence.h"
 #include "tools/text.h"
 
-enum { PIECE_SIZE = 64 * 1024, WORD_SHOWN_MAX = 40 };
+enum { PIECE_SIZE = 64 * 1024, WORD_SHOWN_MAX = 25 };
 #define NO_CONVERTER ((iconv_t)-1)
 
 struct input {
@@ -84,6 +83,7 @@ struct words {
     /* Of the first word that is UTF-8 and has only characters of two bytes. The same bytes can be
      * Chinese or Korean in another encoding. */
     uint64_t pairs_line;
+    uint64_t utf8_count, other_count; /* Words beyond ASCII that are UTF-8, and that are not. */
     /* Of the first word that is not UTF-8, and of the first such word that is not the same in all
      * code pages of Europe (source_word_is_clear()). */
     uint64_t other_line, ambiguous_line;
@@ -130,8 +130,10 @@ record_word(struct words *words, struct bytes word)
     if (valid_utf8_size(word) == word.size) {
         uint64_t *line = has_only_pairs(word) ? &words->pairs_line : &words->utf8_line;
         *line = *line != 0 ? *line : words->line;
+        words->utf8_count++;
         return;
     }
+    words->other_count++;
     if (words->other_line == 0) {
         words->other_line = words->line;
         copy_word(words->other, word);
@@ -182,7 +184,8 @@ scan_words(FILE *file, struct words *words)
     buf_free(&piece);
 }
 
-/* Converts a word to UTF-8. Returns false if the word is invalid in `encoding`. */
+/* Converts a word to UTF-8. Returns false if the word is invalid in `encoding`. Omits an incomplete
+ * character at the end: a word can end inside a character of two bytes. */
 static bool
 convert_word(const char *word, const char *encoding, char out[4 * WORD_SHOWN_MAX])
 {
@@ -194,7 +197,8 @@ convert_word(const char *word, const char *encoding, char out[4 * WORD_SHOWN_MAX
     memcpy(from_copy, word, from_size);
     iconv_t converter = iconv_open("UTF-8", encoding);
     bool is_valid = converter != NO_CONVERTER &&
-                    iconv(converter, &from, &from_size, &to, &to_size) != (size_t)-1;
+                    (iconv(converter, &from, &from_size, &to, &to_size) != (size_t)-1 ||
+                     (errno == EINVAL && to > out));
     *to = '\0';
     if (converter != NO_CONVERTER) {
         iconv_close(converter);
@@ -214,59 +218,51 @@ describe_mixture(const struct words *words, char why[INPUT_WHY_SIZE])
                    convert_word(words->other, "windows-1252", shown) ? shown : "?");
 }
 
-/* Describes the readings of an ambiguous word, each with the option that selects it. */
+/* Lists the different readings of an ambiguous word, each with the option that selects it. */
 static void
 describe_ambiguity(const struct words *words, char why[INPUT_WHY_SIZE])
 {
-    static const char *const latin[] = {"windows-1252", "windows-1250", "windows-1257"};
-    static const char *const others[] = {"windows-1251", "GB18030", "CP932"};
-    bool is_latin = source_word_is_latin(bytes_text(words->ambiguous));
-    char shown[3][4 * WORD_SHOWN_MAX];
+    static const char *const encodings[] = {"windows-1252", "windows-1250", "windows-1254",
+                                            "windows-1257", "windows-1251", "windows-1253",
+                                            "CP850",        "MACINTOSH",    "CP932",
+                                            "GB18030",      "BIG5",         "CP949"};
+    enum { COUNT = sizeof encodings / sizeof encodings[0] };
+    char shown[COUNT][4 * WORD_SHOWN_MAX];
     size_t used = (size_t)snprintf(why, INPUT_WHY_SIZE,
                                    "is not UTF-8; save it as UTF-8, or select its encoding by the "
                                    "word in line %llu:",
                                    (unsigned long long)words->ambiguous_line);
-    for (size_t i = 0; i < 3; i++) {
-        const char *page = is_latin ? latin[i] : others[i];
-        bool is_new = convert_word(words->ambiguous, page, shown[i]);
+    for (size_t i = 0; i < COUNT; i++) {
+        bool is_new = convert_word(words->ambiguous, encodings[i], shown[i]);
         for (size_t j = 0; j < i; j++) {
             is_new = is_new && strcmp(shown[i], shown[j]) != 0;
         }
         if (is_new && used < INPUT_WHY_SIZE) {
-            used += (size_t)snprintf(why + used, INPUT_WHY_SIZE - used, "%s '%s' --encoding %s",
-                                     i == 0 ? "" : ",", shown[i], page);
+            used += (size_t)snprintf(why + used, INPUT_WHY_SIZE - used,
+                                     "\n  --encoding %-12s  '%s'", encodings[i], shown[i]);
         }
     }
 }
 
-/* Returns the encoding of a file without a byte-order mark, or NULL with a problem. `path` is for
- * messages. */
+/* Returns the encoding of a file without a byte-order mark, or NULL with a problem. */
 static const char *
-detect_by_words(FILE *file, const char *path, char why[INPUT_WHY_SIZE])
+detect_by_words(FILE *file, char why[INPUT_WHY_SIZE])
 {
     struct words words = {.line = 0};
     scan_words(file, &words);
-    if (words.other_line == 0) {
+    if (words.other_count == 0) {
         return "UTF-8";
     }
-    if (words.utf8_line != 0) {
-        describe_mixture(&words, why);
-        return NULL;
-    }
-    if (words.ambiguous_line == 0 && words.pairs_line == 0) {
+    if (words.ambiguous_line == 0 && words.utf8_count == 0) {
         return "windows-1252";
     }
-    rewind(file);
-    const char *encoding = evidence_find_encoding(file, words.pairs_line != 0);
-    if (encoding == NULL && words.pairs_line != 0) {
+    if (words.ambiguous_line == 0 || words.utf8_line != 0 ||
+        words.utf8_count >= words.other_count) {
         describe_mixture(&words, why);
-    } else if (encoding == NULL) {
-        describe_ambiguity(&words, why);
     } else {
-        fprintf(stderr, "Reading '%s' as %s, because of its letters; --encoding selects another.\n",
-                path, encoding);
+        describe_ambiguity(&words, why);
     }
-    return encoding;
+    return NULL;
 }
 
 /* -- Reading --------------------------------------------------------------------------------- */
@@ -471,8 +467,7 @@ input_rewind(struct input *input)
 
 /* Finds the encoding and makes sure that the file can be decoded. `encoding` may be NULL. */
 static bool
-select_encoding(struct input *input, const char *path, const char *encoding,
-                char why[INPUT_WHY_SIZE])
+select_encoding(struct input *input, const char *encoding, char why[INPUT_WHY_SIZE])
 {
     uint8_t head[4];
     size_t mark_size = 0;
@@ -487,7 +482,7 @@ select_encoding(struct input *input, const char *path, const char *encoding,
     encoding = mark_size > 0 || encoding == NULL ? detected : encoding;
     bool is_scanned = encoding == NULL;
     if (is_scanned) {
-        encoding = detect_by_words(input->file, path, why);
+        encoding = detect_by_words(input->file, why);
         rewind(input->file);
     }
     if (encoding == NULL) {
@@ -529,7 +524,7 @@ input_open(const char *path, const char *encoding, char why[INPUT_WHY_SIZE])
     } else if (fstat(fileno(input->file), &status) == 0) {
         input->size = (uint64_t)status.st_size;
     }
-    if (input->file == NULL || !select_encoding(input, path, encoding, why)) {
+    if (input->file == NULL || !select_encoding(input, encoding, why)) {
         input_close(input);
         return NULL;
     }

@@ -40,8 +40,6 @@ void source_blank_fences(uint8_t *text, size_t size);
  * in `REPéBLICA`. This may be `REPÚBLICA` in a code page of DOS or an old Mac, where the same bytes
  * are other letters. A word is a sequence of ASCII letters and bytes from 0x80 on. */
 bool source_word_is_clear(struct bytes word);
-/* Returns false for most words in Cyrillic, Greek or Chinese, which have few ASCII letters. */
-bool source_word_is_latin(struct bytes word);
 
 /* Returns the line and the column of the byte at `at`. Both start at 1; columns are in bytes. Lines
  * end with LF, CRLF or CR. */

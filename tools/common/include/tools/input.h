@@ -5,10 +5,8 @@
  * byte is returned:
  *   - If all of it is valid UTF-8, it is UTF-8.
  *   - If every word reads the same in all code pages of Europe (`Müller`), it is windows-1252.
- *   - If its letters make sense in only one encoding (files/evidence.h), it has that encoding. A
- *     message names the encoding.
- *   - Otherwise the file is rejected. The message shows a word in the possible encodings (`Genève`,
- *     `Genčve`), each with the option that selects it.
+ *   - Otherwise the file is rejected, because a guess could store wrong text. The message shows a
+ *     word in the possible encodings (`Genève`, `Genčve`), each with the option that selects it.
  * A file that is rejected for its encoding has no effect, because the caller has received no part
  * of it.
  *
@@ -24,7 +22,7 @@
 
 struct input;
 
-enum { INPUT_WHY_SIZE = 512 };
+enum { INPUT_WHY_SIZE = 1536 };
 
 /* Opens the file at `path`; "-" is standard input. `encoding` is a name that iconv knows, or NULL
  * to detect it. On failure, returns NULL and fills `why`, which completes a sentence that begins

@@ -74,6 +74,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_SHARD] = OTHER,
     [KEY_MAP] = LIST(maps, FILTERS_MAX),
     [KEY_ENCODING] = STRING(encoding),
+    [KEY_DECIMAL_MARK] = OTHER,
     [KEY_REFUSED] = STRING(refused_path),
     [KEY_DRY_RUN] = OTHER,
     [KEY_WITH] = STRING(with),
@@ -160,6 +161,7 @@ read_other_option(struct ctl *ctl, int key, const char *value)
 {
     static const char *const consistencies[] = {"linearizable", "local"};
     static const char *const graphs[] = {"dot", "mermaid", "svg"};
+    static const char *const marks[] = {"point", "comma"};
     uint64_t natural = 0;
     uint32_t choice = 0;
     bool is_valid = true;
@@ -167,6 +169,10 @@ read_other_option(struct ctl *ctl, int key, const char *value)
     case KEY_CONSISTENCY:
         is_valid = read_choice("--consistency", value, consistencies, 2, &choice);
         ctl->consistency = choice == 1 ? QO_LOCAL : QO_LINEARIZABLE;
+        return is_valid;
+    case KEY_DECIMAL_MARK:
+        is_valid = read_choice("--decimal-mark", value, marks, 2, &choice);
+        ctl->decimal_mark = choice == 1 ? ',' : '.';
         return is_valid;
     case KEY_FORMAT:
         ctl->graph_format = value;

@@ -9,8 +9,8 @@
 #define WRITES (OWN(KEY_REQUEST_ID) | OWN(KEY_TRACE))
 #define EVENTS (WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_FIRST_OF) | OWN(KEY_ACTOR) | OWN(KEY_REASON))
 #define READS (OWN(KEY_CONSISTENCY) | OWN(KEY_MIN_SEQ))
-#define RESOURCE_FILES                                                                             \
-    (OWN(KEY_KIND) | OWN(KEY_MAP) | OWN(KEY_ENCODING) | OWN(KEY_REFUSED) | OWN(KEY_DRY_RUN))
+#define TABLES                                                                                     \
+    (OWN(KEY_MAP) | OWN(KEY_ENCODING) | OWN(KEY_DECIMAL_MARK) | OWN(KEY_REFUSED) | OWN(KEY_DRY_RUN))
 
 const struct command commands[] = {
     /* -- Orders -- */
@@ -108,8 +108,7 @@ const struct command commands[] = {
      "  quorderctl order batch operations.jsonl --atomic\n",
      run_order_batch},
     {"order", "import", "FILE|-", 1, 1,
-     OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_MAP) | OWN(KEY_STATE) |
-         OWN(KEY_ENCODING) | OWN(KEY_REFUSED) | OWN(KEY_EVENTS) | OWN(KEY_DRY_RUN),
+     OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) | TABLES,
      "Import existing orders, with their states, from a table (CSV) or JSON.",
      "  quorderctl order import orders.csv --machine order --map 'Order no=id' --dry-run\n"
      "  quorderctl order import orders.csv --machine order --map 'Ordered on=created_at'\n"
@@ -126,9 +125,7 @@ const struct command commands[] = {
      "times.\n\n"
      "If an import is interrupted, repeat the command: orders that are imported do not change.\n",
      run_order_import},
-    {"order", "send", "FILE|-", 1, 1,
-     OWN(KEY_MACHINE) | OWN(KEY_MAP) | OWN(KEY_STATE) | OWN(KEY_ENCODING) | OWN(KEY_REFUSED) |
-         OWN(KEY_ACTOR) | OWN(KEY_DRY_RUN),
+    {"order", "send", "FILE|-", 1, 1, OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_ACTOR) | TABLES,
      "Move existing orders to the states in a table (CSV) or JSON.",
      "  quorderctl order send shipped.csv --machine order --map Order=id --map Parcel=tracking_id "
      "\\\n"
@@ -234,7 +231,7 @@ const struct command commands[] = {
 
     /* -- Resources and the feed -- */
     {"resource", "put", "FILE|KIND/NAME [CAPACITY]", 1, 2,
-     OWN(KEY_EXPECT_CAPACITY) | OWN(KEY_TRACE) | RESOURCE_FILES,
+     OWN(KEY_EXPECT_CAPACITY) | OWN(KEY_TRACE) | OWN(KEY_KIND) | TABLES,
      "Set the capacity of a resource, or of all resources in a file.",
      "  quorderctl resource put stock/soup 40\n"
      "  quorderctl resource put stock/soup 42 --expect-capacity 40\n"

@@ -66,6 +66,7 @@ enum ctl_key {
     KEY_NO_FOLLOW,
     KEY_MAP,
     KEY_ENCODING,
+    KEY_DECIMAL_MARK,
     KEY_REFUSED,
     KEY_DRY_RUN,
     KEY_ALL,
@@ -134,6 +135,7 @@ struct ctl {
     const char *maps[FILTERS_MAX]; /* "column=attribute" */
     uint32_t maps_count;
     const char *encoding, *refused_path;
+    char decimal_mark; /* '.' or ','; 0 if it is not given. */
     bool dry_run;
     const char *with;         /* member replace */
     const char *keep, *hold;  /* backup follow */

@@ -76,6 +76,8 @@ const struct option_spec option_specs[] = {
      "ignores it; repeatable"},
     {KEY_ENCODING, 0, "encoding", "NAME",
      "encoding of the file, such as windows-1252 (default: detected)"},
+    {KEY_DECIMAL_MARK, 0, "decimal-mark", "MARK",
+     "point or comma: the mark before decimals in a table (default:\ndetected)"},
     {KEY_REFUSED, 0, "refused", "FILE",
      "write refused orders to FILE with the reason, so that you can\ncorrect and import them"},
     {KEY_DRY_RUN, 0, "dry-run", NULL, "read and check everything, but change nothing"},

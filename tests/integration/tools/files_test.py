@@ -400,6 +400,19 @@ class Orders(Files):
         self.assertIn("Ignoring line 2, a row of units.", err)
         self.assertIn("Ignoring line 4, a row of totals.", err)
 
+    def test_thousands_are_not_read_as_decimals(self):
+        for number, (mark, name, cell, option, stored) in enumerate((
+                (",", "total", "1.000", "comma", 1000), (",", "total", "2.000", "point", 2),
+                (";", "total", "1,999", "point", 1999), (";", "fee_cents", "4.500", "comma", 4500),
+                (";", "weight", "1.250", "comma", 1250), ("|", "weight", "1,250", "comma", 1.25),
+                (",", "weight", "1.250", None, 1.25))):
+            table = f"id,state,customer,{name}\nmark-{number},NEW,a,".replace(",", mark) + cell
+            if option:
+                _, err = self.load(1, table, "-m", "shop")
+                self.assertIn(f"column '{name}' is ambiguous ({cell} in line 2); add --decimal-mark", err)
+            self.load(0, table, "-m", "shop", *(("--decimal-mark", option) if option else ()))
+            self.assertEqual(self.order(f"mark-{number}")["attributes"][name], stored)
+
     def test_ids_that_a_program_has_changed(self):
         table = "id,state,customer\n000123,NEW,a\n123,NEW,a\n2001.0,NEW,a\n77,NEW,a\n"
         sums, err = self.load(1, table, "-m", "shop")

@@ -104,6 +104,14 @@ class Stock(quorder.Test):
         trays = self.capacities("tray")
         self.assertEqual((trays["t-4"], trays["t-5"], trays["*"]), (4, 5, 9))
 
+    def test_thousands_need_the_decimal_mark(self):
+        table = "name;capacity\nnail;1.000\n"
+        sums, err = self.put(1, table, "--kind", "stock")
+        self.assertEqual(sums, (0, 0, 1))
+        self.assertIn("add --decimal-mark comma if the mark separates thousands", err)
+        self.put(0, table, "--kind", "stock", "--decimal-mark", "comma")
+        self.assertEqual(self.capacities("stock")["nail"], 1000)
+
     def test_options_of_the_other_form(self):
         for words, message in ((("stock/mug",), "To set a single resource, add its CAPACITY."),
                                (("stock/mug", "1", "--dry-run"), "--dry-run needs a file"),

@@ -133,6 +133,14 @@ mark_of_style(const struct amount_style *style)
     return style->has_points == style->has_commas ? 0 : style->has_commas ? ',' : '.';
 }
 
+bool
+amount_is_ambiguous(const struct amount_style *style, struct bytes cell)
+{
+    struct amount amount;
+    return mark_of_style(style) == 0 && read_amount(cell, &amount) && amount.marks_count == 1 &&
+           amount.is_grouped && shown_mark(&amount) == 0;
+}
+
 struct bytes
 amount_plain(const struct amount_style *style, struct bytes cell, struct buf *out)
 {

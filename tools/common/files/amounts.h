@@ -3,8 +3,8 @@
  *
  * `1.250` is 1.25 in one table and 1250 in another. So all numbers of a table are observed before
  * the first is used: `12,50` or `1.250,5` show that the table has decimal commas, `12.50` or
- * `1,250.5` that it has decimal points. Without such a number, a comma before three digits stays
- * ambiguous and the number is rejected.
+ * `1,250.5` that it has decimal points. Without such a number, a mark before three digits stays
+ * ambiguous.
  *
  * Thread: any; pure.
  */
@@ -26,6 +26,10 @@ struct bytes amount_half_width(struct bytes cell, struct buf *out);
 
 /* Notes the decimal mark that a cell shows, if it is a number. */
 void amount_observe(struct amount_style *style, struct bytes cell);
+
+/* Returns whether the only mark of a number can be decimal or separate thousands, as in `1.250`,
+ * and the table does not show which. */
+bool amount_is_ambiguous(const struct amount_style *style, struct bytes cell);
 
 /* Returns the number with a decimal point and without thousands separators, in `out` if it changes.
  * Returns the cell itself if it is not a number, or ambiguous. */

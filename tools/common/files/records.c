@@ -263,6 +263,30 @@ is_number_attribute(const struct records *records, uint16_t attribute)
     return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
 }
 
+/* Returns whether a number such as `1.250` needs --decimal-mark. Programs write fractions in this
+ * form, so its point is decimal if the attribute can have fractions. The exception is a table with
+ * semicolons, which spreadsheets write in countries with decimal commas. */
+static bool
+needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number)
+{
+    return amount_is_ambiguous(&records->survey->style, number) &&
+           (memchr(number.data, ',', number.size) != NULL || csv_delimiter(records->csv) == ';' ||
+            machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER);
+}
+
+static void
+reject_ambiguous(const struct records *records, struct record *record, uint32_t column,
+                 struct bytes number, uint64_t line)
+{
+    bool has_comma = memchr(number.data, ',', number.size) != NULL;
+    (void)record_reject(record,
+                        "column '%.*s' is ambiguous (%.*s in line %llu); add --decimal-mark %s if "
+                        "the mark separates thousands, or --decimal-mark %s if decimals follow it",
+                        BYTES_FORMAT(csv_title(records->csv, column)), BYTES_FORMAT(number),
+                        (unsigned long long)line, has_comma ? "point" : "comma",
+                        has_comma ? "comma" : "point");
+}
+
 /* Rejects a cell because its column has decimals, but the attribute is a whole number. The message
  * suggests how to convert an amount of money. It suggests nothing for the capacity of a resource,
  * because half a resource does not exist. */
@@ -270,6 +294,10 @@ static void
 reject_decimals(const struct records *records, struct record *record, uint32_t column,
                 const struct survey_decimals *decimals)
 {
+    if (amount_is_ambiguous(&records->survey->style, bytes_text(decimals->text))) {
+        reject_ambiguous(records, record, column, bytes_text(decimals->text), decimals->line);
+        return;
+    }
     struct bytes title = csv_title(records->csv, column);
     struct bytes name =
         machine_attribute_name(records->machine, (uint16_t)records->contents[column]);
@@ -342,6 +370,9 @@ read_cell(const struct records *records, struct record *record, uint32_t column,
     json_t *value = NULL;
     if (records->survey != NULL && is_number_attribute(records, attribute)) {
         cell = amount_half_width(value_from_sheet(cell), &narrow);
+        if (needs_decimal_mark(records, attribute, cell)) {
+            reject_ambiguous(records, record, column, cell, record->line);
+        }
         cell = amount_plain(&records->survey->style, cell, &plain);
         value = read_multiplied(records, attribute, cell, records->zeros[column], why);
     } else {

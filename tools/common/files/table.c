@@ -171,6 +171,11 @@ survey_table(struct records *records)
 {
     records->survey = mem_zalloc(sizeof *records->survey);
     survey_read(records->survey, records->csv, records->machine, records->contents);
+    char mark = records->options->decimal_mark;
+    if (mark != '\0') {
+        records->survey->style =
+            (struct amount_style){.has_points = mark == '.', .has_commas = mark == ','};
+    }
     csv_close(records->csv);
     return open_csv(records);
 }

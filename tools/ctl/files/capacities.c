@@ -421,6 +421,7 @@ capacities_put(struct ctl *ctl)
     const struct record_options options = {.program = "quorderctl",
                                            .path = ctl->arguments[0],
                                            .encoding = ctl->encoding,
+                                           .decimal_mark = ctl->decimal_mark,
                                            .maps = ctl->maps,
                                            .maps_count = ctl->maps_count,
                                            .states = default_state,

@@ -627,6 +627,7 @@ run_order_import(struct ctl *ctl)
     import->options = (struct record_options){.program = "quorderctl",
                                               .path = ctl->arguments[0],
                                               .encoding = ctl->encoding,
+                                              .decimal_mark = ctl->decimal_mark,
                                               .maps = ctl->maps,
                                               .states = ctl->states,
                                               .maps_count = ctl->maps_count,

@@ -304,6 +304,7 @@ run_order_send(struct ctl *ctl)
     const struct record_options options = {.program = "quorderctl",
                                            .path = ctl->arguments[0],
                                            .encoding = ctl->encoding,
+                                           .decimal_mark = ctl->decimal_mark,
                                            .maps = ctl->maps,
                                            .states = ctl->states,
                                            .maps_count = ctl->maps_count,

@@ -116,6 +116,7 @@ accepts_options(const struct ctl *ctl, bool is_file)
                    {KEY_KIND, "kind", true},
                    {KEY_MAP, "map", true},
                    {KEY_ENCODING, "encoding", true},
+                   {KEY_DECIMAL_MARK, "decimal-mark", true},
                    {KEY_REFUSED, "refused", true},
                    {KEY_DRY_RUN, "dry-run", true}};
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {

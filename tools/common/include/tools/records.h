@@ -34,6 +34,7 @@ struct record_options {
     const char *const *maps;   /* COLUMN=ATTRIBUTE, as for --map of `order import`. */
     const char *const *states; /* OLD=NEW, or STATE for records without a state. */
     uint32_t maps_count, states_count;
+    char decimal_mark; /* Of a table: '.' or ','; 0 to detect it. */
     /* The program has no options --map and --state. Every column in `maps` is required, other
      * columns are ignored, and messages do not suggest the options. */
     bool columns_are_fixed;

@@ -209,7 +209,8 @@ handle_events(const struct worker *worker, const struct qo_event *events, size_t
 {
     int64_t end_us = clock_monotonic_us() + QO_CLIENT_CONSUMER_BATCH_MS * INT64_C(1000);
     size_t handled = 0;
-    while (handled < count && (handled == 0 || clock_monotonic_us() < end_us)) {
+    while (handled < count && (handled == 0 || clock_monotonic_us() < end_us) &&
+           !inbox_is_closing(&worker->client->inbox)) {
         const struct qo_event *event = &events[handled++];
         if (!has_failed(failed, *failed_count, event->id) &&
             !worker->handler(event, worker->context)) {
@@ -237,7 +238,7 @@ report_events(const struct worker *worker, const char *lease, size_t count,
     buf_free(&raw);
     struct qo_result *result = call_consumer(worker, done);
     enum qo_code code = qo_result_code(result);
-    /* If the lease was lost or no node has answered, the events are delivered again. */
+    /* A lost lease or a missing answer does not end the worker: the events are delivered again. */
     bool refused = qo_result_outcome(result) == QO_OUTCOME_REFUSED && code != QO_CODE_NOT_FOUND;
     qo_result_free(result);
     return refused || code == QO_CODE_CLOSED ? code : QO_CODE_OK;
@@ -293,8 +294,8 @@ run_worker(struct worker *worker, uint32_t wait_ms)
     int64_t end_us = end_of_wait(wait_ms);
     enum qo_outcome outcome;
     while ((outcome = read_lease_time(worker, &code)) != QO_OUTCOME_OK) {
-        /* The client itself rejects an invalid request at once. The outcome is then not
-         * QO_OUTCOME_REFUSED. */
+        /* QO_CODE_BAD_REQUEST needs its own check: if the library rejects a request without sending
+         * it, the outcome is not QO_OUTCOME_REFUSED. */
         if (outcome == QO_OUTCOME_REFUSED || code == QO_CODE_BAD_REQUEST ||
             code == QO_CODE_CLOSED || clock_monotonic_us() >= end_us) {
             return code;

@@ -152,6 +152,15 @@ inbox_close(struct inbox *inbox)
     inbox_unlock(inbox);
 }
 
+bool
+inbox_is_closing(struct inbox *inbox)
+{
+    inbox_lock(inbox);
+    bool closing = inbox->closing;
+    inbox_unlock(inbox);
+    return closing;
+}
+
 void
 inbox_wait_for_callers(struct inbox *inbox)
 {

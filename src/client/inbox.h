@@ -64,6 +64,8 @@ void inbox_enter(struct inbox *inbox);
 void inbox_leave(struct inbox *inbox);
 /* Rejects calls from now on and makes inbox_take() return false. */
 void inbox_close(struct inbox *inbox);
+/* Reports whether inbox_close() was called. */
+bool inbox_is_closing(struct inbox *inbox);
 /* Waits until no thread is inside qo_call() or qo_consume(). */
 void inbox_wait_for_callers(struct inbox *inbox);
 

@@ -136,8 +136,7 @@ class Consume(integration.Test):
                 event = {"event": "go" if step % 2 else "back"} if step else {"machine": "toggle"}
                 method = "order.transition" if step else "order.create"
                 sent.append(self.call(method, id=f"killed-{i}", **event)["seq"])
-        integration.eventually(lambda: self.is_done([file for *_, file in workers], sent),
-                               what="the end of the events")
+        integration.eventually(self.is_done, what="the end of the events")
         files = [self.read(file) for *_, file in workers]
         handled = collections.Counter(event[0] for events in files for event in events)
         self.assertEqual(set(handled), set(sent))
@@ -155,13 +154,7 @@ class Consume(integration.Test):
             player.process.wait()
         print(f"{len(sent)} events, {sum(handled.values())} deliveries", flush=True)
 
-    def is_done(self, files, sent):
-        """Returns whether all events were handled. The numbers of consumer.list alone do not show this: after
-        the retry of an event, the later events of its order are neither in `lag` nor in `parked`."""
-        if {event[0] for file in files for event in self.read(file)} != set(sent):
-            return False
-        if self.has_operations and self.call("order.get", id="total")["version"] <= len(sent):
-            return False
+    def is_done(self):
         [found] = self.call("consumer.list", name="killed")["consumers"]
         return found["lag"] == found["parked"] == found["dead"] == 0
 

@@ -1,4 +1,4 @@
-/* missing: adds the name of the missing thing to the sentence of a `not_found`. Thread: any. */
+/* missing: adds the name of the missing object to the message of a `not_found`. Thread: any. */
 #ifndef CLIENT_RESULTS_MISSING_H
 #define CLIENT_RESULTS_MISSING_H
 
@@ -6,9 +6,9 @@
 #include "quorder.h"
 #include "requests/prepared.h"
 
-/* Replaces the sentence of the failure if it is a `not_found`. The node only reports what kind of
- * thing is missing; the request has its name. `operation` is the one that failed; NULL: there is
- * none. */
+/* If the failure is `not_found`, replaces its `message` with one that names the missing object. The
+ * node reports only the kind of object; the name comes from the request. `operation` is the failed
+ * operation, or NULL if the request has no operations. */
 void missing_explain(struct arena *arena, struct qo_failure *failure,
                      const struct prepared *request, const struct wire_operation *operation);
 

@@ -1,7 +1,8 @@
 /*
  * rounds: finds read points for linearizable reads, without a log entry and without clocks
  * (ReadIndex). A leader asks the other members whether they are still in its term. Once a majority
- * has confirmed that, no other leader can have acknowledged anything before the question was sent.
+ * has confirmed that, no leader of a later term can have acknowledged anything before the question
+ * was sent.
  *
  * Words
  *   reader   a request for a read point.
@@ -12,19 +13,21 @@
  *   view     a member's own state at this moment.
  *
  * Why a round is correct: let it start at time t, when its readers have arrived. The leader of term
- * T records its commit index C, then sends the notes. Everything that was acknowledged before t in
- * T or an earlier term is at or below C, because an entry of T is committed. If a leader of a later
- * term had acknowledged something before t, a majority of the voters would have had that term on
- * disk before t. But in every majority there is a member that confirms, after t, that the term on
- * its disk is T, and terms only grow. So C covers everything.
+ * T records its commit index C, then sends the notes. A leader serves reads only after it has
+ * committed an entry of its own term. So C covers everything that was acknowledged before t, in T
+ * or an earlier term. If a leader of a later term had acknowledged something before t, a majority
+ * of the voters would have had that term on disk before t. But a majority confirms after t that the
+ * term on its disks is T. Any two majorities share a member, and terms only grow, so no such leader
+ * existed.
  *
  * Loss     at ticks, the note is sent again to members that have not answered. It is the same note,
  *          so the answers to all copies count: each was given after t. A new nonce would only lose
  *          the answers that come late.
- * Nonces   count rounds within the process. That is enough: after each start a node is in a new
- *          term, even if it is the only voter (shim_members.c). So it never leads a term twice.
- * Limits   QO_READ_POINTS_MAX readers wait, and as many are served. A round ends with the
- *          leadership, which ends if no majority responds for an election timeout.
+ * Nonces   count rounds within the process. That is enough: after a restart, a node can lead only
+ *          in a new term, even if it is the only voter (shim_members.c).
+ * Limits   a round serves at most QO_READ_POINTS_MAX readers, and as many more can wait for the
+ *          next one. An unconfirmed round fails when the leader steps down, which it does if no
+ *          majority responds for an election timeout.
  * Thread   the loop.
  */
 #ifndef CONSENSUS_LEADING_ROUNDS_H
@@ -115,8 +118,8 @@ void rounds_receive(struct rounds *rounds, uint32_t from, uint8_t kind, struct b
 /* At ticks: sends the question again to members that have not answered. */
 void rounds_tick(struct rounds *rounds);
 
-/* After every event: calls readers back and starts the next round. Callbacks may call rounds_read()
- * and rounds_begin(). */
+/* Calls readers back and starts the next round. Call it after every message, tick or change of the
+ * view. Callbacks may call rounds_read() and rounds_begin(). */
 void rounds_settle(struct rounds *rounds);
 
 #endif

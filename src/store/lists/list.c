@@ -3,8 +3,8 @@
  *
  * A list of one state is a cursor over its rows. A list of several states has a cursor for each,
  * and merges them by `entered_seq`: the seq of the event with which the order entered its state.
- * Each order has only one valid row, so it appears once. Neighbouring rows are stored together as a
- * run (runs.h).
+ * When an order leaves a state, its row there becomes stale (left.h). Stale rows are skipped, so
+ * each order appears once. Neighbouring rows are stored together as a run (runs.h).
  */
 #include "store/store.h"
 
@@ -133,7 +133,8 @@ cursor_begin(struct list_cursor *cursor, struct store_view *view, uint16_t machi
 }
 
 /* Moves to the last row before `seq`, in this run or an earlier one. The run is read from its start
- * each time. It is short, and reading the orders' records takes longer. */
+ * each time. This costs little: runs are short, and the caller needs more time to read each order's
+ * record. */
 static void
 cursor_retreat(struct list_cursor *cursor, uint64_t seq)
 {
@@ -284,6 +285,7 @@ uint32_t
 store_get_listed(struct store *store, uint16_t machine, uint16_t state, uint64_t after_seq,
                  struct arena *arena, struct store_listed *rows_out, uint32_t max)
 {
+    QO_PRE(after_seq < UINT64_MAX);
     struct store_view now = {.store = store, .snapshot = NULL, .applied.seq = store->applied.seq};
     struct list_cursor cursor = {.ended = true};
     uint32_t count = 0;

@@ -20,8 +20,8 @@ Handler = Callable[[Event], Awaitable[Any]]
 WAIT = 5.0  # Seconds for which a node waits for an event.
 STOPPED_PAUSE = 1.0  # Seconds between two requests while the consumer is stopped.
 # Seconds. After handling the events of a lease for this time, the worker reports the results that it has, and
-# the remaining events can be leased again. So if the process dies, only the events that it handled in this
-# time are delivered twice.
+# the remaining events can be leased again. This limits how many handled events are delivered twice if the
+# process dies before it has reported them.
 BATCH_TIME = 1.0
 ERROR_BYTES = 256  # The longest error that the cluster stores for a failed event.
 
@@ -90,7 +90,7 @@ class Worker:
                 steps: List[Step] = []
                 try:
                     await self.handle(taken["events"], steps)
-                finally:  # If the handler was cancelled, its event and the later ones can be leased at once.
+                finally:  # Reports after a cancellation too, so that unfinished events can be leased at once.
                     reporting = asyncio.create_task(self.report(taken["lease"], steps, renewing, reporting))
                     await asyncio.sleep(0)  # Starts report(), which usually sends the results before take().
         finally:

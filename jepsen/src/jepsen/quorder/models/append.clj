@@ -1,6 +1,6 @@
 (ns jepsen.quorder.models.append
   "Checks that the final lists have all acknowledged appends. Elle alone would miss most lost appends: it looks
-  for cycles between transactions, and an element that no transaction has read is in few cycles.")
+  for cycles between transactions, and an append that no transaction has read rarely causes a cycle.")
 
 (defn- lists
   "Returns the final list of each key: the longest one of the final reads."

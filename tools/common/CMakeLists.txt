@@ -29,9 +29,9 @@ target_link_libraries(qo_tools_pictures PUBLIC qo_machine qo_common PRIVATE qo_f
 
 qo_module(tools_records
     SOURCES
-        files/amounts.c files/bounds.c files/columns.c files/counts.c files/join.c files/plan.c
-        files/records.c files/refused.c files/search.c files/seen.c files/survey.c files/table.c
-        files/typed.c
+        files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/join.c
+        files/plan.c files/records.c files/refused.c files/search.c files/seen.c files/survey.c
+        files/table.c files/typed.c
     HEADERS
         include/tools/bounds.h include/tools/counts.h include/tools/plan.h include/tools/records.h
         include/tools/seen.h include/tools/typed.h

@@ -413,6 +413,21 @@ class Orders(Files):
             self.load(0, table, "-m", "shop", *(("--decimal-mark", option) if option else ()))
             self.assertEqual(self.order(f"mark-{number}")["attributes"][name], stored)
 
+    def test_keywords_in_any_case_and_width(self):
+        table = ("id,ｓｔａｔｅ,customer,currency,Total\n"
+                 "wide-1,ＮＥＷ,Ａ,ＥＵＲ,１２．５\nwide-2,new,a,chf,1.999E+01\nwide-3,NEW,a,EUR+,1\n")
+        _, err = self.load(1, table, "-m", "shop", "--map", "Total*100=total")
+        self.assertEqual(err, "line 4: `currency` must be CHF, EUR or USD, not EUR+.\n")
+        self.assertEqual([self.order(f"wide-{n}")["attributes"] for n in (1, 2)],
+                         [{"customer": "Ａ", "currency": "EUR", "total": 1250},
+                          {"customer": "a", "currency": "CHF", "total": 1999}])
+
+    def test_doubtful_counts_are_rejected(self):
+        self.ctl(0, "machine", "put", "-", text=HISTORY.split("---\n")[0].encode())
+        _, err = self.load(1, "id,state,goods\nn-1,DONE,nail=1.000\nn-2,DONE,mug=1\0\n", "-m", "sale")
+        self.assertIn("line 2: `goods` must be counts, such as mug=2,tea=1, not 'nail=1.000'", err)
+        self.assertIn("line 3: `goods` contains a NUL", err)
+
     def test_ids_that_a_program_has_changed(self):
         table = "id,state,customer\n000123,NEW,a\n123,NEW,a\n2001.0,NEW,a\n77,NEW,a\n"
         sums, err = self.load(1, table, "-m", "shop")

@@ -112,6 +112,12 @@ class Stock(quorder.Test):
         self.put(0, table, "--kind", "stock", "--decimal-mark", "comma")
         self.assertEqual(self.capacities("stock")["nail"], 1000)
 
+    def test_last_row_without_a_name_is_not_a_total(self):
+        sums, err = self.put(1, "name,capacity\nbolt,5\n,7\n", "--kind", "stock")
+        self.assertEqual((sums, err), ((1, 0, 1), "line 3: the name is missing.\n"))
+        sums, err = self.put(0, "name,capacity\nbolt,5\nTotal,5\n", "--kind", "stock")
+        self.assertEqual((sums, err), ((0, 1, 0), "Ignoring line 3, a row of totals.\n"))
+
     def test_options_of_the_other_form(self):
         for words, message in ((("stock/mug",), "To set a single resource, add its CAPACITY."),
                                (("stock/mug", "1", "--dry-run"), "--dry-run needs a file"),

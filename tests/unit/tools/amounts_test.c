@@ -76,8 +76,10 @@ factors_move_the_point(void **state)
         uint32_t zeros;
         const char *shifted;
     } cases[] = {
-        {"19.99", 2, "1999"},    {"20", 2, "2000"},   {"-0.5", 2, "-050"},
-        {"1.2345", 2, "123.45"}, {"12.5", 0, "12.5"}, {"x", 2, "x"},
+        {"19.99", 2, "1999"},  {"20", 2, "2000"},
+        {"-0.5", 2, "-050"},   {"1.2345", 2, "123.45"},
+        {"12.5", 0, "12.5"},   {"x", 2, "x"},
+        {"12EUR", 2, "12EUR"}, {"1.999E+01", 2, "199.9E+01"},
     };
     struct buf out = {0};
     (void)state;
@@ -88,24 +90,12 @@ factors_move_the_point(void **state)
     buf_free(&out);
 }
 
-static void
-full_width_digits_are_digits(void **state)
-{
-    (void)state;
-    struct buf out = {0};
-    assert_true(
-        bytes_equal(amount_half_width(bytes_text("－１２５０．５"), &out), bytes_text("-1250.5")));
-    assert_true(bytes_equal(amount_half_width(bytes_text("５ ｋｇ"), &out), bytes_text("5 ｋｇ")));
-    buf_free(&out);
-}
-
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_table_decides_about_its_numbers),
         cmocka_unit_test(factors_move_the_point),
-        cmocka_unit_test(full_width_digits_are_digits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

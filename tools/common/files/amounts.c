@@ -19,24 +19,6 @@ struct amount {
     bool has_spaces;       /* Spaces or apostrophes separate thousands. */
 };
 
-struct bytes
-amount_half_width(struct bytes cell, struct buf *out)
-{
-    if (cell.size < 3 || memchr(cell.data, 0xef, cell.size) == NULL) {
-        return cell;
-    }
-    buf_clear(out);
-    for (size_t at = 0; at < cell.size; at++) {
-        const uint8_t *text = cell.data + at;
-        /* U+FF01 to U+FF1F are the characters from 0x21 to 0x3f. */
-        bool is_wide = cell.size - at >= 3 && text[0] == 0xef && text[1] == 0xbc &&
-                       text[2] > 0x80 && text[2] < 0xa0;
-        buf_put_u8(out, is_wide ? (uint8_t)(text[2] - 0x60) : text[0]);
-        at += is_wide ? 2 : 0;
-    }
-    return buf_bytes(out);
-}
-
 /* Returns the size of a space or an apostrophe at the beginning of the text, or 0. */
 static size_t
 gap_size(struct bytes text)
@@ -172,12 +154,23 @@ amount_plain(const struct amount_style *style, struct bytes cell, struct buf *ou
     return buf_bytes(out);
 }
 
+static bool
+begins_exponent(struct bytes text, size_t at)
+{
+    return at + 1 < text.size && (text.data[at] | 0x20) == 'e' &&
+           memchr("+-0123456789", text.data[at + 1], 12) != NULL;
+}
+
 struct bytes
 amount_shift(struct bytes plain, uint32_t zeros, struct buf *out)
 {
     struct amount amount;
-    if (zeros == 0 || !read_amount(plain, &amount) || amount.has_spaces || amount.marks_count > 1 ||
-        amount.last == ',') {
+    size_t size = 0; /* Without the exponent. */
+    while (size < plain.size && !begins_exponent(plain, size)) {
+        size++;
+    }
+    if (zeros == 0 || !read_amount(bytes_make(plain.data, size), &amount) || amount.has_spaces ||
+        amount.marks_count > 1 || amount.last == ',') {
         return plain;
     }
     uint32_t decimals = amount.marks_count == 1 ? amount.after_last : 0;
@@ -190,6 +183,7 @@ amount_shift(struct bytes plain, uint32_t zeros, struct buf *out)
         }
         buf_put_u8(&shifted, i < amount.digits_count ? (uint8_t)amount.digits[i] : '0');
     }
+    buf_append(&shifted, plain.data + size, plain.size - size);
     buf_clear(out);
     buf_append(out, shifted.data, shifted.size);
     buf_free(&shifted);

@@ -20,10 +20,6 @@ struct amount_style {
     bool has_points, has_commas; /* Decimal marks found. With both, the table contradicts itself. */
 };
 
-/* Replaces full-width digits and marks, which East Asian keyboards write, by normal ones. Returns
- * the cell itself if it has none, otherwise the result in `out`. */
-struct bytes amount_half_width(struct bytes cell, struct buf *out);
-
 /* Notes the decimal mark that a cell shows, if it is a number. */
 void amount_observe(struct amount_style *style, struct bytes cell);
 
@@ -35,8 +31,8 @@ bool amount_is_ambiguous(const struct amount_style *style, struct bytes cell);
  * Returns the cell itself if it is not a number, or ambiguous. */
 struct bytes amount_plain(const struct amount_style *style, struct bytes cell, struct buf *out);
 
-/* Multiplies a result of amount_plain() by 10^zeros, exactly. Returns it unchanged if it is not a
- * number. */
+/* Multiplies a result of amount_plain() by 10^zeros, exactly. An exponent is kept. Returns
+ * the text unchanged if it is not a number. */
 struct bytes amount_shift(struct bytes plain, uint32_t zeros, struct buf *out);
 
 /* Returns whether a plain number has a digit other than 0 after its decimal point. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/limits.h"
+#include "files/amounts.h"
 #include "tools/json.h"
 #include "tools/yaml.h"
 
@@ -52,9 +53,10 @@ add_count(json_t *counts, struct bytes part)
         size--;
     }
     struct bytes name = trim_spaces(bytes_make(part.data, size > 0 ? size - 1 : 0));
-    if (name.size == 0 ||
-        !value_read_integer(trim_spaces(bytes_make(part.data + size, part.size - size)), &count,
-                            unused)) {
+    struct bytes number = trim_spaces(bytes_make(part.data + size, part.size - size));
+    const struct amount_style unknown = {.has_points = false};
+    if (name.size == 0 || amount_is_ambiguous(&unknown, number) ||
+        !value_read_integer(number, &count, unused)) {
         return false;
     }
     return json_object_getn(counts, (const char *)name.data, name.size) == NULL &&

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "common/assert.h"
+#include "tools/values.h"
 
 enum {
     HEADER_ROWS_MAX = 20, /* An estimate: titles and remarks above a header are short. */
@@ -184,7 +185,9 @@ restart_csv(struct csv *csv, char delimiter)
 static struct bytes
 simplify_name(struct bytes name, uint8_t out[TITLE_SIZE_MAX])
 {
+    struct buf narrow = {0};
     size_t size = 0;
+    name = value_half_width(name, &narrow);
     for (size_t i = 0; i < name.size && size < TITLE_SIZE_MAX; i++) {
         uint8_t byte = name.data[i];
         if (byte >= 'A' && byte <= 'Z') {
@@ -194,6 +197,7 @@ simplify_name(struct bytes name, uint8_t out[TITLE_SIZE_MAX])
             out[size++] = byte;
         }
     }
+    buf_free(&narrow);
     return bytes_make(out, size);
 }
 

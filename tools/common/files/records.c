@@ -3,7 +3,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/assert.h"
@@ -11,7 +10,7 @@
 #include "files/records_state.h"
 #include "tools/json.h"
 #include "tools/text.h"
-#include "tools/typed.h"
+#include "tools/values.h"
 
 /* -- One record ------------------------------------------------------------------------------ */
 
@@ -92,9 +91,8 @@ replace_state(const struct record_options *options, struct bytes text)
     return text;
 }
 
-/* Appends text of the file and `rest` as one word for a shell: people copy it to a command line. */
-static void
-put_word(struct buf *out, struct bytes text, const char *rest)
+void
+records_put_word(struct buf *out, struct bytes text, const char *rest)
 {
     struct buf word = {0};
     buf_append(&word, text.data, text.size);
@@ -114,7 +112,7 @@ reject_state(const struct records *records, struct record *record, struct bytes 
         (void)record_reject(record, "'%s' has no state '%.*s', only %.*s", records->machine_name,
                             shown_size(text), (const char *)text.data, BYTES_FORMAT(states));
     } else {
-        put_word(&option, bytes_make(text.data, (size_t)shown_size(text)), "=STATE");
+        records_put_word(&option, bytes_make(text.data, (size_t)shown_size(text)), "=STATE");
         (void)record_reject(record,
                             "'%s' has no state '%.*s', only %.*s; replace it with --state %.*s",
                             records->machine_name, shown_size(text), (const char *)text.data,
@@ -225,163 +223,7 @@ set_field(const struct records *records, struct record *record, int32_t content,
     }
 }
 
-/* Sets an attribute to `value`, and takes ownership of it. If the value is NULL, `why` is the
- * problem. */
-static void
-set_attribute(const struct records *records, struct record *record, uint16_t attribute,
-              json_t *value, const char *why)
-{
-    struct bytes name = machine_attribute_name(records->machine, attribute);
-    if (value == NULL) {
-        (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
-        return;
-    }
-    /* In attributes of the type `number`, the cluster stores whole numbers as reals, too.
-     * `order import` compares the stored values with those of the record. */
-    if (json_is_integer(value) &&
-        machine_attribute_type(records->machine, attribute) == MACHINE_NUMBER) {
-        double number = (double)json_integer_value(value);
-        json_decref(value);
-        value = json_real(number);
-    }
-    (void)json_object_setn_new(record->attributes, (const char *)name.data, name.size, value);
-}
-
 /* -- Rows and objects ------------------------------------------------------------------------ */
-
-static bool
-is_text_attribute(const struct records *records, uint16_t attribute)
-{
-    enum machine_type type = machine_attribute_type(records->machine, attribute);
-    return type == MACHINE_STRING || type == MACHINE_ENUM;
-}
-
-static bool
-is_number_attribute(const struct records *records, uint16_t attribute)
-{
-    enum machine_type type = machine_attribute_type(records->machine, attribute);
-    return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
-}
-
-/* Returns whether a number such as `1.250` needs --decimal-mark. Programs write fractions in this
- * form, so its point is decimal if the attribute can have fractions. The exception is a table with
- * semicolons, which spreadsheets write in countries with decimal commas. */
-static bool
-needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number)
-{
-    return amount_is_ambiguous(&records->survey->style, number) &&
-           (memchr(number.data, ',', number.size) != NULL || csv_delimiter(records->csv) == ';' ||
-            machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER);
-}
-
-static void
-reject_ambiguous(const struct records *records, struct record *record, uint32_t column,
-                 struct bytes number, uint64_t line)
-{
-    bool has_comma = memchr(number.data, ',', number.size) != NULL;
-    (void)record_reject(record,
-                        "column '%.*s' is ambiguous (%.*s in line %llu); add --decimal-mark %s if "
-                        "the mark separates thousands, or --decimal-mark %s if decimals follow it",
-                        BYTES_FORMAT(csv_title(records->csv, column)), BYTES_FORMAT(number),
-                        (unsigned long long)line, has_comma ? "point" : "comma",
-                        has_comma ? "comma" : "point");
-}
-
-/* Rejects a cell because its column has decimals, but the attribute is a whole number. The message
- * suggests how to convert an amount of money. It suggests nothing for the capacity of a resource,
- * because half a resource does not exist. */
-static void
-reject_decimals(const struct records *records, struct record *record, uint32_t column,
-                const struct survey_decimals *decimals)
-{
-    if (amount_is_ambiguous(&records->survey->style, bytes_text(decimals->text))) {
-        reject_ambiguous(records, record, column, bytes_text(decimals->text), decimals->line);
-        return;
-    }
-    struct bytes title = csv_title(records->csv, column);
-    struct bytes name =
-        machine_attribute_name(records->machine, (uint16_t)records->contents[column]);
-    struct buf remedy = {0};
-    if (!records->options->rows_are_resources) {
-        char rest[QO_NAME_MAX + sizeof "*100="];
-        (void)snprintf(rest, sizeof rest, "*100=%.*s", BYTES_FORMAT(name));
-        text_format(&remedy, "; convert all of them with --map ");
-        put_word(&remedy, title, rest);
-    }
-    (void)record_reject(
-        record, "column '%.*s' has decimals (%s in line %llu), but `%.*s` is a whole number%.*s",
-        BYTES_FORMAT(title), decimals->text, (unsigned long long)decimals->line, BYTES_FORMAT(name),
-        BYTES_FORMAT(remedy));
-    buf_free(&remedy);
-}
-
-/* Returns whether the text is a number such as 1.25E+02. */
-static bool
-has_exponent(struct bytes text)
-{
-    bool found = false;
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.data[i];
-        bool is_mark = (byte | 0x20) == 'e';
-        if (!is_mark && (byte < '0' || byte > '9') && memchr("+-.,", byte, 4) == NULL) {
-            return false;
-        }
-        found = found || (is_mark && i > 0);
-    }
-    return found;
-}
-
-/* Reads a number with a decimal point, and multiplies it by 10^zeros. For a column with the option
- * `--map Total*100=total_cents`, `zeros` is 2. */
-static json_t *
-read_multiplied(const struct records *records, uint16_t attribute, struct bytes number,
-                uint32_t zeros, char why[VALUE_WHY_SIZE])
-{
-    if (zeros > 0 && has_exponent(number)) {
-        (void)snprintf(why, VALUE_WHY_SIZE,
-                       "cannot be multiplied, because '%.*s' has an exponent; write all its digits",
-                       shown_size(number), (const char *)number.data);
-        return NULL;
-    }
-    struct buf shifted = {0};
-    json_t *value =
-        typed_read_cell(records->machine, attribute, amount_shift(number, zeros, &shifted), why);
-    buf_free(&shifted);
-    return value;
-}
-
-/* Reads the cell of an attribute. How numbers are read depends on the survey, an earlier reading of
- * the whole table (survey.h). */
-static void
-read_cell(const struct records *records, struct record *record, uint32_t column, struct bytes cell)
-{
-    char why[VALUE_WHY_SIZE] = "";
-    struct buf plain = {0}, narrow = {0};
-    uint16_t attribute = (uint16_t)records->contents[column];
-    const struct survey_decimals *decimals =
-        records->survey != NULL && records->zeros[column] == 0 &&
-                machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER
-            ? survey_decimals_of(records->survey, column)
-            : NULL;
-    if (decimals != NULL) {
-        reject_decimals(records, record, column, decimals);
-        return;
-    }
-    json_t *value = NULL;
-    if (records->survey != NULL && is_number_attribute(records, attribute)) {
-        cell = amount_half_width(value_from_sheet(cell), &narrow);
-        if (needs_decimal_mark(records, attribute, cell)) {
-            reject_ambiguous(records, record, column, cell, record->line);
-        }
-        cell = amount_plain(&records->survey->style, cell, &plain);
-        value = read_multiplied(records, attribute, cell, records->zeros[column], why);
-    } else {
-        value = typed_read_cell(records->machine, attribute, cell, why);
-    }
-    set_attribute(records, record, attribute, value, why);
-    buf_free(&plain);
-    buf_free(&narrow);
-}
 
 static void
 read_row(const struct records *records, struct record *record, const struct csv_row *row)
@@ -396,9 +238,8 @@ read_row(const struct records *records, struct record *record, const struct csv_
         }
         if (content < 0) {
             set_field(records, record, content, value_from_sheet(cell));
-        } else if (records->survey == NULL || is_text_attribute(records, (uint16_t)content) ||
-                   !amount_is_missing(cell)) {
-            read_cell(records, record, i, cell);
+        } else {
+            records_read_cell(records, record, i, cell);
         }
     }
     if (row->problem != NULL) {
@@ -406,60 +247,12 @@ read_row(const struct records *records, struct record *record, const struct csv_
     }
 }
 
-/* Reads a number of a JSON file if the --map of its key has a factor, as in
- * `Total*100=total_cents`. */
-static void
-read_factored(const struct records *records, struct record *record, uint16_t attribute,
-              json_t *value, uint32_t zeros)
-{
-    char why[VALUE_WHY_SIZE] = "";
-    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(15));
-    struct bytes number = bytes_text(json_is_string(value) ? json_string_value(value) : text);
-    set_attribute(records, record, attribute,
-                  read_multiplied(records, attribute, number, zeros, why), why);
-    free(text);
-}
-
-static void
-read_attribute(const struct records *records, struct record *record, uint16_t attribute,
-               json_t *value, uint32_t zeros)
-{
-    char name[QO_NAME_MAX + 1];
-    char why[VALUE_WHY_SIZE] = "";
-    (void)snprintf(name, sizeof name, "%.*s",
-                   BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
-    if (json_is_string(value) && !is_text_attribute(records, attribute) &&
-        amount_is_missing(bytes_text(json_string_value(value)))) {
-        return;
-    }
-    if (zeros > 0 && is_number_attribute(records, attribute)) {
-        read_factored(records, record, attribute, value, zeros);
-        return;
-    }
-    json_t *converted = json_incref(value);
-    const struct survey_decimals *decimals =
-        records->items_survey != NULL ? &records->items_survey->decimals[0][attribute] : NULL;
-    bool is_valid = typed_convert(records->machine, name, &converted, why);
-    if (is_valid && decimals != NULL && decimals->line != 0) {
-        (void)snprintf(why, sizeof why,
-                       "is a whole number, but has decimals in line %llu (%s), so all its values "
-                       "may be amounts",
-                       (unsigned long long)decimals->line, decimals->text);
-        is_valid = false;
-    }
-    if (!is_valid) {
-        json_decref(converted);
-        converted = NULL;
-    }
-    set_attribute(records, record, attribute, converted, why);
-}
-
 static void
 reject_key(const struct records *records, struct record *record, const char *key)
 {
     struct buf rename = {0}, ignore = {0};
-    put_word(&rename, bytes_text(key), "=ATTRIBUTE");
-    put_word(&ignore, bytes_text(key), "=");
+    records_put_word(&rename, bytes_text(key), "=ATTRIBUTE");
+    records_put_word(&ignore, bytes_text(key), "=");
     (void)record_reject(record,
                         "'%s' has no attribute `%s`; rename it with --map %.*s, or ignore it with "
                         "--map %.*s",
@@ -482,8 +275,8 @@ read_record_key(const struct records *records, struct record *record, const char
     if (content == COLUMN_UNKNOWN) {
         reject_key(records, record, key);
     } else if (content >= 0) {
-        read_attribute(records, record, (uint16_t)content, value,
-                       columns_zeros_of_key(&records->columns, key));
+        records_read_member(records, record, (uint16_t)content, value,
+                            columns_zeros_of_key(&records->columns, key));
     } else if (json_is_string(value)) {
         set_field(records, record, content, bytes_text(json_string_value(value)));
     } else if (json_is_integer(value) && (content == COLUMN_CREATED || content == COLUMN_ENTERED)) {

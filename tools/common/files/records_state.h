@@ -1,5 +1,6 @@
 /*
- * records_state: the fields of `struct records`, for records.c, table.c, join.c and refused.c.
+ * records_state: the fields of `struct records`, for records.c, table.c, cells.c, join.c and
+ * refused.c.
  *
  * A survey is a first reading of the whole file, which finds problems that no single record shows.
  *
@@ -37,6 +38,13 @@ struct records {
 
 /* The state for records without a state; NULL if the options name none. */
 const char *records_default_state(const struct record_options *options);
+/* Appends text of the file and `rest` as one word for a shell: people copy it to a command line. */
+void records_put_word(struct buf *out, struct bytes text, const char *rest);
+/* Both set an attribute of the record, or its problem. `zeros` is that of a factor such as *100. */
+void records_read_cell(const struct records *records, struct record *record, uint32_t column,
+                       struct bytes cell);
+void records_read_member(const struct records *records, struct record *record, uint16_t attribute,
+                         json_t *value, uint32_t zeros);
 /* Adds the next row of the same order to a record. */
 void records_join(const struct records *records, struct record *record, struct record *more);
 /* Opens the table and finds out what each column contains. Returns EXIT_OK, or another exit status

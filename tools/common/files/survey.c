@@ -168,12 +168,14 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
     struct row_kind kind = {.has_id = false};
     uint32_t columns = csv_columns_count(csv);
     uint64_t rows = 0, last_line = 0;
+    bool has_details = false; /* A row has more than an id and numbers. */
     while (csv_next(csv, &row)) {
         if (row.problem != NULL) {
             continue;
         }
         kind = describe_row(&row, columns, machine, contents);
         last_line = row.line;
+        has_details = has_details || kind.has_state || kind.has_other;
         if (rows++ == 0 && !kind.has_id && !kind.has_state && !kind.has_number && !kind.has_other) {
             survey->units_line = row.line;
             continue;
@@ -182,7 +184,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
             if (contents[i] == COLUMN_ID) {
                 observe_id(survey, value_from_sheet(row.cells[i]), row.line, &last, &form);
             } else if (is_number_column(machine, contents[i])) {
-                struct bytes cell = amount_half_width(value_from_sheet(row.cells[i]), &narrow);
+                struct bytes cell = value_half_width(value_from_sheet(row.cells[i]), &narrow);
                 amount_observe(&survey->style, cell);
                 if (machine_attribute_type(machine, (uint16_t)contents[i]) == MACHINE_INTEGER) {
                     observe_decimals(survey, i, cell, row.line, &form);
@@ -190,7 +192,9 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
             }
         }
     }
-    if (rows > 1 && !kind.has_id && !kind.has_state && !kind.has_other && kind.has_number) {
+    /* Without details or a word such as `Total`, the last row may only be missing its id. */
+    if (rows > 1 && !kind.has_id && !kind.has_state && !kind.has_other && kind.has_number &&
+        (kind.has_total_word || has_details)) {
         survey->totals_line = last_line;
     }
     buf_free(&last);

@@ -290,7 +290,7 @@ typed_read_cell(const struct machine *machine, uint16_t attribute, struct bytes 
     case MACHINE_MAP:
         return read_json_cell(cell, type, why);
     case MACHINE_COUNTS:
-        return counts_read(cell, why);
+        return value_is_note(cell, why) ? counts_read(cell, why) : NULL;
     }
     return NULL;
 }

@@ -58,6 +58,26 @@ value_is_note(struct bytes text, char why[VALUE_WHY_SIZE])
     return check_characters(text, true, why);
 }
 
+struct bytes
+value_half_width(struct bytes text, struct buf *out)
+{
+    if (text.size < 3 || memchr(text.data, 0xef, text.size) == NULL) {
+        return text;
+    }
+    bool hidden = false;
+    buf_clear(out);
+    for (size_t at = 0; at < text.size;) {
+        size_t start = at;
+        uint32_t character = text_next(text, &at, &hidden);
+        if (character >= 0xff01 && character <= 0xff5e) {
+            buf_put_u8(out, (uint8_t)(character - 0xff01 + '!'));
+        } else {
+            buf_append(out, text.data + start, at - start);
+        }
+    }
+    return buf_bytes(out);
+}
+
 /* -- Numbers --------------------------------------------------------------------------------- */
 
 /* A decimal number. `digits` has no leading zeros. */

@@ -56,8 +56,8 @@ bool csv_next(struct csv *csv, struct csv_row *row_out);
 const char *csv_failure(const struct csv *csv);
 
 /* Returns the index of the name that is equal to the title. If no name is equal, compares only the
- * letters and digits, in any case: returns the index of the name that matches, or -1 if no name or
- * several names match. */
+ * letters and digits, in any case and width: returns the index of the name that matches, or -1 if
+ * no name or several names match. */
 int32_t csv_find_name(struct bytes title, const char *const *names, uint32_t count);
 
 /* Appends a cell. Adds quotes if the cell needs them in a table with any of the delimiters. */

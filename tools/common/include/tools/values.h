@@ -21,6 +21,9 @@ enum { VALUE_WHY_SIZE = 256 };
 bool value_is_text(struct bytes text, char why[VALUE_WHY_SIZE]);
 /* The same for values of attributes and for `reason`, which may contain newlines and tabs. */
 bool value_is_note(struct bytes text, char why[VALUE_WHY_SIZE]);
+/* Replaces full-width letters, digits and signs, which East Asian keyboards write, by ASCII. The
+ * result is the text itself, or in `out`. */
+struct bytes value_half_width(struct bytes text, struct buf *out);
 /* Reads 12, -12 or 12.0. */
 bool value_read_integer(struct bytes text, int64_t *integer_out, char why[VALUE_WHY_SIZE]);
 /* Converts a number. Returns false if it has a fraction, or is too large to be exact. */

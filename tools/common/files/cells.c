@@ -1,0 +1,250 @@
+/* Converts the cells of a table and the members of a JSON object to the attributes of a record.
+ * Thread: main. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "files/records_state.h"
+#include "machine/outline.h"
+#include "tools/json.h"
+#include "tools/text.h"
+#include "tools/typed.h"
+
+static bool
+is_text_attribute(const struct records *records, uint16_t attribute)
+{
+    enum machine_type type = machine_attribute_type(records->machine, attribute);
+    return type == MACHINE_STRING || type == MACHINE_ENUM;
+}
+
+static bool
+is_number_attribute(const struct records *records, uint16_t attribute)
+{
+    enum machine_type type = machine_attribute_type(records->machine, attribute);
+    return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
+}
+
+/* If exactly one value of an enum differs from the string only in case or width, replaces the
+ * string by that value. Signs must be equal, because `A+` is not `A`. */
+static void
+match_enum(const struct machine *machine, uint16_t attribute, json_t **value)
+{
+    struct buf narrow = {0};
+    struct bytes text = value_half_width(bytes_text(json_string_value(*value)), &narrow);
+    struct bytes found = text;
+    uint32_t matches = 0;
+    for (uint32_t i = 0; i < machine_enum_count(machine, attribute); i++) {
+        struct bytes declared = machine_enum_value(machine, attribute, i);
+        if (declared.size == text.size &&
+            strncasecmp((const char *)declared.data, (const char *)text.data, text.size) == 0) {
+            found = declared;
+            matches++;
+        }
+    }
+    if (matches == 1) {
+        json_decref(*value);
+        *value = json_bytes(found);
+    }
+    buf_free(&narrow);
+}
+
+/* Sets an attribute to `value`, and takes ownership of it. If the value is NULL, `why` is the
+ * problem. */
+static void
+set_attribute(const struct records *records, struct record *record, uint16_t attribute,
+              json_t *value, const char *why)
+{
+    struct bytes name = machine_attribute_name(records->machine, attribute);
+    if (value == NULL) {
+        (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
+        return;
+    }
+    /* In attributes of the type `number`, the cluster stores whole numbers as reals, too.
+     * `order import` compares the stored values with those of the record. */
+    if (json_is_integer(value) &&
+        machine_attribute_type(records->machine, attribute) == MACHINE_NUMBER) {
+        double number = (double)json_integer_value(value);
+        json_decref(value);
+        value = json_real(number);
+    }
+    if (machine_attribute_type(records->machine, attribute) == MACHINE_ENUM) {
+        match_enum(records->machine, attribute, &value);
+    }
+    (void)json_object_setn_new(record->attributes, (const char *)name.data, name.size, value);
+}
+
+/* -- Tables ------------------------------------------------------------------------------------ */
+
+/* Returns whether a number such as `1.250` needs --decimal-mark. Programs write fractions in this
+ * form, so its point is decimal if the attribute can have fractions. The exception is a table with
+ * semicolons, which spreadsheets write in countries with decimal commas. */
+static bool
+needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number)
+{
+    return amount_is_ambiguous(&records->survey->style, number) &&
+           (memchr(number.data, ',', number.size) != NULL || csv_delimiter(records->csv) == ';' ||
+            machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER);
+}
+
+static void
+reject_ambiguous(const struct records *records, struct record *record, uint32_t column,
+                 struct bytes number, uint64_t line)
+{
+    bool has_comma = memchr(number.data, ',', number.size) != NULL;
+    (void)record_reject(record,
+                        "column '%.*s' is ambiguous (%.*s in line %llu); add --decimal-mark %s if "
+                        "the mark separates thousands, or --decimal-mark %s if decimals follow it",
+                        BYTES_FORMAT(csv_title(records->csv, column)), BYTES_FORMAT(number),
+                        (unsigned long long)line, has_comma ? "point" : "comma",
+                        has_comma ? "comma" : "point");
+}
+
+/* Rejects a cell because its column has decimals, but the attribute is a whole number. The message
+ * suggests how to convert an amount of money. It suggests nothing for the capacity of a resource,
+ * because half a resource does not exist. */
+static void
+reject_decimals(const struct records *records, struct record *record, uint32_t column,
+                const struct survey_decimals *decimals)
+{
+    if (amount_is_ambiguous(&records->survey->style, bytes_text(decimals->text))) {
+        reject_ambiguous(records, record, column, bytes_text(decimals->text), decimals->line);
+        return;
+    }
+    struct bytes title = csv_title(records->csv, column);
+    struct bytes name =
+        machine_attribute_name(records->machine, (uint16_t)records->contents[column]);
+    struct buf remedy = {0};
+    if (!records->options->rows_are_resources) {
+        char rest[QO_NAME_MAX + sizeof "*100="];
+        (void)snprintf(rest, sizeof rest, "*100=%.*s", BYTES_FORMAT(name));
+        text_format(&remedy, "; convert all of them with --map ");
+        records_put_word(&remedy, title, rest);
+    }
+    (void)record_reject(
+        record, "column '%.*s' has decimals (%s in line %llu), but `%.*s` is a whole number%.*s",
+        BYTES_FORMAT(title), decimals->text, (unsigned long long)decimals->line, BYTES_FORMAT(name),
+        BYTES_FORMAT(remedy));
+    buf_free(&remedy);
+}
+
+/* Returns whether the text is a number such as 1.25E+02. */
+static bool
+has_exponent(struct bytes text)
+{
+    bool found = false;
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t byte = text.data[i];
+        bool is_mark = (byte | 0x20) == 'e';
+        if (!is_mark && (byte < '0' || byte > '9') && memchr("+-.,", byte, 4) == NULL) {
+            return false;
+        }
+        found = found || (is_mark && i > 0);
+    }
+    return found;
+}
+
+/* Reads a number with a decimal point, and multiplies it by 10^zeros. For a column with the option
+ * `--map Total*100=total_cents`, `zeros` is 2. */
+static json_t *
+read_multiplied(const struct records *records, uint16_t attribute, struct bytes number,
+                uint32_t zeros, char why[VALUE_WHY_SIZE])
+{
+    struct buf shifted = {0};
+    json_t *value =
+        typed_read_cell(records->machine, attribute, amount_shift(number, zeros, &shifted), why);
+    if (value == NULL && zeros > 0 && has_exponent(number)) {
+        (void)snprintf(why, VALUE_WHY_SIZE,
+                       "cannot be multiplied, because '%.*s' has an exponent; write all its digits",
+                       BYTES_FORMAT(number));
+    }
+    buf_free(&shifted);
+    return value;
+}
+
+/* How numbers are read depends on the survey, an earlier reading of the whole table (survey.h). */
+void
+records_read_cell(const struct records *records, struct record *record, uint32_t column,
+                  struct bytes cell)
+{
+    char why[VALUE_WHY_SIZE] = "";
+    struct buf plain = {0}, narrow = {0};
+    uint16_t attribute = (uint16_t)records->contents[column];
+    if (records->survey != NULL && !is_text_attribute(records, attribute) &&
+        amount_is_missing(cell)) {
+        return;
+    }
+    const struct survey_decimals *decimals =
+        records->survey != NULL && records->zeros[column] == 0 &&
+                machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER
+            ? survey_decimals_of(records->survey, column)
+            : NULL;
+    if (decimals != NULL) {
+        reject_decimals(records, record, column, decimals);
+        return;
+    }
+    json_t *value = NULL;
+    if (records->survey != NULL && is_number_attribute(records, attribute)) {
+        cell = value_half_width(value_from_sheet(cell), &narrow);
+        if (needs_decimal_mark(records, attribute, cell)) {
+            reject_ambiguous(records, record, column, cell, record->line);
+        }
+        cell = amount_plain(&records->survey->style, cell, &plain);
+        value = read_multiplied(records, attribute, cell, records->zeros[column], why);
+    } else {
+        value = typed_read_cell(records->machine, attribute, cell, why);
+    }
+    set_attribute(records, record, attribute, value, why);
+    buf_free(&plain);
+    buf_free(&narrow);
+}
+
+/* -- JSON -------------------------------------------------------------------------------------- */
+
+/* Reads a number of a JSON file if the --map of its key has a factor, as in
+ * `Total*100=total_cents`. */
+static void
+read_factored(const struct records *records, struct record *record, uint16_t attribute,
+              json_t *value, uint32_t zeros)
+{
+    char why[VALUE_WHY_SIZE] = "";
+    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(15));
+    struct bytes number = bytes_text(json_is_string(value) ? json_string_value(value) : text);
+    set_attribute(records, record, attribute,
+                  read_multiplied(records, attribute, number, zeros, why), why);
+    free(text);
+}
+
+void
+records_read_member(const struct records *records, struct record *record, uint16_t attribute,
+                    json_t *value, uint32_t zeros)
+{
+    char name[QO_NAME_MAX + 1];
+    char why[VALUE_WHY_SIZE] = "";
+    (void)snprintf(name, sizeof name, "%.*s",
+                   BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
+    if (json_is_string(value) && !is_text_attribute(records, attribute) &&
+        amount_is_missing(bytes_text(json_string_value(value)))) {
+        return;
+    }
+    if (zeros > 0 && is_number_attribute(records, attribute)) {
+        read_factored(records, record, attribute, value, zeros);
+        return;
+    }
+    json_t *converted = json_incref(value);
+    const struct survey_decimals *decimals =
+        records->items_survey != NULL ? &records->items_survey->decimals[0][attribute] : NULL;
+    bool is_valid = typed_convert(records->machine, name, &converted, why);
+    if (is_valid && decimals != NULL && decimals->line != 0) {
+        (void)snprintf(why, sizeof why,
+                       "is a whole number, but has decimals in line %llu (%s), so all its values "
+                       "may be amounts",
+                       (unsigned long long)decimals->line, decimals->text);
+        is_valid = false;
+    }
+    if (!is_valid) {
+        json_decref(converted);
+        converted = NULL;
+    }
+    set_attribute(records, record, attribute, converted, why);
+}

@@ -423,10 +423,14 @@ class Orders(Files):
                           {"customer": "a", "currency": "CHF", "total": 1999}])
 
     def test_doubtful_counts_are_rejected(self):
-        self.ctl(0, "machine", "put", "-", text=HISTORY.split("---\n")[0].encode())
-        _, err = self.load(1, "id,state,goods\nn-1,DONE,nail=1.000\nn-2,DONE,mug=1\0\n", "-m", "sale")
+        self.ctl(0, "machine", "put", "-", text=HISTORY.split("---\n")[0].replace("sale", "lot").encode())
+        _, err = self.load(1, "id,state,goods\nn-1,DONE,nail=1.000\nn-2,DONE,mug=1\0\n", "-m", "lot")
         self.assertIn("line 2: `goods` must be counts, such as mug=2,tea=1, not 'nail=1.000'", err)
         self.assertIn("line 3: `goods` contains a NUL", err)
+        rows = [{"id": f"n-{count}", "state": "DONE", "goods": {"mug": count}} for count in (2.5, 3.0)]
+        _, err = self.load(1, json.dumps(rows), "-m", "lot")
+        self.assertEqual(err, 'line 1: `goods` must be a map of counts, such as {"mug": 2}, not {"mug":2.5}.\n')
+        self.assertEqual(self.order("n-3.0")["attributes"], {"goods": {"mug": 3}})
 
     def test_ids_that_a_program_has_changed(self):
         table = "id,state,customer\n000123,NEW,a\n123,NEW,a\n2001.0,NEW,a\n77,NEW,a\n"
@@ -436,6 +440,18 @@ class Orders(Files):
         self.assertIn("a program has changed the id to '2001.0'", err)
         self.load(0, '{"id": 17, "state": "NEW", "customer": "a"}', "-m", "shop")
         self.assertEqual(self.order("17")["state"], "NEW")
+
+    def test_damaged_ids_and_customers_are_rejected(self):
+        table = ('id,state,customer,parcel\n"v-1\u00a0",NEW,a,\n\u200bv-2,NEW,a,\nv-3,NEW,"a\u00a0",\n'
+                 "v-4,NEW,2001.0,\nv-5,NEW,a,3.40434E+17\nv-6,NEW,a\u00a0b,2.0\n")
+        sums, err = self.load(1, table, "-m", "shop")
+        self.assertEqual((sums["imported"], sums["refused"]), (1, 5))
+        for part in ("line 2: the id ends with a no-break space (U+00A0); remove it",
+                     "line 3: the id begins with a zero width space",
+                     "line 4: the value of `customer` ends with a no-break space",
+                     "line 5: a program has changed the value of `customer` to '2001.0'",
+                     "line 6: a spreadsheet has shortened the value of `parcel` to '3.40434E+17'"):
+            self.assertIn(part, err)
 
     def test_file_moves_existing_orders(self):
         refused = self.cluster.directory / "shipments.csv"

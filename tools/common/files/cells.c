@@ -1,15 +1,106 @@
-/* Converts the cells of a table and the members of a JSON object to the attributes of a record.
- * Thread: main. */
+/* Converts the cells of a table and the members of a JSON object to the attributes of a record,
+ * and checks ids. Thread: main. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "common/source.h"
 #include "files/records_state.h"
 #include "machine/outline.h"
 #include "tools/json.h"
 #include "tools/text.h"
 #include "tools/typed.h"
+
+/* -- Ids --------------------------------------------------------------------------------------- */
+
+/* Returns whether a spreadsheet has shortened a long number, as in 1,23457E+12. The missing digits
+ * are lost. */
+static bool
+is_shortened(struct bytes text)
+{
+    static const char digits[] = "0123456789";
+    char copy[32] = "";
+    if (text.size < sizeof copy) {
+        memcpy(copy, text.data, text.size);
+    }
+    size_t size = strspn(copy, digits) == 1 ? 1 : 0;
+    if (size > 0 && (copy[size] == '.' || copy[size] == ',')) {
+        size += 1 + strspn(copy + size + 1, digits);
+    }
+    bool has_power = size > 0 && (copy[size] == 'E' || copy[size] == 'e') && copy[size + 1] == '+';
+    size_t power = has_power ? strspn(copy + size + 2, digits) : 0;
+    return power >= 2 && size + 2 + power == text.size;
+}
+
+/* Returns whether the text is an integer to which a program has added a decimal, as in 2001.0. */
+static bool
+is_changed_number(struct bytes text)
+{
+    size_t digits = 0;
+    while (digits < text.size && text.data[digits] >= '0' && text.data[digits] <= '9') {
+        digits++;
+    }
+    return digits > 0 &&
+           bytes_equal(bytes_make(text.data + digits, text.size - digits), bytes_text(".0"));
+}
+
+/* Finds a no-break space or an invisible character at the beginning or the end of the text. */
+static bool
+find_hidden_end(struct bytes text, struct source_odd *odd_out)
+{
+    for (size_t at = 0; source_find_odd(text, at, text.size, odd_out); at = odd_out->at + 1) {
+        bool is_hidden = odd_out->instead == NULL || strstr(odd_out->what, " space ") != NULL;
+        if (is_hidden && (odd_out->at == 0 || odd_out->at + odd_out->size == text.size)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+reject_shortened(struct record *record, const char *word, struct bytes text)
+{
+    (void)record_reject(record,
+                        "a spreadsheet has shortened the %s to '%.*s'; format its column as text, "
+                        "then copy the values from their source again",
+                        word, BYTES_FORMAT(text));
+}
+
+void
+records_check_id(struct record *record, const char *word, struct bytes text)
+{
+    struct source_odd odd;
+    if (is_shortened(text)) {
+        reject_shortened(record, word, text);
+    } else if (is_changed_number(text)) {
+        (void)record_reject(record,
+                            "a program has changed the %s to '%.*s'; write it without the decimal",
+                            word, BYTES_FORMAT(text));
+    } else if (find_hidden_end(text, &odd)) {
+        (void)record_reject(record, "the %s %s with %s; remove it", word,
+                            odd.at == 0 ? "begins" : "ends", odd.what);
+    }
+}
+
+/* Checks the cell of a string. Orders are found by indexed and unique attributes, so their values
+ * are checked like ids. Any other string can be a long number too, such as that of a parcel. */
+static void
+check_string_cell(const struct machine *machine, struct record *record, uint16_t attribute,
+                  struct bytes cell)
+{
+    char word[QO_NAME_MAX + sizeof "value of ``"];
+    (void)snprintf(word, sizeof word, "value of `%.*s`",
+                   BYTES_FORMAT(machine_attribute_name(machine, attribute)));
+    if (machine_attribute_indexed(machine, attribute) ||
+        machine_attribute_unique(machine, attribute)) {
+        records_check_id(record, word, cell);
+    } else if (is_shortened(cell)) {
+        reject_shortened(record, word, cell);
+    }
+}
+
+/* -- Attributes -------------------------------------------------------------------------------- */
 
 static bool
 is_text_attribute(const struct records *records, uint16_t attribute)
@@ -182,6 +273,9 @@ records_read_cell(const struct records *records, struct record *record, uint32_t
     if (decimals != NULL) {
         reject_decimals(records, record, column, decimals);
         return;
+    }
+    if (machine_attribute_type(records->machine, attribute) == MACHINE_STRING) {
+        check_string_cell(records->machine, record, attribute, cell);
     }
     json_t *value = NULL;
     if (records->survey != NULL && is_number_attribute(records, attribute)) {

@@ -149,37 +149,6 @@ set_time(struct record *record, int32_t content, int64_t us, const char *why)
     *(content == COLUMN_CREATED ? &record->created_us : &record->entered_us) = why == NULL ? us : 0;
 }
 
-/* Returns whether a spreadsheet has shortened a long number, as in 1,23457E+12. The missing digits
- * are lost. */
-static bool
-is_shortened(struct bytes text)
-{
-    static const char digits[] = "0123456789";
-    char copy[32] = "";
-    if (text.size < sizeof copy) {
-        memcpy(copy, text.data, text.size);
-    }
-    size_t size = strspn(copy, digits) == 1 ? 1 : 0;
-    if (size > 0 && (copy[size] == '.' || copy[size] == ',')) {
-        size += 1 + strspn(copy + size + 1, digits);
-    }
-    bool has_power = size > 0 && (copy[size] == 'E' || copy[size] == 'e') && copy[size + 1] == '+';
-    size_t power = has_power ? strspn(copy + size + 2, digits) : 0;
-    return power >= 2 && size + 2 + power == text.size;
-}
-
-/* Returns whether the text is an integer to which a program has added a decimal, as in 2001.0. */
-static bool
-is_changed_number(struct bytes text)
-{
-    size_t digits = 0;
-    while (digits < text.size && text.data[digits] >= '0' && text.data[digits] <= '9') {
-        digits++;
-    }
-    return digits > 0 &&
-           bytes_equal(bytes_make(text.data + digits, text.size - digits), bytes_text(".0"));
-}
-
 static void
 set_id(const struct records *records, struct record *record, struct bytes text)
 {
@@ -190,15 +159,8 @@ set_id(const struct records *records, struct record *record, struct bytes text)
         (void)record_reject(record, "the %s %s", word, why);
     } else if (text.size > QO_ID_MAX) {
         (void)record_reject(record, "the %s is longer than %u bytes", word, QO_ID_MAX);
-    } else if (is_shortened(text)) {
-        (void)record_reject(record,
-                            "a spreadsheet has shortened the %s to '%.*s'; format its column as "
-                            "text, then copy the %ss from their source again",
-                            word, BYTES_FORMAT(text), word);
-    } else if (is_changed_number(text)) {
-        (void)record_reject(record,
-                            "a program has changed the %s to '%.*s'; write it without the decimal",
-                            word, BYTES_FORMAT(text));
+    } else {
+        records_check_id(record, word, text);
     }
 }
 

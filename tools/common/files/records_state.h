@@ -40,6 +40,9 @@ struct records {
 const char *records_default_state(const struct record_options *options);
 /* Appends text of the file and `rest` as one word for a shell: people copy it to a command line. */
 void records_put_word(struct buf *out, struct bytes text, const char *rest);
+/* Rejects the record if a program has damaged the id, so that it would not match the real one.
+ * `word` names the id in the message. */
+void records_check_id(struct record *record, const char *word, struct bytes text);
 /* Both set an attribute of the record, or its problem. `zeros` is that of a factor such as *100. */
 void records_read_cell(const struct records *records, struct record *record, uint32_t column,
                        struct bytes cell);

@@ -196,6 +196,25 @@ convert_counts(json_t **value, char why[VALUE_WHY_SIZE])
     return counts != NULL;
 }
 
+/* Converts counts such as 2.0 to integers. Returns false if a value of the map is not whole. */
+static bool
+convert_whole_counts(json_t *counts)
+{
+    const char *name = NULL;
+    json_t *count = NULL;
+    json_object_foreach(counts, name, count)
+    {
+        int64_t integer = 0;
+        if (json_is_real(count) && value_integer_of(json_real_value(count), &integer)) {
+            (void)json_object_iter_set_new(counts, json_object_key_to_iter(name),
+                                           json_integer(integer));
+        } else if (!json_is_integer(count)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool
 typed_convert(const struct machine *machine, const char *name, json_t **value,
               char why[VALUE_WHY_SIZE])
@@ -222,7 +241,7 @@ typed_convert(const struct machine *machine, const char *name, json_t **value,
     if (type == MACHINE_COUNTS && json_is_string(*value)) {
         return convert_counts(value, why);
     }
-    if (!has_type(*value, type)) {
+    if (!has_type(*value, type) || (type == MACHINE_COUNTS && !convert_whole_counts(*value))) {
         explain_type(*value, machine, (uint16_t)attribute, why);
         return false;
     }

@@ -178,6 +178,7 @@ wait_for_election(struct transfer *transfer)
     }
 }
 
+/* If the target's election fails, the next one begins after at most two election timeouts. */
 static void
 look_for_leader(struct transfer *transfer)
 {
@@ -186,7 +187,7 @@ look_for_leader(struct transfer *transfer)
     bool handed = transfer->wanted != 0 ? leader == transfer->wanted : leader != raft->id;
     if (leader != 0) {
         end_transfer(transfer, leader, handed ? NULL : "another member leads now");
-    } else if (phase_exceeds(transfer, QO_TRANSFER_LOOK_MS)) {
+    } else if (phase_exceeds(transfer, 2 * raft->election_timeout + QO_TRANSFER_LOOK_MS)) {
         end_transfer(transfer, 0, "no leader is known");
     }
 }

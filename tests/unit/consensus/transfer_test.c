@@ -203,6 +203,37 @@ reports_another_leader(void **state)
     assert_true(outcome.leader_id == 3 && leads(2));
 }
 
+static bool
+has_stepped_down(struct raft_fixture *fixture, void *context)
+{
+    return has_ended(fixture, context) || !leads(0);
+}
+
+/* The votes for the target are lost, so the cluster needs a second election. */
+static void
+waits_for_a_second_election(void **state)
+{
+    (void)state;
+    start_cluster(3, &shim_rules_all);
+    world_cut(world, 2, 1);
+    assert_int_equal(transfer_begin(&transfer, 2, transfer_ended, NULL), QO_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        world_timeout(world, i, i == 1 ? 1500 : 1900); /* The target tries again first. */
+    }
+    while (raft_state(world_raft(world, 1)) != RAFT_CANDIDATE) {
+        transfer_settle(&transfer);
+        (void)raft_fixture_step(&world->fixture);
+    }
+    world_cut(world, 0, 1);
+    assert_true(raft_fixture_step_until(&world->fixture, has_stepped_down, NULL, 1000));
+    assert_false(
+        raft_fixture_step_until(&world->fixture, has_ended, NULL, QO_TRANSFER_LOOK_MS + 200));
+    world_mend(world, 0, 1);
+    world_mend(world, 2, 1);
+    assert_true(raft_fixture_step_until(&world->fixture, has_ended, NULL, 10000));
+    assert_true(outcome.why == NULL && outcome.leader_id == 2 && leads(1));
+}
+
 /* -- Rules ------------------------------------------------------------------------------------- */
 
 /* Sends the signal to start an election (TimeoutNow), as leader `from` would. */
@@ -327,6 +358,7 @@ main(void)
         cmocka_unit_test(continues_to_lead_if_the_target_cannot),
         cmocka_unit_test(continues_to_lead_if_the_target_loses_its_vote),
         cmocka_unit_test(reports_another_leader),
+        cmocka_unit_test(waits_for_a_second_election),
         cmocka_unit_test(works_around_each_fault),
         cmocka_unit_test(does_not_lead_without_a_log),
     };

@@ -511,7 +511,7 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* Transferring leadership (src/consensus/leading/transfer.h). Guessed. */
 #define QO_TRANSFER_FOLLOW_MS 3000u /* For the target to catch up. */
 #define QO_TRANSFER_HOLD_MS 500u    /* Once it has caught up, no entry is proposed for this time. */
-#define QO_TRANSFER_LOOK_MS 1000u   /* For a member to lead in the next term. */
+#define QO_TRANSFER_LOOK_MS 1000u   /* For an election, after two election timeouts. */
 
 /* Members that should not lead (src/consensus/leading/fitness.h). Guessed. */
 #define QO_FITNESS_TELL_MS 250u     /* Between evaluations, and notes to the others. */

@@ -5,5 +5,6 @@ foreach(name data programs)
     set_tests_properties(compat/${name} PROPERTIES LABELS integration RESOURCE_LOCK compat COST 100
         TIMEOUT 1800 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 endforeach()
-# It copies the packages of the Node.js client.
-set_tests_properties(compat/programs PROPERTIES FIXTURES_REQUIRED node)
+# It copies the packages of the Node.js client. It runs alone, because it runs each command once, with
+# time limits that other load would exceed.
+set_tests_properties(compat/programs PROPERTIES FIXTURES_REQUIRED node RUN_SERIAL TRUE)

@@ -445,13 +445,38 @@ class Orders(Files):
         table = ('id,state,customer,parcel\n"v-1\u00a0",NEW,a,\n\u200bv-2,NEW,a,\nv-3,NEW,"a\u00a0",\n'
                  "v-4,NEW,2001.0,\nv-5,NEW,a,3.40434E+17\nv-6,NEW,a\u00a0b,2.0\n")
         sums, err = self.load(1, table, "-m", "shop")
-        self.assertEqual((sums["imported"], sums["refused"]), (1, 5))
+        self.assertEqual((sums["imported"], sums["refused"]), (2, 4))
         for part in ("line 2: the id ends with a no-break space (U+00A0); remove it",
                      "line 3: the id begins with a zero width space",
                      "line 4: the value of `customer` ends with a no-break space",
-                     "line 5: a program has changed the value of `customer` to '2001.0'",
+                     "Column 'customer' has the string '2001.0' in line 5, which is not changed",
                      "line 6: a spreadsheet has shortened the value of `parcel` to '3.40434E+17'"):
             self.assertIn(part, err)
+
+    def test_customers_that_differ_only_in_zeros_are_rejected(self):
+        table = ("id,state,customer,parcel\nz-1,NEW,000123,07\nz-2,NEW,123,1\nz-3,NEW,2001.0,2\n"
+                 "z-4,NEW,2001,3\nz-5,NEW,123,4\nz-6,NEW,007,5\nz-7,NEW,007,6\nz-8,NEW,2.0,7\n")
+        sums, err = self.load(1, table, "-m", "shop")
+        self.assertEqual((sums["imported"], sums["refused"]), (3, 5))
+        for line, lines in ((2, "2 and 3"), (3, "2 and 3"), (4, "4 and 5"), (5, "4 and 5"), (6, "2 and 3")):
+            self.assertIn(f"line {line}: the values of `customer` in lines {lines} differ only in their zeros", err)
+        self.assertEqual(self.order("z-8")["attributes"]["customer"], "2.0")
+        rows = [{"id": f"z-{name}", "state": "NEW", "customer": name} for name in ("09", "9", "9.0x")]
+        self.assertEqual(self.load(0, json.dumps(rows), "-m", "shop")[0]["imported"], 3)
+
+    def test_export_with_values_that_look_damaged_is_imported_unchanged(self):
+        self.ctl(0, "machine", "put", "-", text=SHOP.replace("machine: shop", "machine: odd").encode())
+        values = ("8.0", "8", "0008", "1E+10", "'1E+10", "odd\u00a0")
+        for value in values:
+            self.ctl(0, "order", "create", value, "odd", "-a", f"customer:={json.dumps(value)}")
+        for words in ((), ("-o", "json"), ("-o", "jsonl")):
+            sums, err = self.load(0, self.ctl(0, "order", "export", "odd", *words)[0])
+            self.assertEqual((sums["there_already"], err), (len(values), ""))
+        # A number that a spreadsheet has shortened is still rejected, also from a file of refused rows.
+        table = self.ctl(0, "order", "export", "odd")[0].replace(",0008,", ',"1,23457E+12",')
+        refused = self.cluster.directory / "shortened.csv"
+        self.assertIn("has shortened", self.load(1, table, "--refused", refused)[1])
+        self.assertIn("has shortened", self.load(1, refused.read_bytes())[1])
 
     def test_file_moves_existing_orders(self):
         refused = self.cluster.directory / "shipments.csv"

@@ -14,37 +14,6 @@
 
 /* -- Ids --------------------------------------------------------------------------------------- */
 
-/* Returns whether a spreadsheet has shortened a long number, as in 1,23457E+12. The missing digits
- * are lost. */
-static bool
-is_shortened(struct bytes text)
-{
-    static const char digits[] = "0123456789";
-    char copy[32] = "";
-    if (text.size < sizeof copy) {
-        memcpy(copy, text.data, text.size);
-    }
-    size_t size = strspn(copy, digits) == 1 ? 1 : 0;
-    if (size > 0 && (copy[size] == '.' || copy[size] == ',')) {
-        size += 1 + strspn(copy + size + 1, digits);
-    }
-    bool has_power = size > 0 && (copy[size] == 'E' || copy[size] == 'e') && copy[size + 1] == '+';
-    size_t power = has_power ? strspn(copy + size + 2, digits) : 0;
-    return power >= 2 && size + 2 + power == text.size;
-}
-
-/* Returns whether the text is an integer to which a program has added a decimal, as in 2001.0. */
-static bool
-is_changed_number(struct bytes text)
-{
-    size_t digits = 0;
-    while (digits < text.size && text.data[digits] >= '0' && text.data[digits] <= '9') {
-        digits++;
-    }
-    return digits > 0 &&
-           bytes_equal(bytes_make(text.data + digits, text.size - digits), bytes_text(".0"));
-}
-
 /* Finds a no-break space or an invisible character at the beginning or the end of the text. */
 static bool
 find_hidden_end(struct bytes text, struct source_odd *odd_out)
@@ -67,36 +36,59 @@ reject_shortened(struct record *record, const char *word, struct bytes text)
                         word, BYTES_FORMAT(text));
 }
 
-void
-records_check_id(struct record *record, const char *word, struct bytes text)
+static void
+reject_hidden_end(struct record *record, const char *word, struct bytes text)
 {
     struct source_odd odd;
-    if (is_shortened(text)) {
-        reject_shortened(record, word, text);
-    } else if (is_changed_number(text)) {
-        (void)record_reject(record,
-                            "a program has changed the %s to '%.*s'; write it without the decimal",
-                            word, BYTES_FORMAT(text));
-    } else if (find_hidden_end(text, &odd)) {
+    if (find_hidden_end(text, &odd)) {
         (void)record_reject(record, "the %s %s with %s; remove it", word,
                             odd.at == 0 ? "begins" : "ends", odd.what);
     }
 }
 
+void
+records_check_id(const struct records *records, struct record *record, struct bytes text)
+{
+    const char *word = records->columns.id_name;
+    if (value_is_shortened(text)) {
+        reject_shortened(record, word, text);
+    } else if (records->is_export) {
+        return;
+    } else if (survey_has_added_decimal(text)) {
+        (void)record_reject(record,
+                            "a program has changed the %s to '%.*s'; write it without the decimal",
+                            word, BYTES_FORMAT(text));
+    } else {
+        reject_hidden_end(record, word, text);
+    }
+}
+
 /* Checks the cell of a string. Orders are found by indexed and unique attributes, so their values
- * are checked like ids. Any other string can be a long number too, such as that of a parcel. */
+ * are checked like ids, except that `2.0` is valid: it may be a version or a size. Any other string
+ * can be a long number too, such as that of a parcel. */
 static void
-check_string_cell(const struct machine *machine, struct record *record, uint16_t attribute,
+check_string_cell(const struct records *records, struct record *record, uint32_t column,
                   struct bytes cell)
 {
+    uint16_t attribute = (uint16_t)records->contents[column];
+    uint64_t lines[2];
     char word[QO_NAME_MAX + sizeof "value of ``"];
     (void)snprintf(word, sizeof word, "value of `%.*s`",
-                   BYTES_FORMAT(machine_attribute_name(machine, attribute)));
-    if (machine_attribute_indexed(machine, attribute) ||
-        machine_attribute_unique(machine, attribute)) {
-        records_check_id(record, word, cell);
-    } else if (is_shortened(cell)) {
+                   BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
+    if (value_is_shortened(cell)) {
         reject_shortened(record, word, cell);
+    }
+    if (records->is_export || !survey_is_key(records->machine, attribute)) {
+        return;
+    }
+    reject_hidden_end(record, word, cell);
+    if (records->survey != NULL && survey_similar_value(records->survey, column, cell, lines)) {
+        (void)record_reject(record,
+                            "the values of `%.*s` in lines %llu and %llu differ only in their "
+                            "zeros; write each value always in the same way, or use a JSON file if "
+                            "they are different values",
+                            BYTES_FORMAT(machine_attribute_name(records->machine, attribute)),
+                            (unsigned long long)lines[0], (unsigned long long)lines[1]);
     }
 }
 
@@ -275,7 +267,7 @@ records_read_cell(const struct records *records, struct record *record, uint32_t
         return;
     }
     if (machine_attribute_type(records->machine, attribute) == MACHINE_STRING) {
-        check_string_cell(records->machine, record, attribute, cell);
+        check_string_cell(records, record, column, cell);
     }
     json_t *value = NULL;
     if (records->survey != NULL && is_number_attribute(records, attribute)) {

@@ -159,8 +159,6 @@ set_id(const struct records *records, struct record *record, struct bytes text)
         (void)record_reject(record, "the %s %s", word, why);
     } else if (text.size > QO_ID_MAX) {
         (void)record_reject(record, "the %s is longer than %u bytes", word, QO_ID_MAX);
-    } else {
-        records_check_id(record, word, text);
     }
 }
 
@@ -203,6 +201,9 @@ read_row(const struct records *records, struct record *record, const struct csv_
         } else {
             records_read_cell(records, record, i, cell);
         }
+        if (content == COLUMN_ID) {
+            records_check_id(records, record, cell);
+        }
     }
     if (row->problem != NULL) {
         (void)record_reject(record, "%s", row->problem);
@@ -241,6 +242,9 @@ read_record_key(const struct records *records, struct record *record, const char
                             columns_zeros_of_key(&records->columns, key));
     } else if (json_is_string(value)) {
         set_field(records, record, content, bytes_text(json_string_value(value)));
+        if (content == COLUMN_ID && !records->is_export) {
+            records_check_id(records, record, bytes_text(json_string_value(value)));
+        }
     } else if (json_is_integer(value) && (content == COLUMN_CREATED || content == COLUMN_ENTERED)) {
         int64_t us = 0;
         char why[TIME_WHY_SIZE];
@@ -328,7 +332,7 @@ reject_doubtful_id(const struct records *records, struct record *record)
                             "order '%s' appears in lines %llu and %llu; move these rows together, "
                             "or delete one of them",
                             record->id, (unsigned long long)lines[0], (unsigned long long)lines[1]);
-    } else if (survey_similar(survey, record->id, lines)) {
+    } else if (!records->is_export && survey_similar(survey, record->id, lines)) {
         (void)record_reject(record,
                             "the %ss in lines %llu and %llu differ only in their zeros; write each "
                             "%s always in the same way",
@@ -367,6 +371,8 @@ read_next(struct records *records, struct record *record_out)
     if (records->csv != NULL) {
         read_row(records, record_out, &row);
     } else {
+        records->is_export = json_object_get(item.value, "machine_version") != NULL &&
+                             json_object_get(item.value, "seq") != NULL;
         read_object(records, record_out, &item);
     }
     return true;

@@ -34,15 +34,18 @@ struct records {
     struct survey *items_survey;    /* Of a JSON file; NULL if `columns_are_fixed`. */
     struct record next;             /* The first row of the next order, if `has_next`. */
     bool has_next;
+    /* `order export` has written the table, or the present JSON object. Its ids and strings are
+     * those of a cluster, so they are valid even if they look damaged. */
+    bool is_export;
 };
 
 /* The state for records without a state; NULL if the options name none. */
 const char *records_default_state(const struct record_options *options);
 /* Appends text of the file and `rest` as one word for a shell: people copy it to a command line. */
 void records_put_word(struct buf *out, struct bytes text, const char *rest);
-/* Rejects the record if a program has damaged the id, so that it would not match the real one.
- * `word` names the id in the message. */
-void records_check_id(struct record *record, const char *word, struct bytes text);
+/* Rejects the record if a program has damaged the id, so that it would not match the real one. For
+ * a table, `text` is the cell with the apostrophe of value_for_sheet(). */
+void records_check_id(const struct records *records, struct record *record, struct bytes text);
 /* Both set an attribute of the record, or its problem. `zeros` is that of a factor such as *100. */
 void records_read_cell(const struct records *records, struct record *record, uint32_t column,
                        struct bytes cell);

@@ -10,7 +10,7 @@
 #include "tools/values.h"
 
 /* Appends a cell as it was read, but protects text that a spreadsheet would run as a formula.
- * Numbers need no protection. */
+ * Numbers need no protection. An apostrophe would make a shortened number valid. */
 static void
 put_cell(const struct records *records, struct buf *out, const char *text, size_t size)
 {
@@ -18,7 +18,7 @@ put_cell(const struct records *records, struct buf *out, const char *text, size_
     struct bytes cell = {(const uint8_t *)text, size};
     double number = 0;
     char why[VALUE_WHY_SIZE];
-    if (size > 0 && !value_read_number(cell, &number, why)) {
+    if (size > 0 && !value_read_number(cell, &number, why) && !value_is_shortened(cell)) {
         value_for_sheet(&harmless, value_from_sheet(cell));
         cell = buf_bytes(&harmless);
     }

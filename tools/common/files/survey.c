@@ -157,6 +157,85 @@ survey_similar(const struct survey *survey, const char *id, uint64_t lines_out[2
     return lines_out[1] != 0;
 }
 
+/* -- Keys ------------------------------------------------------------------------------------ */
+
+enum { COLUMN_KEY_SIZE = sizeof "4294967295/" + QO_ID_MAX };
+
+bool
+survey_is_key(const struct machine *machine, int32_t content)
+{
+    return content >= 0 && machine_attribute_type(machine, (uint16_t)content) == MACHINE_STRING &&
+           (machine_attribute_indexed(machine, (uint16_t)content) ||
+            machine_attribute_unique(machine, (uint16_t)content));
+}
+
+static size_t
+count_digits(struct bytes text)
+{
+    size_t digits = 0;
+    while (digits < text.size && text.data[digits] >= '0' && text.data[digits] <= '9') {
+        digits++;
+    }
+    return digits;
+}
+
+bool
+survey_has_added_decimal(struct bytes text)
+{
+    size_t digits = count_digits(text);
+    return digits > 0 &&
+           bytes_equal(bytes_make(text.data + digits, text.size - digits), bytes_text(".0"));
+}
+
+/* Writes the form of a cell, after the number of its column. Returns false if the cell is not a
+ * number, so that no other cell can have the same form. */
+static bool
+make_value_form(uint32_t column, struct bytes cell, char out[COLUMN_KEY_SIZE])
+{
+    char text[QO_ID_MAX + 1];
+    struct buf form = {0};
+    if (cell.size == 0 || cell.size > QO_ID_MAX ||
+        (count_digits(cell) < cell.size && !survey_has_added_decimal(cell))) {
+        return false;
+    }
+    (void)snprintf(text, sizeof text, "%.*s", BYTES_FORMAT(cell));
+    (void)snprintf(out, COLUMN_KEY_SIZE, "%u/%s", column, survey_form(text, &form));
+    buf_free(&form);
+    return true;
+}
+
+static void
+observe_value(struct survey *survey, uint32_t column, struct bytes cell, uint64_t line)
+{
+    char value[COLUMN_KEY_SIZE], form[COLUMN_KEY_SIZE];
+    if (!make_value_form(column, cell, form)) {
+        return;
+    }
+    (void)snprintf(value, sizeof value, "%u/%.*s", column, BYTES_FORMAT(cell));
+    if (seen_add(&survey->values, value, line) == 0 &&
+        seen_add(&survey->value_forms, form, line) != 0) {
+        (void)seen_add(&survey->similar_values, form, line);
+    }
+    struct survey_decimals *added = &survey->added_decimals[column];
+    if (added->line == 0 && survey_has_added_decimal(cell)) {
+        added->line = line;
+        (void)snprintf(added->text, sizeof added->text, "%.*s", BYTES_FORMAT(cell));
+    }
+}
+
+bool
+survey_similar_value(const struct survey *survey, uint32_t column, struct bytes cell,
+                     uint64_t lines_out[2])
+{
+    char form[COLUMN_KEY_SIZE];
+    if (survey->similar_values.count == 0 || !make_value_form(column, cell, form)) {
+        return false;
+    }
+    lines_out[0] = seen_find(&survey->value_forms, form);
+    lines_out[1] = seen_find(&survey->similar_values, form);
+    return lines_out[1] != 0;
+}
+
 /* -- The table ------------------------------------------------------------------------------- */
 
 void
@@ -183,6 +262,8 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
         for (uint32_t i = 0; i < columns; i++) {
             if (contents[i] == COLUMN_ID) {
                 observe_id(survey, value_from_sheet(row.cells[i]), row.line, &last, &form);
+            } else if (survey_is_key(machine, contents[i])) {
+                observe_value(survey, i, row.cells[i], row.line);
             } else if (is_number_column(machine, contents[i])) {
                 struct bytes cell = value_half_width(value_from_sheet(row.cells[i]), &narrow);
                 amount_observe(&survey->style, cell);
@@ -251,4 +332,7 @@ survey_free(struct survey *survey)
     seen_free(&survey->forms);
     seen_free(&survey->apart);
     seen_free(&survey->similar);
+    seen_free(&survey->values);
+    seen_free(&survey->value_forms);
+    seen_free(&survey->similar_values);
 }

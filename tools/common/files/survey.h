@@ -6,11 +6,12 @@
  *     column is for whole numbers such as cents, all cells of the column are rejected: next to
  *     19.99, the cell 20 means 20.00 and not 20 cents.
  *   - Ids: finds orders with several rows that do not follow each other, and ids that differ only
- *     in how a program has written them, such as 000123 and 123.
+ *     in how a program has written them, such as 000123 and 123. Compares the values of
+ *     *keys* in the same way: these are the indexed and unique strings.
  *   - Rows that are not orders: finds a row of units below the header, and a row of totals at the
  *     end.
  *
- * Thread: main. Memory: about 150 bytes for each order.
+ * Thread: main. Memory: about 150 bytes for each order, and for each number in the column of a key.
  */
 #ifndef TOOLS_FILES_SURVEY_H
 #define TOOLS_FILES_SURVEY_H
@@ -24,7 +25,7 @@
 
 enum { SURVEY_SHOWN_MAX = 24 };
 
-/* A cell with decimals in a column of whole numbers. */
+/* A cell with decimals in a column of whole numbers, or of a key. */
 struct survey_decimals {
     uint64_t line; /* 0: none. */
     char text[SURVEY_SHOWN_MAX + 1];
@@ -40,6 +41,10 @@ struct survey {
     struct seen ids, forms;
     /* Ids whose rows do not follow each other, and forms that several ids have. */
     struct seen apart, similar;
+    /* Like `ids`, `forms` and `similar`, for the numbers in the columns of keys. */
+    struct seen values, value_forms, similar_values;
+    struct survey_decimals
+        added_decimals[CSV_COLUMNS_MAX]; /* By column of a key: its first 2001.0. */
 };
 
 /* Reads all rows of `csv`. `contents` says what each column contains: the index of an attribute, or
@@ -61,6 +66,14 @@ bool survey_apart(const struct survey *survey, const char *id, uint64_t lines_ou
 /* If another id has the same form (survey_form()), returns true with the lines of the first two ids
  * that have it. */
 bool survey_similar(const struct survey *survey, const char *id, uint64_t lines_out[2]);
+/* The same for a cell in the column of a key. */
+bool survey_similar_value(const struct survey *survey, uint32_t column, struct bytes cell,
+                          uint64_t lines_out[2]);
+/* Returns whether the content of a column is a key. */
+bool survey_is_key(const struct machine *machine, int32_t content);
+/* Returns whether the text is an integer to which a program may have added a decimal, as in 2001.0.
+ */
+bool survey_has_added_decimal(struct bytes text);
 
 /* Returns the id without differences that spreadsheets and scripts cause: `000123` and `123.0` are
  * `123`. The result is in `out`. */

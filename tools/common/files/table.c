@@ -165,12 +165,45 @@ has_id_and_state(const struct records *records)
     return false;
 }
 
+/* Returns whether the table has the columns that `order export` writes. */
+static bool
+has_export_columns(const struct records *records)
+{
+    static const char *const first[] = {"id", "machine", "state"};
+    uint32_t matches = 0;
+    for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
+        struct bytes title = csv_title(records->csv, i);
+        bool is_match = i < 3 ? bytes_equal(title, bytes_text(first[i]))
+                              : bytes_equal(title, bytes_text("created_at")) ||
+                                    bytes_equal(title, bytes_text("entered_at"));
+        matches += is_match ? 1 : 0;
+    }
+    return matches == 5;
+}
+
+/* Warns about values such as 2001.0 in the columns by which orders are found. */
+static void
+report_added_decimals(const struct records *records)
+{
+    for (uint32_t i = 0; i < csv_columns_count(records->csv) && !records->is_export; i++) {
+        const struct survey_decimals *found = &records->survey->added_decimals[i];
+        if (found->line != 0) {
+            fprintf(stderr,
+                    "Column '%.*s' has the string '%s' in line %llu, which is not changed. If a "
+                    "program has added the decimal, remove it from the whole column.\n",
+                    BYTES_FORMAT(csv_title(records->csv, i)), found->text,
+                    (unsigned long long)found->line);
+        }
+    }
+}
+
 /* Reads the whole table for the survey, then opens it again at its first row. */
 static bool
 survey_table(struct records *records)
 {
     records->survey = mem_zalloc(sizeof *records->survey);
     survey_read(records->survey, records->csv, records->machine, records->contents);
+    report_added_decimals(records);
     char mark = records->options->decimal_mark;
     if (mark != '\0') {
         records->survey->style =
@@ -193,5 +226,6 @@ records_open_table(struct records *records)
         return EXIT_USAGE;
     }
     report_ignored_columns(records);
+    records->is_export = has_export_columns(records);
     return survey_table(records) ? EXIT_OK : EXIT_ERROR;
 }

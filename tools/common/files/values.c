@@ -358,8 +358,26 @@ begins_formula(struct bytes text)
     return false;
 }
 
+bool
+value_is_shortened(struct bytes text)
+{
+    static const char digits[] = "0123456789";
+    char copy[32] = "";
+    if (text.size > 0 && text.size < sizeof copy) {
+        memcpy(copy, text.data, text.size);
+    }
+    size_t size = strspn(copy, digits) == 1 ? 1 : 0;
+    if (size > 0 && (copy[size] == '.' || copy[size] == ',')) {
+        size += 1 + strspn(copy + size + 1, digits);
+    }
+    bool has_power = size > 0 && (copy[size] == 'E' || copy[size] == 'e') && copy[size + 1] == '+';
+    size_t power = has_power ? strspn(copy + size + 2, digits) : 0;
+    return power >= 2 && size + 2 + power == text.size;
+}
+
 /* Returns whether value_for_sheet() adds an apostrophe to the text. It does so if the text without
- * the apostrophes at its beginning is empty or begins like a formula. */
+ * the apostrophes at its beginning is empty, begins like a formula, or looks like a shortened
+ * number. */
 static bool
 needs_apostrophe(struct bytes text)
 {
@@ -367,7 +385,11 @@ needs_apostrophe(struct bytes text)
     while (at < text.size && text.data[at] == '\'') {
         at++;
     }
-    return at == text.size || begins_formula(bytes_make(text.data + at, text.size - at));
+    if (at == text.size) {
+        return true;
+    }
+    struct bytes rest = bytes_make(text.data + at, text.size - at);
+    return begins_formula(rest) || value_is_shortened(rest);
 }
 
 void

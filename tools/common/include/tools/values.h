@@ -37,12 +37,16 @@ bool value_read_boolean(struct bytes text, bool *boolean_out, char why[VALUE_WHY
 bool value_read_time(struct bytes text, int64_t *us_out, char why[VALUE_WHY_SIZE]);
 bool value_time_of(int64_t number, int64_t *us_out, char why[VALUE_WHY_SIZE]);
 
+/* Returns whether a spreadsheet has shortened a long number, as in 1,23457E+12. The missing digits
+ * are lost. */
+bool value_is_shortened(struct bytes text);
+
 /*
  * Appends a value to a table that people may open in a spreadsheet. The text gets an apostrophe in
  * front if a spreadsheet would run it as a formula (= + - @, also in full width, or a line break or
  * tab), or if it already has such an apostrophe. An empty string gets one too, because an empty
- * cell means that there is no value. value_from_sheet() removes this apostrophe and changes no
- * other text.
+ * cell means that there is no value. So does a text that only looks like a shortened number.
+ * value_from_sheet() removes this apostrophe and changes no other text.
  */
 void value_for_sheet(struct buf *out, struct bytes text);
 struct bytes value_from_sheet(struct bytes cell);

@@ -7,7 +7,8 @@ add_library(qo_ctl STATIC
     cluster/view.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
-    files/capacities.c files/export.c files/import.c files/refused.c files/send.c
+    files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
+    files/needs.c files/refused.c files/replays.c files/send.c files/writes.c
     machines/cache.c machines/check.c machines/definitions.c machines/flow.c
     machines/flow_run.c machines/kept.c machines/machines.c machines/test.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c

@@ -1,13 +1,16 @@
 #!/usr/bin/python3
 """
 Goal: `resource put FILE` sets the stock of a shop from a file. The same file can be sent again, and
-rejected rows change nothing.
-Method: send small tables and JSON files to a node with quorderctl, and compare the resources.
+rejected rows change nothing. A dry run of `order import` or `order send` predicts the real run, also
+if orders compete for stock and unique values.
+Method: send small tables and JSON files to a node with quorderctl, and compare the resources. Send
+each file of orders twice, first as a dry run, and compare the two reports.
 """
 
 import json
 import os
 import pathlib
+import random
 import subprocess
 import tempfile
 
@@ -23,6 +26,48 @@ attributes: {goods: {type: counts}, tray: {type: string, required: true}}
 resources: {stock: goods, tray: tray}
 states: {OPEN: {holds: [stock, tray]}, DONE: {final: true}}
 events: {ship: {from: OPEN, to: DONE, spends: [stock]}}
+"""
+TRIP = """
+machine: trip
+version: 1
+initial: NEW
+attributes:
+  code:  {type: string, unique: true}
+  rank:  {type: integer, unique: true}
+  food:  {type: counts}
+  seats: {type: list}
+  bus:   {type: string}
+  card:  {type: string}
+  extra: {type: list}
+resources: {food: food, seat: seats, bus: bus}
+states:
+  NEW:    {holds: [food, seat]}
+  BOOKED: {holds: [food, seat, bus]}
+  DONE:   {final: true}
+  BACK:   {final: true}
+events:
+  book: {from: NEW, to: BOOKED, accepts: [bus, code], then: [{order: card, event: pay}]}
+  undo: {from: BOOKED, to: NEW, accepts: [bus, code]}
+  end:  {from: BOOKED, to: DONE, spends: [food]}
+  back: {from: NEW, to: BACK, supplies: {food: food}}
+"""
+CARD = """
+machine: card
+version: 1
+initial: OPEN
+attributes: {left: {type: integer, required: true, min: 0}, bill: {type: string}}
+states: {OPEN: {}, OVER: {final: true}}
+events:
+  pay: {from: OPEN, set: {left: left - 1}, then: [{create: bill, id: bill}]}
+  new: {from: OPEN, set: {bill: nil}}
+  end: {from: OPEN, to: OVER}
+"""
+BILL = """
+machine: bill
+version: 1
+initial: DUE
+states: {DUE: {timeout: {after: 1d, event: pay}}, PAID: {final: true}}
+events: {pay: {from: DUE, to: PAID}}
 """
 
 
@@ -127,6 +172,136 @@ class Stock(quorder.Test):
         self.assertIn("for example with --map SKU=name", err)
         _, err = self.ctl(1, "resource", "put", "-", "--kind", "stock", text="name,capacity\na,1.5\n")
         self.assertIn("has decimals (1.5 in line 2), but `capacity` is a whole number.", err)
+
+
+class DryRuns(quorder.Test):
+    nodes = 1
+    machines = (TRIP, CARD, BILL)
+
+    def setUp(self):
+        self.client = self.cluster.client(self.rng)
+        self.addCleanup(self.client.close)
+
+    def run_file(self, command, rows, *words, **variables):
+        """Returns the exit status, the counts, the reason by id, and standard error."""
+        refused = self.cluster.directory / "refused.jsonl"
+        environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(self.cluster.addresses()), **variables)
+        done = subprocess.run([CTL, "order", command, "-", "-o", "json", "--refused", refused, *words],
+                              env=environment, input="".join(json.dumps(row) + "\n" for row in rows),
+                              capture_output=True, timeout=quorder.HANG, check=False, text=True)
+        self.assertIn(done.returncode, (0, 1), done.stderr)
+        self.assertNotRegex(done.stderr, quorder.FAULTS)
+        sums = json.loads(done.stdout)
+        del sums["dry_run"]
+        reasons = [json.loads(line) for line in refused.read_text().splitlines()]
+        return done.returncode, sums, [(row["id"], row["refused_because"]) for row in reasons], done.stderr
+
+    def compare(self, command, rows, *words, machine="trip"):
+        """Checks that a dry run writes nothing and predicts the real run. Returns counts and reasons."""
+        words = ("-m", machine, *words)
+        before = self.client.call("cluster.status")["digest"]["value"]
+        predicted = self.run_file(command, rows, *words, "--dry-run")
+        self.assertEqual(self.client.call("cluster.status")["digest"]["value"], before)
+        real = self.run_file(command, rows, *words)
+        for part, real_part in zip(predicted, real):
+            self.assertEqual(part, real_part)
+        return real[1], dict(real[2])
+
+    def create(self, order, machine="trip", **attributes):
+        self.client.call("order.create", id=order, machine=machine, attributes=attributes)
+
+    def put(self, kind, name, capacity):
+        self.client.call("resource.put", kind=kind, name=name, capacity=capacity)
+
+    def test_placed_orders_compete_with_the_cluster_and_with_earlier_rows(self):
+        self.put("food", "*", 2)
+        self.put("food", "soup", 5)
+        self.put("bus", "big", 2)
+        self.create("old", code="taken", rank=1, food={"soup": 2, "tea": 2}, seats=["a1"])
+        self.put("food", "tea", 1)
+        rows = {"p-1": {"code": "taken"}, "p-2": {"code": "taken", "state": "DONE"}, "p-3": {"rank": 1},
+                "p-4": {"code": "new", "food": {"soup": 4}}, "p-5": {"code": "new", "food": {"soup": 3}},
+                "p-6": {"code": "new"}, "p-7": {"food": {"soup": 1}}, "p-8": {"food": {"tea": 1}},
+                "p-9": {"food": {"jam": 2}}, "p-10": {"food": {"jam": 1}},
+                "p-11": {"seats": ["a2", "a1"]}, "p-12": {"seats": ["a2", "a3"]}, "p-13": {"seats": ["a3"]},
+                "p-14": {"state": "BOOKED", "bus": "big"}, "p-15": {"state": "BOOKED", "bus": "big"},
+                "p-16": {"state": "BOOKED", "bus": "big"}, "p-17": {"bus": "big"}, "old": {},
+                "p-18": {"created_at": "1969-01-01"}, "p-19": {"extra": json.loads("[" * 16 + "]" * 16)}}
+        rows = [{"id": name, "state": "NEW", **row} for name, row in rows.items()]
+        sums, reasons = self.compare("import", rows)
+        self.assertEqual(list(reasons), [f"p-{n}" for n in (1, 3, 4, 6, 7, 8, 10, 11, 13, 16)] + ["old", "p-18"])
+        self.assertIn("p-5", reasons["p-6"])
+        self.assertIn("old", reasons["p-11"])
+        self.assertEqual(self.compare("import", rows)[0]["there_already"], sums["imported"])
+
+    def test_orders_that_have_changed_since_their_import(self):
+        for prefix, words in (("m", ()), ("n", ("--events",))):
+            rows = [{"id": f"{prefix}-{n}", "state": "BOOKED", "created_at": "2024-01-01"} for n in range(4)]
+            rows[3]["entered_at"] = "2024-01-02"
+            self.compare("import", rows, *words)
+            for row in rows:
+                self.client.call("order.transition", id=row["id"], event="end")
+            rows[1]["created_at"] = "2024-02-02"
+            rows[2]["rank"] = 77
+            sums, reasons = self.compare("import", rows, *words)
+            self.assertEqual((sums["there_already"], list(reasons)), (2, [f"{prefix}-1", f"{prefix}-2"]))
+        self.assertEqual(self.compare("import", rows)[0]["refused"], 4)
+
+    def test_unique_values_of_other_versions(self):
+        for version in (3, 4):
+            source = TRIP.replace("machine: trip", "machine: tour").replace("version: 1", f"version: {version}")
+            self.client.call("machine.put", source=source)
+            self.create(f"v-{version}", "tour", code=f"v{version}", seats=[f"v{version}"])
+        rows = [{"id": f"w-{n}", "state": "NEW", "code": f"v{n}"} for n in (3, 4, 5)]
+        self.assertEqual(list(self.compare("import", rows, machine="tour")[1]), ["w-3", "w-4"])
+
+    def test_effects_on_other_orders(self):
+        self.create("empty", "card", left=0)
+        self.create("used", "card", left=2)
+        for event in ("pay", "new"):
+            self.client.call("order.transition", id="used", event=event)
+        cards = ("empty", "missing", "used", "used")
+        rows = [{"id": f"e-{n}", "state": "BOOKED", "card": card} for n, card in enumerate(cards)]
+        self.assertEqual(list(self.compare("import", rows, "--events")[1]), ["e-0", "e-1", "e-3"])
+
+    def test_sent_rows_see_the_rows_before_them(self):
+        self.create("s-1", code="s")
+        self.create("s-2")
+        self.client.call("order.transition", id="s-1", event="book", attributes={"bus": "s"})
+        rows = [{"id": "s-2", "state": "BOOKED", "bus": "s"}, {"id": "s-1", "state": "DONE"},
+                {"id": "s-2", "state": "BOOKED", "bus": "s", "code": "s"}, {"id": "s-2", "state": "DONE"},
+                {"id": "s-2", "state": "DONE"}]
+        self.assertEqual(self.compare("send", rows)[0], {"rows": 5, "moved": 3, "unchanged": 1, "refused": 1})
+
+    def test_files_that_are_longer_than_one_batch_of_reads(self):
+        rng = random.Random(1)
+        for n in range(40):
+            self.put("food", f"r{n}", 30)
+
+        def pick(count):
+            return f"r{rng.randrange(count)}"
+
+        for prefix, words in (("a", ()), ("b", ("--events",))):
+            rows = [{"id": f"{prefix}-{n}", "state": rng.choice(("NEW", "BOOKED", "DONE", "BACK")),
+                     "code": pick(1500), "food": {pick(40): rng.randint(1, 5), pick(40): 1},
+                     "seats": [pick(1500), "s" + pick(1500)], "bus": pick(600)} for n in range(700)]
+            sums, _ = self.compare("import", rows, *words)
+            self.assertGreater(min(sums["imported"], sums["refused"]), 50)
+        rows = [{"id": f"a-{rng.randrange(700)}", "state": rng.choice(("NEW", "BOOKED", "DONE", "BACK"))}
+                for _ in range(1500)]
+        for row in rows:
+            row.update({"bus": pick(600), "code": pick(1500)} if row["state"] == "BOOKED" else {})
+        self.assertGreater(self.compare("send", rows)[0]["moved"], 50)
+
+    def test_gaps_of_the_prediction_are_reported(self):
+        rows = [{"id": "g-1", "state": "DUE", "created_at": "2024-01-01"}]
+        words = ("-m", "bill", "--dry-run")
+        self.assertEqual(self.run_file("import", rows, *words)[3], "")
+        self.assertIn("Not predicted: timeouts", self.run_file("import", rows, *words, "--events")[3])
+        status, sums, _, err = self.run_file("import", rows, *words, TMPDIR=str(self.cluster.directory / "no"))
+        self.assertEqual((status, sums["imported"]), (0, 1))
+        self.assertIn("Not predicted: unique values, resources and effects on other orders, because no "
+                      "temporary directory", err)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,8 @@
  * level 5, the request is an atomic batch of the events that lead to this state (tools/plan.h). The
  * request id is a hash of the order's content without its times, so the same file can be imported
  * again, for example after an interruption, without a second effect. Many requests are in flight at
- * a time; their results are reported in the order of the file's lines.
+ * a time; their results are reported in the order of the file's lines. A dry run gives the
+ * same operations to a forecast (forecast.h) instead of the cluster.
  *
  * Thread: main.
  */
@@ -22,9 +23,12 @@
 #include "common/level.h"
 #include "ctl.h"
 #include "failures.h"
+#include "files/forecast.h"
 #include "files/refused.h"
+#include "files/replays.h"
+#include "files/writes.h"
+#include "machines/cache.h"
 #include "orders/notes.h"
-#include "orders/operations.h"
 #include "output.h"
 #include "repeat.h"
 #include "tools/json.h"
@@ -47,7 +51,9 @@ struct transfer {
     bool replaces_created; /* The cluster keeps `since_us` instead of the time of creation. */
     struct pending pending;
     bool is_sent;
-    /* The cluster's order of the same id: whether it was read, exists, and is equal. */
+    json_t *write; /* In a dry run: the operations that would be sent (forecast.h). */
+    /* The cluster's order of the same id: whether it was read, exists, and is equal. In a dry
+     * run, an order is also equal if the same request has created it. */
     bool is_compared, exists, is_equal;
 };
 
@@ -58,6 +64,7 @@ struct import {
     struct records *records;
     struct plans plans;
     struct refused_rows refused;
+    struct forecast *forecast; /* NULL unless this is a dry run. */
 
     struct transfer transfers[IN_FLIGHT_MAX];
     /* Transfers are numbered. Those in flight have the numbers from `first` to `next` - 1. Transfer
@@ -178,7 +185,7 @@ request_deadline_ms(const struct import *import)
 }
 
 /* Sends the steps of a plan: the creation of the order, and the events that lead to its state. A
- * dry run does everything but send. */
+ * dry run stores them in `write` instead. */
 static void
 send_order(struct import *import, struct transfer *transfer, const struct plan *plan)
 {
@@ -194,10 +201,12 @@ send_order(struct import *import, struct transfer *transfer, const struct plan *
     make_request_id(import, record, request_id);
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        attributes[i] = plan_step_attributes(machine, step, record->attributes,
-                                             time_of_step(import, record, plan, i), why);
+        int64_t since_us = time_of_step(import, record, plan, i);
+        attributes[i] = plan_step_attributes(machine, step, record->attributes, since_us, why);
         if (attributes[i] == NULL) {
             (void)record_reject(record, "%s", why);
+        } else if (import->ctl->dry_run) {
+            writes_add_step(&transfer->write, machine, record, step, since_us);
         }
         operations[i] = (struct qo_operation){
             .method = QO_METHOD_CREATE, .id = record->id, .attributes = attributes[i]};
@@ -226,7 +235,7 @@ send_order(struct import *import, struct transfer *transfer, const struct plan *
     }
 }
 
-/* Places an order directly in its state. A dry run does everything but send. */
+/* Places an order directly in its state. A dry run stores the operation in `write` instead. */
 static void
 place_order(struct import *import, struct transfer *transfer)
 {
@@ -262,7 +271,9 @@ place_order(struct import *import, struct transfer *transfer)
     if (record->created_us != 0) {
         (void)qo_request_set_integer(request, "created_at", record->created_us);
     }
-    if (!import->ctl->dry_run) {
+    if (import->ctl->dry_run) {
+        transfer->write = writes_placement(machine, record, &step, transfer->since_us);
+    } else {
         send_request(import, transfer, request);
     }
     qo_request_free(request);
@@ -330,6 +341,50 @@ equals_order(const struct import *import, const struct record *record, const str
     return equal;
 }
 
+/* Like equals_order(), for an order that an effect has created during a dry run. Its times are
+ * those of the real run, so they differ from any times in the file. */
+static bool
+equals_forecast(const struct import *import, const struct record *record)
+{
+    const struct machine *machine = import->plans.machine;
+    json_t *order = forecast_order(import->forecast, record->id);
+    const char *name = NULL, *state = NULL;
+    bool equal = json_unpack(order, "{s:s,s:s}", "machine", &name, "state", &state) == 0 &&
+                 bytes_equal(bytes_text(name), machine_name(machine)) &&
+                 machine_state_find(machine, bytes_text(state)) == record->state &&
+                 json_equal(json_object_get(order, "attributes"), record->attributes) != 0 &&
+                 record->created_us == 0 && record->entered_us == 0;
+    json_decref(order);
+    return equal;
+}
+
+/* Reads what a dry run needs to decide transfers that were just compared. Returns an exit
+ * status. */
+static int
+prepare_tried(struct import *import, struct transfer **transfers, size_t count)
+{
+    struct replay replays[QO_IDS_MAX];
+    struct transfer *different[QO_IDS_MAX];
+    uint32_t different_count = 0;
+    json_t *writes = json_array();
+    for (size_t i = 0; i < count; i++) {
+        if (!transfers[i]->exists) {
+            (void)json_array_append(writes, transfers[i]->write);
+        } else if (!transfers[i]->is_equal) {
+            replays[different_count] = (struct replay){.write = transfers[i]->write};
+            make_request_id(import, &transfers[i]->record, replays[different_count].request_id);
+            different[different_count++] = transfers[i];
+        }
+    }
+    int status = replays_find(import->ctl, replays, different_count);
+    for (uint32_t i = 0; i < different_count; i++) {
+        different[i]->is_equal = replays[i].is_repeat;
+    }
+    status = status == EXIT_OK ? forecast_prepare(import->forecast, writes) : status;
+    json_decref(writes);
+    return status;
+}
+
 /* Compares the record of the first transfer with the cluster's order of the same id. To save
  * requests, also does this for all later transfers whose order exists already, or in a dry run for
  * all transfers. Returns false after an error. */
@@ -362,6 +417,9 @@ compare_existing(struct import *import)
         compared[i]->is_equal = equals_order(import, &compared[i]->record, &orders[i]);
     }
     qo_result_free(result);
+    if (import->status == EXIT_OK && import->ctl->dry_run) {
+        import->status = prepare_tried(import, compared, got);
+    }
     return import->status == EXIT_OK && got > 0;
 }
 
@@ -398,18 +456,6 @@ stop_import(struct import *import, const struct record *record, const struct qo_
     }
 }
 
-/* Rejects the record with the cluster's message. */
-static void
-reject_by_cluster(struct record *record, const struct qo_result *result)
-{
-    json_t *message = operations_shorten(qo_result_failure(result)->message);
-    const char *text = json_string_value(message);
-    size_t size = strlen(text);
-    (void)record_reject(record, "%.*s", (int)(size > 0 && text[size - 1] == '.' ? size - 1 : size),
-                        text);
-    json_decref(message);
-}
-
 /* Counts the order as existing, or rejects it if the cluster's order differs. */
 static void
 count_existing(struct import *import, struct transfer *transfer)
@@ -440,22 +486,33 @@ handle_result(struct import *import, struct transfer *transfer, const struct qo_
     } else if (outcome != QO_OUTCOME_REFUSED) {
         stop_import(import, &transfer->record, result);
     } else if (!has_existing_order(result)) {
-        reject_by_cluster(&transfer->record, result);
+        refused_set_reason(&transfer->record, qo_result_failure(result)->message);
     } else if (transfer->is_compared || compare_existing(import)) {
         count_existing(import, transfer);
     }
 }
 
-/* Counts an order that a dry run has accepted. */
+/* Counts or rejects an order of a dry run as the cluster would. */
 static void
 handle_tried(struct import *import, struct transfer *transfer)
 {
-    if (!transfer->is_compared && !compare_existing(import)) {
+    if (import->status != EXIT_OK || (!transfer->is_compared && !compare_existing(import))) {
         return;
     }
     if (transfer->exists) {
         count_existing(import, transfer);
-    } else {
+        return;
+    }
+    const struct prediction prediction = forecast_decide(import->forecast, transfer->write);
+    import->status = prediction.status;
+    if (prediction.code == QO_CODE_ALREADY_EXISTS) {
+        /* An effect has created the order, or an effect of this order would create an existing
+         * one. */
+        transfer->is_equal = equals_forecast(import, &transfer->record);
+        count_existing(import, transfer);
+    } else if (prediction.code != QO_CODE_OK) {
+        refused_set_reason(&transfer->record, prediction.message);
+    } else if (prediction.status == EXIT_OK) {
         count_imported(import, transfer);
     }
 }
@@ -476,6 +533,7 @@ finish_first(struct import *import)
         refused_add(&import->refused, &transfer->record);
     }
     qo_result_free(result);
+    json_decref(transfer->write);
     record_release(&transfer->record);
     *transfer = (struct transfer){.is_sent = false};
     import->first++;
@@ -623,6 +681,9 @@ int
 run_order_import(struct ctl *ctl)
 {
     struct import *import = mem_zalloc(sizeof *import);
+    if (ctl->dry_run) {
+        forecast_limit_log();
+    }
     import->ctl = ctl;
     import->options = (struct record_options){.program = "quorderctl",
                                               .path = ctl->arguments[0],
@@ -643,11 +704,15 @@ run_order_import(struct ctl *ctl)
         import->status = read_level(import);
     }
     if (import->status == EXIT_OK) {
+        import->forecast = ctl->dry_run ? forecast_open(ctl, import->level) : NULL;
         import_all(import);
         report_overdue(import);
         report_replaced_created(import);
         if (import->different > 0) {
             fprintf(stderr, "To move existing orders by this file, use `quorderctl order send`.\n");
+        }
+        if (ctl->dry_run) {
+            forecast_print_gaps(import->forecast);
         }
         print_sums(import);
     }
@@ -656,6 +721,7 @@ run_order_import(struct ctl *ctl)
     }
     int status =
         import->status == EXIT_OK && import->refused.count > 0 ? EXIT_ERROR : import->status;
+    forecast_close(import->forecast);
     plans_free(&import->plans);
     records_close(import->records);
     machine_cache_free(&import->cache);

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "orders/operations.h"
+
 enum { REPORTED_MAX = 10 }; /* The number of refused rows that are printed. */
 
 bool
@@ -30,9 +32,22 @@ refused_open(struct refused_rows *rows, const struct ctl *ctl, struct records *r
     }
     struct buf head = {0};
     records_put_head(records, &head);
-    (void)fwrite(head.data, 1, head.size, rows->file);
+    if (head.size > 0) { /* A JSON file has no head. */
+        (void)fwrite(head.data, 1, head.size, rows->file);
+    }
     buf_free(&head);
     return true;
+}
+
+void
+refused_set_reason(struct record *record, const char *message)
+{
+    json_t *shortened = operations_shorten(message);
+    const char *text = json_string_value(shortened);
+    size_t size = strlen(text);
+    (void)record_reject(record, "%.*s", (int)(size > 0 && text[size - 1] == '.' ? size - 1 : size),
+                        text);
+    json_decref(shortened);
 }
 
 void

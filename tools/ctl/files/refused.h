@@ -22,6 +22,8 @@ struct refused_rows {
  * prints it and returns false. */
 bool refused_open(struct refused_rows *rows, const struct ctl *ctl, struct records *records,
                   const char *path);
+/* Rejects a record with the message of the cluster's refusal. */
+void refused_set_reason(struct record *record, const char *message);
 /* Counts a refused row and writes it to the file. Prints the reason only for the first rows. */
 void refused_add(struct refused_rows *rows, const struct record *record);
 /* Closes the file of --refused. If it is incomplete, prints that and returns false. */

@@ -6,6 +6,7 @@
  * there from the order's present state, with the attributes of the row. An order that is in the
  * state already does not change, so the same file can be sent again, and a later file can repeat
  * its rows. Up to QO_IDS_MAX orders are read and moved at a time, never two rows of the same order.
+ * A dry run gives the events to a forecast (forecast.h) instead of the cluster.
  *
  * Thread: main.
  */
@@ -16,11 +17,12 @@
 #include "calls.h"
 #include "commands.h"
 #include "common/assert.h"
+#include "common/level.h"
 #include "ctl.h"
 #include "failures.h"
+#include "files/forecast.h"
 #include "files/refused.h"
 #include "machines/cache.h"
-#include "orders/operations.h"
 #include "output.h"
 #include "tools/json.h"
 #include "tools/plan.h"
@@ -39,35 +41,39 @@ struct sending {
     struct records *records;
     const struct machine *machine;
     struct refused_rows refused;
+    struct forecast *forecast; /* NULL unless this is a dry run. */
     struct row rows[QO_IDS_MAX];
     uint32_t count;
     uint64_t total, moved, unchanged;
 };
 
-/* Finds the event that brings the order into the state of its row. */
+/* Finds the event that brings the order into the state of its row. `order` is nil if it does not
+ * exist. */
 static void
-plan_row(struct sending *sending, struct row *row, const struct qo_order *order)
+plan_row(struct sending *sending, struct row *row, json_t *order)
 {
     struct record *record = &row->record;
     char why[PLAN_WHY_SIZE];
     uint16_t event = 0;
     struct bytes wanted = machine_state_name(sending->machine, (uint16_t)record->state);
-    if (order->id == NULL ||
-        !bytes_equal(bytes_text(order->machine), machine_name(sending->machine))) {
+    const char *name = json_string_value(json_object_get(order, "machine"));
+    const char *state = json_string_value(json_object_get(order, "state"));
+    if (name == NULL || !bytes_equal(bytes_text(name), machine_name(sending->machine))) {
         (void)record_reject(record, "there is no order '%s' of this machine", record->id);
         return;
     }
-    if (bytes_equal(bytes_text(order->state), wanted)) {
+    if (bytes_equal(bytes_text(state), wanted)) {
         sending->unchanged++;
         return;
     }
     const struct machine *machine =
-        machine_cache_get(&sending->cache, order->machine, order->machine_version);
-    json_t *held = json_of_attributes(order->attributes, order->attributes_count);
+        machine_cache_get(&sending->cache, name,
+                          (uint64_t)json_integer_value(json_object_get(order, "machine_version")));
+    json_t *held = json_object_get(order, "attributes");
     if (machine == NULL) {
         (void)record_reject(record, "the machine of order '%s' cannot be read", record->id);
-    } else if (!plan_event(machine, bytes_text(order->state), wanted, held, record->attributes,
-                           &event, why)) {
+    } else if (!plan_event(machine, bytes_text(state), wanted, held, record->attributes, &event,
+                           why)) {
         (void)record_reject(record, "%s", why);
     } else {
         struct plan_step step = {.event = event};
@@ -79,7 +85,6 @@ plan_row(struct sending *sending, struct row *row, const struct qo_order *order)
             (void)record_reject(record, "%s", why);
         }
     }
-    json_decref(held);
 }
 
 /* Reads the orders that the rows name, and finds the event for each. Returns an exit status. */
@@ -103,7 +108,12 @@ plan_rows(struct sending *sending)
         size_t got = 0;
         const struct qo_order *orders = status == EXIT_OK ? qo_result_orders(result, &got) : NULL;
         for (size_t i = 0; i < got; i++) {
-            plan_row(sending, rows[done + i], &orders[i]);
+            /* In a dry run, earlier rows have changed the order only in the forecast. */
+            json_t *order =
+                sending->forecast != NULL ? forecast_order(sending->forecast, ids[done + i]) : NULL;
+            order = order != NULL ? order : json_of_order(&orders[i]);
+            plan_row(sending, rows[done + i], order);
+            json_decref(order);
         }
         qo_result_free(result);
         if (status != EXIT_OK || got == 0) {
@@ -119,14 +129,35 @@ handle_item(struct sending *sending, struct row *row, const struct qo_item *item
 {
     if (item->outcome == QO_OUTCOME_OK) {
         sending->moved++;
-        return;
+    } else {
+        refused_set_reason(&row->record, item->failure->message);
     }
-    json_t *message = operations_shorten(item->failure->message);
-    const char *text = json_string_value(message);
-    size_t size = strlen(text);
-    (void)record_reject(&row->record, "%.*s",
-                        (int)(size > 0 && text[size - 1] == '.' ? size - 1 : size), text);
-    json_decref(message);
+}
+
+/* Predicts the results of the rows' events. Returns an exit status. */
+static int
+try_rows(struct sending *sending, struct row **rows, uint32_t count)
+{
+    json_t *writes = json_array();
+    for (uint32_t i = 0; i < count; i++) {
+        json_add(writes,
+                 json_pack("[{s:s,s:s,s:s,s:O,s:o}]", "op", "transition", "id", rows[i]->record.id,
+                           "event", rows[i]->event, "attributes", rows[i]->record.attributes,
+                           "actor", json_text(sending->ctl->actor)));
+    }
+    int status = forecast_prepare(sending->forecast, writes);
+    for (uint32_t i = 0; i < count && status == EXIT_OK; i++) {
+        const struct prediction prediction =
+            forecast_decide(sending->forecast, json_array_get(writes, i));
+        status = prediction.status;
+        if (prediction.code != QO_CODE_OK) {
+            refused_set_reason(&rows[i]->record, prediction.message);
+        } else if (status == EXIT_OK) {
+            sending->moved++;
+        }
+    }
+    json_decref(writes);
+    return status;
 }
 
 /* Sends the events of all rows. Returns an exit status. */
@@ -147,9 +178,11 @@ send_rows(struct sending *sending)
                                                         .actor = sending->ctl->actor};
         }
     }
-    if (count == 0 || sending->ctl->dry_run) {
-        sending->moved += count;
+    if (count == 0) {
         return EXIT_OK;
+    }
+    if (sending->ctl->dry_run) {
+        return try_rows(sending, rows, count);
     }
     struct qo_request request = {
         .method = QO_METHOD_BATCH, .operations = operations, .operations_count = count};
@@ -297,6 +330,21 @@ open_rows(struct sending *sending, const struct record_options *options)
                : status;
 }
 
+/* Like send_file(), for a dry run. */
+static int
+try_file(struct sending *sending)
+{
+    struct qo_request request = {.method = QO_METHOD_STATUS};
+    struct qo_result *result = ctl_look_up(sending->ctl, &request);
+    int64_t level = result != NULL ? integer_of_key(result, "level") : LEVEL_NEWEST;
+    qo_result_free(result);
+    sending->forecast = forecast_open(sending->ctl, level);
+    int status = send_file(sending);
+    forecast_print_gaps(sending->forecast);
+    forecast_close(sending->forecast);
+    return status;
+}
+
 int
 run_order_send(struct ctl *ctl)
 {
@@ -310,11 +358,14 @@ run_order_send(struct ctl *ctl)
                                            .maps_count = ctl->maps_count,
                                            .states_count = ctl->states_count,
                                            .rows_are_steps = true};
+    if (ctl->dry_run) {
+        forecast_limit_log();
+    }
     sending->ctl = ctl;
     sending->cache.ctl = ctl;
     int status = open_rows(sending, &options);
     if (status == EXIT_OK) {
-        status = send_file(sending);
+        status = ctl->dry_run ? try_file(sending) : send_file(sending);
         print_sums(sending);
     }
     if (!refused_close(&sending->refused) && status == EXIT_OK) {

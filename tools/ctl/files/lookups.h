@@ -1,0 +1,20 @@
+/*
+ * lookups: sends many reads of one method, without waiting for each answer before the next read.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_FILES_LOOKUPS_H
+#define CTL_FILES_LOOKUPS_H
+
+#include <jansson.h>
+
+#include "ctl.h"
+
+/* Sends one read for each map of parameters in the list `requests`. For each result, in the same
+ * sequence, appends a map to the list `answers`. The map has the `keys`, which end with NULL.
+ * Returns NULL, or the result of the first read that has failed, which the caller frees. The client
+ * must be open. */
+struct qo_result *lookups_run(struct ctl *ctl, const char *method, json_t *requests,
+                              const char *const *keys, json_t *answers);
+
+#endif

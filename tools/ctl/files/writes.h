@@ -1,0 +1,22 @@
+/*
+ * writes: describes the request that imports an order as a write for a dry run (forecast.h).
+ *
+ * The operations must have the same parameters as those that import.c sends.
+ *
+ * Thread: main. Memory: the caller owns each write.
+ */
+#ifndef CTL_FILES_WRITES_H
+#define CTL_FILES_WRITES_H
+
+#include "tools/plan.h"
+#include "tools/records.h"
+
+/* Appends a step of a plan to `*write`, which is NULL before the first step. `since_us` is the time
+ * of the step, or 0 for the present time. */
+void writes_add_step(json_t **write, const struct machine *machine, const struct record *record,
+                     const struct plan_step *step, int64_t since_us);
+/* Returns the write that places an order in its state. `step` is from plan_place(). */
+json_t *writes_placement(const struct machine *machine, const struct record *record,
+                         const struct plan_step *step, int64_t since_us);
+
+#endif

@@ -462,6 +462,7 @@ open_store(void)
         .block_cache_bytes = node.options.block_cache_bytes,
         .memtable_bytes = node.options.memtable_bytes,
         .compaction_bytes_per_s = node.options.compaction_bytes_per_s,
+        .fetchers = QO_FETCHERS_MAX,
     };
     static_assert(sizeof options.cluster_id >= sizeof node.identity->cluster_id, "the id fits");
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", node.identity->cluster_id);

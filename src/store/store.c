@@ -8,6 +8,7 @@
 #include "common/level.h"
 #include "common/log.h"
 #include "common/thread.h"
+#include "fetchers.h"
 #include "forget_commit.h"
 #include "lists/late.h"
 #include "lists/runs.h"
@@ -117,6 +118,7 @@ store_open(const struct store_options *options)
                                .filter = removal_filter,
                                .filter_context = store};
     store->rocks = rocks_open(database, &store->options);
+    store->fetchers = fetchers_open(store->rocks, options->fetchers);
 
     identity_check(store, options);
     store->registry = registry_open();
@@ -156,6 +158,7 @@ store_close(struct store *store)
     sweep_close(store);
     deadlines_close(store);
     census_close(store);
+    fetchers_close(store->fetchers);
     rocks_close(store->rocks);
     principals_close(store);
     removal_close(store);
@@ -517,14 +520,7 @@ void
 store_get_orders(struct store *store, const struct store_order_key *keys, uint32_t count,
                  struct arena *arena, struct bytes *records_out)
 {
-    struct key rows[ROCKS_GET_ORDERS_MAX];
-    for (uint32_t from = 0, some; from < count; from += some) {
-        some = count - from < ROCKS_GET_ORDERS_MAX ? count - from : ROCKS_GET_ORDERS_MAX;
-        for (uint32_t i = 0; i < some; i++) {
-            rows[i] = key_order(keys[from + i].shard, keys[from + i].id);
-        }
-        rocks_get_orders(store->rocks, rows, some, arena, records_out + from);
-    }
+    fetchers_read(store->fetchers, keys, count, arena, records_out);
 }
 
 void

@@ -33,6 +33,7 @@ struct store {
     struct registry *registry;
 
     /* Used by the state thread only. */
+    struct fetchers *fetchers;
     struct batch batch;   /* The open batch. */
     struct batch late;    /* Index rows that are written later: lists/late.h. */
     struct buf event_run; /* Events of the open batch that are not in a complete run yet. */

@@ -159,6 +159,14 @@
 #define QO_WARM_ENTRIES_MIN 256u
 #define QO_WARM_SHARE 64u
 
+/* Threads that help the state thread to read orders that are not in the cache (store/fetchers.h).
+ */
+#define QO_FETCHERS_MAX 7u
+/* The state thread measures how long the first orders take, and estimates the time for the others.
+ * It wakes one fetcher for each QO_FETCH_SHARE_US of this time. A wake-up costs about 10 us. */
+#define QO_FETCH_SAMPLE_ORDERS 2u
+#define QO_FETCH_SHARE_US 500u
+
 /* The record of an order has the fingerprints (hashes) of its last request ids, up to this many. */
 #define QO_FINGERPRINTS_MAX 32u
 /* Request ids of one order with the same fingerprint. To distinguish them, the event of each one is

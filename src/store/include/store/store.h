@@ -44,6 +44,7 @@ struct store_options {
     uint64_t memtable_bytes;    /* Of each family except `meta`; 0: 64 MiB. */
     /* Limit for writing files: flushes and compactions together. 0: the default, 128 MiB. */
     uint64_t compaction_bytes_per_s;
+    uint32_t fetchers; /* Threads that help store_get_orders(); 0 to QO_FETCHERS_MAX. */
 };
 
 /* The progress of executing the log. Written with every entry. */
@@ -154,7 +155,8 @@ uint32_t store_get_listed(struct store *store, uint16_t machine, uint16_t state,
 uint32_t store_get_spilled(struct store *store, struct bytes id, uint32_t shard,
                            uint64_t fingerprint, uint64_t *versions_out, uint32_t max);
 /* Reads many orders in one call. This also loads their rows into RocksDB's cache, for later reads.
- * records_out[i] is in the arena; BYTES_NONE: no such order. */
+ * records_out[i] is BYTES_NONE if the order does not exist. Records are valid until the arena is
+ * reset or the function is called again. */
 struct store_order_key {
     struct bytes id;
     uint32_t shard;

@@ -413,6 +413,21 @@ class Orders(Files):
             self.load(0, table, "-m", "shop", *(("--decimal-mark", option) if option else ()))
             self.assertEqual(self.order(f"mark-{number}")["attributes"][name], stored)
 
+    def test_refused_numbers_keep_their_meaning(self):
+        """Only the first row shows the decimal mark, and it is not in the file of refused rows."""
+        for number, (shows, cells) in enumerate((("1,5", ("1.250", "1,250")), ("1.5", ("1,250", "1.250")))):
+            refused = self.cluster.directory / f"marks-{number}.csv"
+            rows = (f"kept-{number}-{n}|NEW|{'' if n else 'a'}|{cell}" for n, cell in enumerate((shows, *cells)))
+            self.load(1, "\n".join(("id|state|customer|weight", *rows)), "-m", "shop", "--refused", str(refused))
+            self.load(0, refused.read_text(encoding="utf-8").replace("|NEW||", "|NEW|a|"), "-m", "shop")
+            self.assertEqual([self.order(f"kept-{number}-{n}")["attributes"]["weight"] for n in (1, 2)],
+                             [1250, 1.25])
+
+    def test_a_wrong_decimal_mark_is_named(self):
+        _, err = self.load(1, "id;state;customer;Total\nwrong-mark;NEW;a;19,99\n", "-m", "shop", "--map",
+                           "Total*100=total", "--decimal-mark", "point")
+        self.assertIn("the comma in '19,99' is neither the file's decimal mark nor a thousands separator", err)
+
     def test_keywords_in_any_case_and_width(self):
         table = ("id,ｓｔａｔｅ,customer,currency,Total\n"
                  "wide-1,ＮＥＷ,Ａ,ＥＵＲ,１２．５\nwide-2,new,a,chf,1.999E+01\nwide-3,NEW,a,EUR+,1\n")

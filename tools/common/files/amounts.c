@@ -154,6 +154,24 @@ amount_plain(const struct amount_style *style, struct bytes cell, struct buf *ou
     return buf_bytes(out);
 }
 
+struct bytes
+amount_unambiguous(const struct amount_style *style, struct bytes cell, struct buf *out)
+{
+    const struct amount_style unknown = {.has_points = false};
+    if (mark_of_style(style) == 0 || !amount_is_ambiguous(&unknown, cell)) {
+        return cell;
+    }
+    buf_clear(out);
+    struct bytes plain = amount_plain(style, cell, out);
+    uint8_t *point = out->size > 0 ? memchr(out->data, '.', out->size) : NULL;
+    if (point == NULL) {
+        return plain;
+    }
+    *point = (uint8_t)mark_of_style(style);
+    buf_put_u8(out, '0');
+    return buf_bytes(out);
+}
+
 static bool
 begins_exponent(struct bytes text, size_t at)
 {

@@ -31,6 +31,11 @@ bool amount_is_ambiguous(const struct amount_style *style, struct bytes cell);
  * Returns the cell itself if it is not a number, or ambiguous. */
 struct bytes amount_plain(const struct amount_style *style, struct bytes cell, struct buf *out);
 
+/* Returns a number such as `1.250` in a form that has the same meaning in every table, in `out`:
+ * `1250`, or `1.2500` if the table has decimal points. Returns other cells unchanged. */
+struct bytes amount_unambiguous(const struct amount_style *style, struct bytes cell,
+                                struct buf *out);
+
 /* Multiplies a result of amount_plain() by 10^zeros, exactly. An exponent is kept. Returns
  * the text unchanged if it is not a number. */
 struct bytes amount_shift(struct bytes plain, uint32_t zeros, struct buf *out);

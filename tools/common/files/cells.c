@@ -240,6 +240,11 @@ read_multiplied(const struct records *records, uint16_t attribute, struct bytes 
         (void)snprintf(why, VALUE_WHY_SIZE,
                        "cannot be multiplied, because '%.*s' has an exponent; write all its digits",
                        BYTES_FORMAT(number));
+    } else if (value == NULL && zeros > 0 && memchr(number.data, ',', number.size) != NULL) {
+        (void)snprintf(why, VALUE_WHY_SIZE,
+                       "cannot be multiplied, because the comma in '%.*s' is neither the file's "
+                       "decimal mark nor a thousands separator",
+                       BYTES_FORMAT(number));
     }
     buf_free(&shifted);
     return value;

@@ -53,15 +53,26 @@ records_put_head(const struct records *records, struct buf *out)
     buf_append(out, RECORD_REFUSED_BECAUSE "\n", sizeof RECORD_REFUSED_BECAUSE);
 }
 
+/* The rows that show the table's decimal mark may not be among the refused ones, so a number that
+ * depends on them is rewritten. */
 static void
 put_refused_row(const struct records *records, json_t *cells, const char *reason, struct buf *out)
 {
+    struct buf number = {0}, narrow = {0};
     for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
-        json_t *cell = json_array_get(cells, i);
+        json_t *value = json_array_get(cells, i);
+        struct bytes cell = {(const uint8_t *)json_string_value(value), json_string_length(value)};
+        if (records->survey != NULL && cell.size > 0 &&
+            survey_is_number(records->machine, records->contents[i])) {
+            cell = amount_unambiguous(&records->survey->style, value_half_width(cell, &narrow),
+                                      &number);
+        }
         if (!has_old_problems(records, i)) {
-            put_cell(records, out, json_string_value(cell), json_string_length(cell));
+            put_cell(records, out, (const char *)cell.data, cell.size);
         }
     }
+    buf_free(&number);
+    buf_free(&narrow);
     csv_put(out, bytes_text(reason));
 }
 

@@ -24,8 +24,8 @@ survey_form(const char *id, struct buf *out)
 
 /* -- Numbers --------------------------------------------------------------------------------- */
 
-static bool
-is_number_column(const struct machine *machine, int32_t content)
+bool
+survey_is_number(const struct machine *machine, int32_t content)
 {
     if (content < 0) {
         return false;
@@ -105,7 +105,7 @@ describe_row(const struct csv_row *row, uint32_t columns, const struct machine *
             kind.has_id = true;
         } else if (contents[i] == COLUMN_STATE) {
             kind.has_state = true;
-        } else if (contents[i] == COLUMN_IGNORED || is_number_column(machine, contents[i])) {
+        } else if (contents[i] == COLUMN_IGNORED || survey_is_number(machine, contents[i])) {
             kind.has_number = kind.has_number || is_number(cell);
         } else {
             kind.has_other = true;
@@ -264,7 +264,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
                 observe_id(survey, value_from_sheet(row.cells[i]), row.line, &last, &form);
             } else if (survey_is_key(machine, contents[i])) {
                 observe_value(survey, i, row.cells[i], row.line);
-            } else if (is_number_column(machine, contents[i])) {
+            } else if (survey_is_number(machine, contents[i])) {
                 struct bytes cell = value_half_width(value_from_sheet(row.cells[i]), &narrow);
                 amount_observe(&survey->style, cell);
                 if (machine_attribute_type(machine, (uint16_t)contents[i]) == MACHINE_INTEGER) {

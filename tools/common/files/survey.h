@@ -69,7 +69,8 @@ bool survey_similar(const struct survey *survey, const char *id, uint64_t lines_
 /* The same for a cell in the column of a key. */
 bool survey_similar_value(const struct survey *survey, uint32_t column, struct bytes cell,
                           uint64_t lines_out[2]);
-/* Returns whether the content of a column is a key. */
+/* Return whether the content of a column is a number, or a key. */
+bool survey_is_number(const struct machine *machine, int32_t content);
 bool survey_is_key(const struct machine *machine, int32_t content);
 /* Returns whether the text is an integer to which a program may have added a decimal, as in 2001.0.
  */

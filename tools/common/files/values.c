@@ -26,6 +26,11 @@ check_characters(struct bytes text, bool may_have_lines, char why[VALUE_WHY_SIZE
 {
     for (size_t i = 0; i < text.size; i++) {
         uint8_t byte = text.data[i];
+        if (byte == '\r' && may_have_lines) {
+            (void)snprintf(why, VALUE_WHY_SIZE,
+                           "contains a line break with a carriage return; use only a line feed");
+            return false;
+        }
         if (byte < 0x20 && !(may_have_lines && (byte == '\n' || byte == '\t'))) {
             const char *what = byte == '\n' || byte == '\r' ? "a line break"
                                : byte == '\t'               ? "a tab"

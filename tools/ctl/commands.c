@@ -134,8 +134,8 @@ const struct command commands[] = {
      "--dry-run\n\n"
      "Each row gets the event that leads its order into the state, with the attributes of the "
      "row.\n"
-     "Unknown orders are refused, and orders in that state already do not change, so you can send\n"
-     "the same rows again. Without --machine, it is the machine of the first order.\n",
+     "Unknown orders are refused. Orders in or past that state do not change, so you can send the\n"
+     "same rows again. Without --machine, it is the machine of the first order.\n",
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |

@@ -273,6 +273,16 @@ class DryRuns(quorder.Test):
                 {"id": "s-2", "state": "DONE"}]
         self.assertEqual(self.compare("send", rows)[0], {"rows": 5, "moved": 3, "unchanged": 1, "refused": 1})
 
+    def test_rows_of_states_that_an_order_has_passed_change_nothing(self):
+        self.create("past-1")
+        self.create("past-2")
+        self.client.call("order.transition", id="past-2", event="back")
+        booked = {"id": "past-1", "state": "BOOKED", "bus": "past"}
+        rows = [booked, {"id": "past-1", "state": "DONE"}, booked, dict(booked, id="past-2")]
+        self.assertEqual(self.compare("send", rows)[0], {"rows": 4, "moved": 2, "unchanged": 1, "refused": 1})
+        sums, reasons = self.compare("send", rows)
+        self.assertEqual((sums["unchanged"], list(reasons)), (3, ["past-2"]))
+
     def test_files_that_are_longer_than_one_batch_of_reads(self):
         rng = random.Random(1)
         for n in range(40):

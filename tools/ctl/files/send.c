@@ -3,10 +3,11 @@
  * shipments.
  *
  * Each row names an order and the state that it has reached. The command sends the event that leads
- * there from the order's present state, with the attributes of the row. An order that is in the
- * state already does not change, so the same file can be sent again, and a later file can repeat
- * its rows. Up to QO_IDS_MAX orders are read and moved at a time, never two rows of the same order.
- * A dry run gives the events to a forecast (forecast.h) instead of the cluster.
+ * there from the order's present state, with the attributes of the row. An order does not change if
+ * it is in the state already, or has passed it and cannot return. So the same file can be sent
+ * again, and a later file can repeat its rows. Up to QO_IDS_MAX orders are read and moved at a
+ * time, never two rows of the same order. A dry run gives the events to a forecast (forecast.h)
+ * instead of the cluster.
  *
  * Thread: main.
  */
@@ -28,6 +29,7 @@
 #include "tools/plan.h"
 #include "tools/records.h"
 #include "tools/results.h"
+#include "tools/seen.h"
 
 struct row {
     struct record record;
@@ -41,11 +43,44 @@ struct sending {
     struct records *records;
     const struct machine *machine;
     struct refused_rows refused;
-    struct forecast *forecast; /* NULL unless this is a dry run. */
+    struct forecast *forecast;  /* NULL unless this is a dry run. */
+    struct seen forecast_steps; /* In a dry run: the step_key() of each row that can be moved. */
     struct row rows[QO_IDS_MAX];
     uint32_t count;
     uint64_t total, moved, unchanged;
 };
+
+struct step_key {
+    char text[sizeof "65535/" + QO_ID_MAX];
+};
+
+static struct step_key
+step_key(const struct record *record)
+{
+    struct step_key key;
+    (void)snprintf(key.text, sizeof key.text, "%u/%s", (uint16_t)record->state, record->id);
+    return key;
+}
+
+/* Reports whether one of the newest events of the order has led to the row's state. */
+static bool
+has_passed(const struct sending *sending, const struct record *record, struct bytes state)
+{
+    if (seen_find(&sending->forecast_steps, step_key(record).text) != 0) {
+        return true;
+    }
+    struct qo_request request = {
+        .method = QO_METHOD_HISTORY, .id = record->id, .descending = true, .limit = QO_LIMIT_MAX};
+    struct qo_result *result = ctl_look_up(sending->ctl, &request);
+    size_t count = 0;
+    const struct qo_event *events = result != NULL ? qo_result_events(result, &count) : NULL;
+    bool passed = false;
+    for (size_t i = 0; i < count && !passed; i++) {
+        passed = bytes_equal(bytes_text(events[i].to), state);
+    }
+    qo_result_free(result);
+    return passed;
+}
 
 /* Finds the event that brings the order into the state of its row. `order` is nil if it does not
  * exist. */
@@ -74,7 +109,11 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
         (void)record_reject(record, "the machine of order '%s' cannot be read", record->id);
     } else if (!plan_event(machine, bytes_text(state), wanted, held, record->attributes, &event,
                            why)) {
-        (void)record_reject(record, "%s", why);
+        if (has_passed(sending, record, wanted)) {
+            sending->unchanged++;
+        } else {
+            (void)record_reject(record, "%s", why);
+        }
     } else {
         struct plan_step step = {.event = event};
         memset(&step.brings, 0xff, sizeof step.brings);
@@ -154,6 +193,7 @@ try_rows(struct sending *sending, struct row **rows, uint32_t count)
             refused_set_reason(&rows[i]->record, prediction.message);
         } else if (status == EXIT_OK) {
             sending->moved++;
+            (void)seen_add(&sending->forecast_steps, step_key(&rows[i]->record).text, 1);
         }
     }
     json_decref(writes);
@@ -266,7 +306,7 @@ print_sums(const struct sending *sending)
         json_decref(sums);
         return;
     }
-    printf("%llu row%s: %llu %s, %llu in that state already, %llu refused\n",
+    printf("%llu row%s: %llu %s, %llu in or past that state already, %llu refused\n",
            (unsigned long long)sending->total, sending->total == 1 ? "" : "s",
            (unsigned long long)sending->moved, ctl->dry_run ? "can be moved" : "moved",
            (unsigned long long)sending->unchanged, (unsigned long long)sending->refused.count);
@@ -342,6 +382,7 @@ try_file(struct sending *sending)
     int status = send_file(sending);
     forecast_print_gaps(sending->forecast);
     forecast_close(sending->forecast);
+    seen_free(&sending->forecast_steps);
     return status;
 }
 

@@ -247,10 +247,21 @@ read_lease_length(struct consuming *consuming)
     return status;
 }
 
+/* Returns how long the next request waits for an event: at most until the end of --wait. */
+static uint32_t
+next_wait_ms(const struct consuming *consuming)
+{
+    const struct ctl *ctl = consuming->ctl;
+    if ((ctl->given & OWN(KEY_WAIT)) == 0 || ctl->wait_ms >= consuming->idle_ms + WAIT_MS) {
+        return WAIT_MS;
+    }
+    return ctl->wait_ms > consuming->idle_ms ? (uint32_t)(ctl->wait_ms - consuming->idle_ms) : 1;
+}
+
 /* Takes an event. If the answer is lost, the repeated request returns the same lease, because it
  * has the same request id. */
 static struct qo_result *
-take_event(struct ctl *ctl)
+take_event(struct ctl *ctl, uint32_t wait_ms)
 {
     struct qo_request *request = qo_request_new("consumer.take", QO_EFFECT_WRITE);
     uint32_t timeout_ms = ctl->timeout_ms;
@@ -262,11 +273,11 @@ take_event(struct ctl *ctl)
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
     (void)qo_request_set_text(request, "request_id", id);
     (void)qo_request_set_integer(request, "limit", 1);
-    (void)qo_request_set_integer(request, "wait_ms", WAIT_MS);
+    (void)qo_request_set_integer(request, "wait_ms", wait_ms);
     if (ctl->actor != NULL) {
         (void)qo_request_set_text(request, "actor", ctl->actor);
     }
-    ctl->timeout_ms = timeout_ms + WAIT_MS;
+    ctl->timeout_ms = timeout_ms + wait_ms;
     struct qo_result *result = ctl_call(ctl, request);
     ctl->timeout_ms = timeout_ms;
     qo_request_free(request);
@@ -288,7 +299,7 @@ process_result(struct consuming *consuming, const struct qo_result *result)
         fprintf(stderr, "quorderctl: the consumer is stopped: %s\n", json_string_value(stopped));
         status = EXIT_ERROR;
     } else {
-        consuming->idle_ms += WAIT_MS;
+        consuming->idle_ms += next_wait_ms(consuming);
     }
     json_decref(lease);
     json_decref(events);
@@ -323,7 +334,7 @@ run_consumer_run(struct ctl *ctl)
     signals_block();
     int status = read_lease_length(&consuming);
     while (status == EXIT_OK && continues(&consuming)) {
-        struct qo_result *result = take_event(ctl);
+        struct qo_result *result = take_event(ctl, next_wait_ms(&consuming));
         status = ctl_check_result(ctl, result);
         status = status == EXIT_OK ? process_result(&consuming, result) : status;
         qo_result_free(result);

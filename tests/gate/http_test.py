@@ -289,15 +289,18 @@ class Http(gate.GateTest):
         body = json.dumps({"machine": "bench", "state": "B", "event": "back", "match": {"note": "none"},
                            "wait_ms": 60000})
         for headers in ({}, {"Authorization": "Bearer a token"}):
-            other = gate.Gate(self.cluster, port=13)
-            worker = other.connect()
-            worker.request("POST", "/take", body, headers)
-            # Once this request is answered, the gateway has also received the worker's request.
+            other = gate.Gate(self.cluster, "--threads", "1", port=13)
+            workers = [other.connect() for _ in range(200)]
+            for worker in workers:
+                worker.request("POST", "/take", body, headers)
+            # The only thread handles connections in the order of their arrival. So once this request is
+            # answered, the gateway has also received those of the workers.
             self.assertEqual(other.ask("GET", "/machines").status, 200)
             self.assertEqual(other.stop(), 0)
-            answer = gate.Answer(worker.getresponse())
-            # 503: the request had not been sent to the node yet.
-            self.assertIn((answer.status, answer.json["applied"]), ((504, None), (503, False)), answer)
+            for worker in workers:
+                answer = gate.Answer(worker.getresponse())
+                # 503: the request had not been sent to the node yet.
+                self.assertIn((answer.status, answer.json["applied"]), ((504, None), (503, False)), answer)
 
 
 if __name__ == "__main__":

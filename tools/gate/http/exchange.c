@@ -52,15 +52,16 @@ exchange_count(struct exchange *exchange, bool counted)
     }
 }
 
-/* If the call had `wait_ms`, releases its client. */
+/* Releases the client of a call with `wait_ms`, if it has one. The request counts again, so that a
+ * gateway that stops sends the response first. */
 static void
 end_waiting(struct exchange *exchange)
 {
     if (exchange->waits_with != NULL) {
         waiting_release(exchange->gate->waiting, exchange->waits_with);
         exchange->waits_with = NULL;
-        exchange_count(exchange, true);
     }
+    exchange_count(exchange, true);
 }
 
 static void

@@ -21,9 +21,9 @@ check_read(struct world *world, struct fetchers *fetchers, uint32_t count)
     struct arena arena = {0};
     for (uint32_t i = 0; i < count; i++) {
         const struct world_order *order = &world->orders[i % world->orders_count];
-        keys[i] = (struct store_order_key){
-            .id = i % ABSENT_EVERY == 0 ? bytes_text("absent") : world_id(order),
-            .shard = order->shard};
+        keys[i] = (struct store_order_key){.id = i % ABSENT_EVERY == 0 ? bytes_text("absent")
+                                                                       : world_id(order),
+                                           .shard = order->shard};
         records[i] = bytes_text("not read");
     }
     fetchers_read(fetchers, keys, count, &arena, records);

@@ -26,14 +26,15 @@
     (catch ExceptionInfo _ :not-repaired)))
 
 (defn- damage!
-  "Damages one part of a file while the node is down."
+  "Damages one part of a file while the node is down. Spares a new member without a log, because `quorderd rebuild`
+  cannot repair it: an operator would remove it and let it join again."
   [db _ node]
   (let [rolls-back? (< (rand) 0.5)]
     (when rolls-back?
       (db/copy-files! node)
       (Thread/sleep 2000)) ; The files must change, or a copied block damages nothing.
     (jepsen.db/kill! db nil node)
-    (let [place (db/damage-file! node rolls-back?)]
+    (let [place (when (db/has-log? node) (db/damage-file! node rolls-back?))]
       (jepsen.db/start! db nil node)
       (if (str/blank? place)
         :nothing-to-damage

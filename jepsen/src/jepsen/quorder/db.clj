@@ -233,6 +233,11 @@
          (not= "needs_rebuild" state)
          (= "complete" (c/su (c/exec :bash :-c (str "[ -e " (data node) "/silent ] || echo complete")))))))
 
+(defn has-log?
+  "Returns false while a new member fetches its first state."
+  [node]
+  (= "yes" (c/su (c/exec :bash :-c (str "[ ! -e " (data node) "/log/vote ] || echo yes")))))
+
 (defn ended-by-damage?
   "Returns whether the node ended because its data is damaged."
   [node]

@@ -44,6 +44,12 @@
       (testing "without any answer"
         (is (= :unknown (:valid? (judge (filter #(= :invoke (:type %)) history)))))))))
 
+(deftest appends-that-were-not-read-again
+  (let [appends (for [k [1 2]] {:type :ok, :value [[:append k 7]]})
+        read    (fn [elements] {:type :ok, :final [1], :value [[:r 1 elements]]})]
+    (is (= [] (:lost (append/judge (conj appends (read [7]))))))
+    (is (= [[1 7]] (:lost (append/judge (conj appends (read nil))))))))
+
 (deftest servers-with-a-mistake
   (doseq [[workload judge] models]
     (testing workload

@@ -11,7 +11,9 @@
          {k (vec elements)})
        (apply merge-with (partial max-key count))))
 
-(defn judge [history]
+(defn judge
+  "Ignores keys without a final read. These make the run unknown (final.clj), but show no loss."
+  [history]
   (let [lists    (lists history)
         appended (for [{:keys [type value]} history
                        :when (= :ok type)
@@ -19,8 +21,7 @@
                        :when (= :append f)]
                    [k element])
         present  (set (for [[k elements] lists, element elements] [k element]))
-        lost     (when lists
-                   (remove present appended))]
+        lost     (filter #(and (contains? lists (first %)) (not (present %))) appended)]
     {:valid?     (cond (seq lost) false, (and lists (seq appended)) true, :else :unknown)
      :appended   (count appended)
      :lost-count (count lost)

@@ -183,6 +183,9 @@ events:
         self.browser.look_at(f"{self.url}#order")
         self.see("CREATED", "#picture")
         self.see("Node 1", "#members")
+        # The browser continues its stream only from an event that it has received.
+        self.create("before-stop")
+        self.see("before-stop", "#feed ol")
         grey = "document.querySelector('#members').classList.contains('unknown')"
         eventually(lambda: not self.browser.run(grey), what="green nodes")
         self.assertEqual(self.gate.stop(), 0)

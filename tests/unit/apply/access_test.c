@@ -23,7 +23,7 @@ static const char source[] = "machine: ticket\n"
 
 static const struct sha256 first_token = {{1}}, second_token = {{2}};
 
-/* Returns an encoded list. In `items`, a digit with its size precedes each item. */
+/* Returns an encoded list. In `items`, each item follows a digit that gives its length. */
 static struct bytes
 list(const char *items)
 {
@@ -77,7 +77,7 @@ turn_on(struct world *world)
     assert_true(change(world, &on)->changed);
 }
 
-/* Sends an operation as this principal; NULL: none. */
+/* Sends an operation as the principal `name`, or without a principal if `name` is NULL. */
 static const struct outcome *
 send_as(struct world *world, const char *name, struct operation operation, const char *request_id)
 {
@@ -205,7 +205,8 @@ the_same_limits_hold_for_forgetting(void **state)
 }
 
 /* Sends the same command before and after the principal's token is replaced, and after the
- * principal is removed. A repeat gets the receipt only if its caller may still send commands. */
+ * principal is removed. A repeated command gets the result of the first one (its receipt) only if
+ * its caller may still send commands. */
 static void
 a_revoked_token_ends_at_its_place_in_the_log(void **state)
 {

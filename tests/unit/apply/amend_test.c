@@ -133,14 +133,16 @@ moves_to_another_version(void **state)
     assert_int_equal(machine_version(outcome->receipt.definition->machine), 2);
     assert_int_equal(machine_version(outcome->receipt.left->machine), 1);
 
-    /* The order stayed in its state, so the new timeout counts from the time when it entered it. */
+    /* The order stayed in its state, so the new timeout counts from the time at which the order
+     * first entered that state. */
     assert_true(world_record(&world, "t-1", &buf, &record));
     assert_int_equal(record.entered_at, world.time - 10 * SECOND_US);
     assert_int_equal(record.deadline, record.entered_at + 30 * SECOND_US);
     assert_int_equal(record.entered_version, 1);
     assert_holds(&world, "t-1", "remark", NULL);
 
-    /* The event has the attributes that were given, and the one whose type changed. */
+    /* The event has the attributes that the amendment sets, and also the attribute whose type
+     * differs between the two versions. */
     assert_true(world_record(&world, "t-1", &buf, &record));
     world_event(&world, record.seq, &buf, &event);
     struct attribute attribute;
@@ -199,7 +201,7 @@ claims_follow_the_order(void **state)
     assert_applied(amend(&world, (struct hand){.id = "t-1", .attributes = "code=new"}));
     assert_applied(amend(&world, (struct hand){.id = "t-2", .attributes = "code=abc"}));
 
-    /* Version 1 has no seats. */
+    /* Moving t-1 back to version 1, which has no seats, frees its seat. */
     assert_applied(amend(&world, (struct hand){.id = "t-1",
                                                .version = 1,
                                                .state = "EATING",

@@ -2,8 +2,8 @@
  * Goal: the rules for executing commands hold in the cases in which they are easy to break: the
  *     order of checks, unique values, timeouts, definitions, skipped entries. Request ids and
  *     groups are in request_ids_test.c.
- * Method: small scenes on a real store, with the expected outcome next to each command. Random runs
- *     against a model are in model_test.c.
+ * Method: small scenarios on a real store, with the expected outcome next to each command. Random
+ *     runs against a model are in model_test.c.
  *
  * If one of these deliberate mistakes (QO_MUTANT_... in the source) is compiled in, the test next
  * to it must fail:
@@ -31,7 +31,7 @@ struct check_case {
     uint64_t expect_version;
     const char *attributes;
     enum qo_error want;
-    const char *detail; /* `what`, or the attribute. */
+    const char *detail; /* The expected `what` or `attribute` of the refusal. */
 };
 
 static void
@@ -169,7 +169,8 @@ merged_attributes_have_a_limit(void **state)
             assert_int_equal(outcome->limit, QO_ATTRIBUTES_MAX);
         }
     }
-    assert_applied(world_send(&world, "o", "touch", "memo=nil", NULL)); /* There is room again. */
+    /* Removing an attribute makes room, so the command is accepted. */
+    assert_applied(world_send(&world, "o", "touch", "memo=nil", NULL));
     buf_free(&list);
     world_close(&world);
 }
@@ -361,7 +362,8 @@ staying_keeps_the_timer_and_restart_resets_it(void **state)
     int64_t first = deadline_of(&world, "o", &entered);
     assert_int_equal(first, SECOND + EXPIRES);
     assert_applied(world_send(&world, "o", "renew", "", NULL));
-    assert_applied(world_send(&world, "o", "renew", "", NULL)); /* Same time, so same deadline. */
+    /* The second `renew` happens at the same time, so it sets the same deadline. */
+    assert_applied(world_send(&world, "o", "renew", "", NULL));
     int64_t second = deadline_of(&world, "o", &entered);
     assert_int_equal(second, 3 * SECOND + EXPIRES);
     assert_int_equal(entered, 1);
@@ -613,7 +615,7 @@ refusals_and_repeats_change_the_digest(void **state)
     world_close(&world);
 }
 
-/* The exit status of a node that executes these bytes as its next entry. */
+/* Returns the exit status of a node that executes these bytes as its next entry. */
 static int
 exit_status_of(struct world *world, struct bytes entry)
 {
@@ -623,7 +625,7 @@ exit_status_of(struct world *world, struct bytes entry)
     if (child == 0) {
         struct apply_results results;
         apply_execute(world->apply, world->index + 1, 1, entry, &world->arena, &results);
-        _exit(0); /* The node has not ended. */
+        _exit(0); /* Reached only if the entry did not end the process. */
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_true(WIFEXITED(status));
@@ -683,7 +685,7 @@ fail_to_commit(struct world *world, struct bytes entry, int says)
     ahead.index++;
     store_commit(world->store, &ahead);
     apply_commit(world->apply);
-    _exit(0); /* The node has not ended. */
+    _exit(0); /* Reached only if the commit did not end the process. */
 }
 
 static void

@@ -15,7 +15,7 @@
 enum { ORDERS = 4000, STEPS = 200000, RECORD_MAX = 700, BYTES_MAX = 700000 };
 
 struct known {
-    uint32_t size; /* 0: never put. */
+    uint32_t size; /* 0 if no record was put for this order. */
     uint8_t fill;
 };
 
@@ -25,7 +25,7 @@ id_of(uint32_t order, char id[16])
     return bytes_make(id, (size_t)snprintf(id, 16, "order-%u", order));
 }
 
-/* Only a few different hashes, so that removals have to move many slots. */
+/* Returns one of only a few different hashes, so that removals have to move many slots. */
 static uint64_t
 hash_of(uint32_t order)
 {

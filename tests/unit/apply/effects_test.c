@@ -1,7 +1,8 @@
 /*
- * Goal: the effects of an event on other orders happen in the same entry, all or none. A refused
- *     optional effect leaves no trace except its mention in the event.
- * Method: small scenes on a real store. The events of a parcel pay a payment, or create the next
+ * Goal: an event can have effects: it sends events to other orders, or creates orders. The event
+ *     and its effects happen in the same log entry, all or none. A refused optional effect leaves
+ *     no trace except its mention in the event.
+ * Method: small scenarios on a real store. The events of a parcel pay a payment, or create the next
  *     parcel. Random runs against a model are in tests/rules.
  */
 #include "support/test.h"
@@ -64,8 +65,8 @@ version_of(struct world *world, const char *id)
     return version;
 }
 
-/* Reads the order's last event, and checks that its chain hash follows from that of the event
- * before. */
+/* Reads the order's last event. Checks that its chain hash, which covers the order's whole history,
+ * follows from the chain hash of the previous event. */
 static void
 load_last(struct world *world, const char *id, struct buf *buf, struct event_record *event)
 {
@@ -131,8 +132,8 @@ a_refused_effect_refuses_the_command(void **state)
     assert_true(bytes_equal(outcome->order, bytes_text("none")));
     assert_int_equal(store_applied(world.store)->seq, seq);
     assert_int_equal(version_of(&world, "p"), 1);
-    assert_int_equal(version_of(&world, "tip"),
-                     1); /* The effect on `tip` came first and succeeded, but was undone. */
+    /* The effect on `tip` came first and succeeded, but was undone. */
+    assert_int_equal(version_of(&world, "tip"), 1);
     world_close(&world);
 }
 
@@ -198,7 +199,7 @@ only_the_first_refused_effects_are_mentioned(void **state)
 /* The parcel calculates an invalid value for an attribute of the payment, so the refusal names the
  * payment. */
 static void
-a_refusing_sum_names_the_other_order(void **state)
+an_invalid_computed_value_names_the_other_order(void **state)
 {
     struct world world = world_with_parcels();
     (void)state;
@@ -284,7 +285,8 @@ an_order_gets_what_its_own_effects_free(void **state)
     assert_applied(world_create(&world, "p-2", "purchase", "cart=c,instead_of=p-1,seat=a", NULL));
     assert_held_by(&world, "a", "c", "p-2");
     assert_int_equal(version_of(&world, "p-1"), 2);
-    world_reopen(&world); /* The store has the same holders. */
+    /* After a restart, the same order holds the seat and the cart. */
+    world_reopen(&world);
     assert_held_by(&world, "a", "c", "p-2");
     /* A transition can also use what its effects free. */
     assert_applied(world_create(&world, "p-3", "purchase", "seat=b", NULL));
@@ -309,7 +311,8 @@ an_order_is_refused_if_its_effects_free_something_else(void **state)
     outcome = world_create(&world, "p-3", "purchase", "cart=c,instead_of=p-2", NULL);
     assert_int_equal(outcome->error, QO_NOT_UNIQUE);
     assert_true(bytes_equal(outcome->held_by, bytes_text("p-1")));
-    /* p-9 does not exist, so the effect is refused, too. But the answer is about the seat. */
+    /* p-9 does not exist, so the effect is refused, too. But the error reports that the seat is
+     * taken. */
     outcome = world_create(&world, "p-3", "purchase", "instead_of=p-9,seat=a", NULL);
     assert_int_equal(outcome->error, QO_RESOURCE_TAKEN);
     assert_null(outcome->order.data);
@@ -339,7 +342,7 @@ main(void)
         cmocka_unit_test(a_refused_effect_refuses_the_command),
         cmocka_unit_test(a_refused_optional_effect_is_only_mentioned),
         cmocka_unit_test(only_the_first_refused_effects_are_mentioned),
-        cmocka_unit_test(a_refusing_sum_names_the_other_order),
+        cmocka_unit_test(an_invalid_computed_value_names_the_other_order),
         cmocka_unit_test(a_resource_freed_by_one_effect_is_free_for_the_next),
         cmocka_unit_test(an_order_gets_what_its_own_effects_free),
         cmocka_unit_test(an_order_is_refused_if_its_effects_free_something_else),

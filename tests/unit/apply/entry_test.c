@@ -86,7 +86,7 @@ random_take(uint64_t *prng, struct arena *arena)
     return take;
 }
 
-/* Items of one size, in ascending order. */
+/* Returns an encoded list of items that have `size` bytes each, in ascending order. */
 static struct bytes
 random_list(uint64_t *prng, struct arena *arena, uint8_t size)
 {
@@ -363,7 +363,7 @@ decodes_what_was_encoded(void **state)
             assert_true(same_command(&commands[i], &decoded[i]));
         }
         assert_true(cursor_done(&cursor));
-        encode(&again, decoded, count); /* There is only one encoding. */
+        encode(&again, decoded, count); /* Encoding again must give the same bytes. */
         assert_true(bytes_equal(buf_bytes(&buf), buf_bytes(&again)));
     }
     buf_free(&buf);
@@ -438,7 +438,7 @@ list_of(struct arena *arena, const char *name)
 
 /* In an entry, each field follows a number that identifies it, its tag. All releases must use the
  * same tags. If this release swapped the tags of two fields with the same type, its encoder and
- * decoder would still agree. Only this comparison would fail. */
+ * decoder would still agree. Only this test, which compares with fixed bytes, would fail. */
 static void
 fields_have_the_tags_of_all_releases(void **state)
 {

@@ -2,7 +2,7 @@
  * Goal: COMMAND_FORGET leaves no personal value of an ended order in any row, and no hash of one.
  *     Everything else of the order stays, and a repeated request gets its first receipt.
  * Method: guests of a hotel, on a real store. The rows are searched for the values, and
- *     feed_verify_order() checks the new chain hashes of the events.
+ *     feed_verify_order() checks the new chain hashes, which link each event to the previous one.
  */
 #include "support/test.h"
 
@@ -85,7 +85,7 @@ contains(struct bytes bytes, const char *text)
     return false;
 }
 
-/* Searches the order's record and all events. */
+/* Reports whether `text` occurs in the order's record or in any event of the store. */
 static bool
 is_stored(struct world *world, const char *id, const char *text)
 {
@@ -169,13 +169,14 @@ erases_an_ended_order(void **state)
     assert_true(world_record(&world, "g-1", &buf, &record));
     assert_int_equal(record.version, 4);
     assert_int_equal(record.entered_version, 3);
-    assert_int_equal(attributes_count(record.attributes), 1); /* nights */
+    assert_int_equal(attributes_count(record.attributes), 1); /* Only `nights` remains. */
     world_event(&world, record.seq, &buf, &event);
     assert_int_equal(event.event, RECORD_FORGET);
     assert_int_equal(event.from, event.to);
     assert_true(bytes_equal(event.actor, bytes_text("clerk")));
     assert_true(bytes_equal(event.reason, bytes_text("GDPR")));
-    assert_int_equal(attributes_count(event.attributes), 2); /* nil for name and phone */
+    /* The event sets `name` and `phone` to nil. */
+    assert_int_equal(attributes_count(event.attributes), 2);
     buf_free(&buf);
     world_close(&world);
 }
@@ -194,7 +195,7 @@ repeats_are_harmless(void **state)
     assert_true(world_record(&world, "g-1", &buf, &record));
     assert_int_equal(record.version, 3);
 
-    /* A repeated request gets its first receipt, whatever it contains now. */
+    /* A repeated request gets its first receipt, even if the repeat has other attributes. */
     const struct outcome *outcome = world_create(&world, "g-1", "stay", "name=Eve", "r-1");
     assert_int_equal(outcome->error, QO_OK);
     assert_true(outcome->receipt.replayed);
@@ -230,7 +231,8 @@ a_live_order_waits_for_its_end(void **state)
     assert_true(is_stored(&world, "g-1", "Ada"));
     world_reopen(&world);
     assert_applied(world_send(&world, "g-1", "leave", "", NULL));
-    /* The leader proposes this command when a waiting order has ended. */
+    /* If an order was still live when it should be forgotten, the leader proposes this command once
+     * the order has ended. */
     assert_int_equal(forget(&world, "g-1", NULL).forget, FORGET_DONE);
     assert_false(is_stored(&world, "g-1", "Ada"));
     assert_true(world_record(&world, "g-1", &buf, &record));
@@ -323,10 +325,10 @@ many_events_take_several_entries(void **state)
     world_close(&world);
 }
 
-/* The events of an entry are written to the store at its end, so the same entry cannot erase them.
- */
+/* The events of a log entry reach the store only at the end of that entry. So the same entry cannot
+ * erase them, and a second entry is needed. */
 static void
-an_order_that_ends_in_the_same_entry_takes_another_one(void **state)
+forgetting_an_order_that_has_just_ended_needs_a_second_entry(void **state)
 {
     struct world world = world_with_guests();
     struct operation leave = transition_of("g-1", "leave", BYTES_NONE);
@@ -351,7 +353,7 @@ main(void)
         cmocka_unit_test(repeats_are_harmless),
         cmocka_unit_test(a_live_order_waits_for_its_end),
         cmocka_unit_test(many_events_take_several_entries),
-        cmocka_unit_test(an_order_that_ends_in_the_same_entry_takes_another_one),
+        cmocka_unit_test(forgetting_an_order_that_has_just_ended_needs_a_second_entry),
     };
     return cmocka_run_group_tests_name("apply/forget", tests, NULL, NULL);
 }

@@ -1,7 +1,7 @@
 /*
  * Goal: an order is found by the value of an indexed attribute immediately, at the correct place
- *     and only once. The store writes index rows in batches, up to some thousand events late
- *     (store/lists/late.h). Neither this nor a restart changes the result.
+ *     and only once. The store writes index rows in batches, up to a few thousand events late
+ *     (store/lists/late.h). Neither this delay nor a restart changes the result.
  * Method: random creations and changes on a real store, enough for several such batches, compared
  *     with an array.
  */
@@ -26,7 +26,7 @@ static const char *const source = "machine: parcel\n"
                                   "  move: {from: HERE, to: HERE, accepts: [zone]}\n"
                                   "  leave: {from: HERE, to: GONE}\n";
 
-static int zones[ORDERS]; /* In order of creation; -1: not created. */
+static int zones[ORDERS]; /* The zone of each order, in order of creation; -1 if not created. */
 
 static struct bytes
 order_id(uint32_t order, char out[16])

@@ -2,8 +2,8 @@
  * Goal: one log entry removes the data whose retention period (`keep`) is over, and nothing else.
  *     No reader sees that data afterwards. All members stay equal, whatever their files still
  *     contain.
- * Method: scenes on a real store; then the same random commands on two stores. Only one of these is
- *     reopened repeatedly, and deletes removed data from its files.
+ * Method: scenarios on a real store; then the same random commands on two stores. Only one of the
+ *     stores is reopened repeatedly, and deletes removed data from its files.
  */
 #include "support/test.h"
 
@@ -129,7 +129,8 @@ removes_ended_orders_with_their_last_event(void **state)
     assert_applied(world_create(&world, "live", "job", "who=1", "r3"));
     assert_applied(world_send(&world, "live", "start", "", "r4"));
     world.time += 10 * SECOND;
-    assert_false(remove_old(&world, "job")); /* Not older than ten seconds. */
+    /* The order ended exactly ten seconds ago, so its period is not over yet. */
+    assert_false(remove_old(&world, "job"));
     assert_found(&world, 1, 2);
     world.time += 1;
     assert_true(remove_old(&world, "job"));
@@ -141,7 +142,8 @@ removes_ended_orders_with_their_last_event(void **state)
     assert_found(&world, 1, 1);
     assert_int_equal(first_of_job(&world), 5);
 
-    /* The id is free, and request ids are known as long as their events exist. */
+    /* The id of the removed order can be used again. A request id is remembered only as long as its
+     * event exists. */
     assert_applied(world_create(&world, "ended", "job", "who=1", "r1"));
     assert_found(&world, 1, 2);
     assert_applied(world_send(&world, "live", "note", "size=1", "r4"));
@@ -247,6 +249,7 @@ forgets_the_request_ids_of_long_orders(void **state)
 
 /* -- Holds --------------------------------------------------------------------------------- */
 
+/* Sets the hold `name`, which prevents the removal of the events after `seq`. */
 static struct outcome
 hold(struct world *world, const char *name, const char *machine, int64_t seq)
 {
@@ -290,7 +293,8 @@ holds_delay_removal(void **state)
     assert_int_equal(lost.seq, 5);
     assert_int_equal(lost.receipt.seq, 8);
 
-    assert_int_equal(hold(&world, "court", "job", -1).seq, 4); /* Now nothing can be removed. */
+    /* This hold covers all remaining events, so nothing more can be removed. */
+    assert_int_equal(hold(&world, "court", "job", -1).seq, 4);
     assert_int_equal(hold(&world, "archive", NULL, 8).seq, 8);
     world_reopen(&world);
     (void)remove_old(&world, "job");
@@ -318,7 +322,8 @@ limits_the_number_of_holds(void **state)
     struct outcome refused = hold(&world, "one-more", NULL, -1);
     assert_int_equal(refused.error, QO_BAD_REQUEST);
     assert_int_equal(refused.limit, QO_HOLDS_MAX);
-    assert_int_equal(hold(&world, "h3", NULL, 7).error, QO_OK); /* A known hold can be moved. */
+    /* An existing hold can still be moved to another seq. */
+    assert_int_equal(hold(&world, "h3", NULL, 7).error, QO_OK);
     world_close(&world);
 }
 

@@ -1,8 +1,10 @@
 /*
- * Goal: an entry counts as light only if executing it reads nothing from the store and does not
- *     wait. Asking whether an entry is light changes nothing.
- * Method: a scene for each thing that must be read or takes too long; then a history on two nodes,
- *     one of which asks before each entry. Only store_stalls() is replaced (--wrap).
+ * Goal: the event loop may execute a log entry itself if the entry is *light*. An entry counts as
+ *     light only if executing it reads nothing from the store and does not wait. Asking whether an
+ *     entry is light changes nothing.
+ * Method: a scenario for each thing that must be read or takes too long; then the same entries on
+ *     two nodes, one of which asks before each entry whether it is light. Only store_stalls() is
+ *     replaced (--wrap).
  */
 #include "support/test.h"
 
@@ -106,8 +108,8 @@ an_entry_is_light_if_all_its_commands_are(void **state)
     world_close(&world);
 }
 
-/* An order's record has fingerprints (short hashes) of its last request ids. Those of older ids are
- * in pages (apply/pages.h), which may be in the cache or not. */
+/* An order's record has fingerprints (short hashes) of its last request ids. The fingerprints of
+ * older ids are in pages (apply/pages.h), which may be in the cache or not. */
 static void
 an_order_with_cached_pages_is_light(void **state)
 {

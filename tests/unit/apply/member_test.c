@@ -27,9 +27,8 @@ gives_each_id_once(void **state)
     assert_true(changes(&world, MEMBER_GIVEN, 4, NULL));
     assert_false(changes(&world, MEMBER_GIVEN, 4, NULL));
     assert_false(changes(&world, MEMBER_GIVEN, 3, NULL));
-    assert_true(changes(
-        &world, MEMBER_GONE, 9,
-        NULL)); /* A member of the first configuration, whose id was not given by a command. */
+    /* Member 9 belongs to the first configuration, so no command has assigned its id. */
+    assert_true(changes(&world, MEMBER_GONE, 9, NULL));
     assert_false(changes(&world, MEMBER_GIVEN, 9, NULL));
     world_reopen(&world);
     assert_false(changes(&world, MEMBER_GIVEN, 9, NULL));

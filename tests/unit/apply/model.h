@@ -1,8 +1,9 @@
 /*
- * A simple model of apply: arrays that are searched from the front and copied before each group. It
- * knows the protocol's rules about orders, request ids, unique values, groups and timeouts. For the
- * decisions of machines it calls machine.h, which has tests of its own. Static inline, for one
- * test. Include support/test.h first.
+ * A simple model of the module apply. Its state consists of arrays, which are searched linearly and
+ * copied before each atomic group of operations. The model knows the protocol's rules about orders,
+ * request ids, unique values, groups and timeouts. For the decisions of machines it calls
+ * machine.h, which has tests of its own. All functions are static inline, because only one test
+ * includes this file. Include support/test.h first.
  */
 #ifndef APPLY_TEST_MODEL_H
 #define APPLY_TEST_MODEL_H
@@ -12,7 +13,7 @@
 enum {
     ORDERS = 400,
     EVENTS = 40000,
-    GROUP = 4, /* Maximum number of operations. */
+    GROUP = 4, /* Maximum number of operations in a group. */
 };
 
 struct model_event {
@@ -28,7 +29,7 @@ struct model_event {
 };
 
 struct model_order {
-    const struct definition *definition; /* NULL: no such order. */
+    const struct definition *definition; /* NULL if the order does not exist. */
     uint16_t state;
     uint64_t version, seq, entered_seq, entered_version;
     int64_t deadline;
@@ -37,7 +38,7 @@ struct model_order {
 
 struct model {
     struct model_order orders[ORDERS];
-    struct model_event events[EVENTS + 1]; /* By seq. */
+    struct model_event events[EVENTS + 1]; /* Indexed by seq. */
     uint64_t seq;
     int64_t time;
     struct registry *registry; /* The registry of the tested store, for names and machines. */
@@ -79,7 +80,7 @@ model_refuse(struct outcome *outcome, enum qo_error error, const struct model_or
     }
 }
 
-/* The seq of the order's first event with this request id; 0: none. */
+/* Returns the seq of the order's first event with this request id, or 0 if there is none. */
 static inline uint64_t
 model_seen(const struct model *model, uint32_t order, struct bytes request_id)
 {
@@ -107,7 +108,7 @@ model_receipt(const struct model *model, uint64_t seq, bool replayed)
                                         .replayed = replayed}};
 }
 
-/* Returns true if the request id decides the outcome. */
+/* If the command's request id was used before, fills `expected` and returns true. */
 static inline bool
 model_replay(struct model *model, const struct command *command, struct expected *expected)
 {
@@ -259,7 +260,8 @@ model_create(struct model *model, const struct command *command, uint32_t index,
         if (holder >= 0) {
             outcome->error = QO_NOT_UNIQUE;
             outcome->attribute = bytes_text("key");
-            outcome->seq = (uint64_t)holder; /* The test compares this order with `held_by`. */
+            /* Passes the holder's number in `seq`. The test compares that order with `held_by`. */
+            outcome->seq = (uint64_t)holder;
             right = false;
         } else {
             order->definition = definition;

@@ -30,7 +30,7 @@ struct maker {
     struct command sent[SENT];
     uint32_t sent_count;
     uint32_t near;                         /* The first order in the window. */
-    struct bytes definitions[DEFINITIONS]; /* Compiled. */
+    struct bytes definitions[DEFINITIONS]; /* The compiled definitions. */
     struct bytes long_note;
 };
 
@@ -113,7 +113,8 @@ make_operation(struct maker *maker, const struct model *model)
         if (count > 0) {
             uint32_t choice = below(maker, count);
             if (machine_state_count(machine) > 2 && below(maker, 4) > 0) {
-                choice = count - 1; /* Later events lead to a final state less often. */
+                /* Prefers the last allowed event, which leads to a final state less often. */
+choice = count - 1;
             }
             operation.event = machine_event_name(machine, allowed[choice]);
         }
@@ -214,7 +215,8 @@ static const char *const late_source =
     "  go: {from: [A, C], to: B, requires: [note]}\n"
     "  touch: {from: B, accepts: [note]}\n";
 
-/* Compiles several versions of three machines, and other contents for two of these versions. */
+/* Compiles several versions of three machines. Two of the versions are compiled a second time with
+ * another timeout, so that they conflict. */
 static void
 make_definitions(struct maker *maker)
 {
@@ -414,8 +416,9 @@ run_random(uint64_t seed, struct world *world, struct run *run, uint32_t entries
         maker.near = n * (ORDERS - NEAR) / entries;
         struct command commands[COMMANDS];
         uint32_t count = 1 + below(&maker, COMMANDS);
-        /* A definition is alone in its entry. The model reads the store's registry after the entry,
-         * so it would use the definition for the commands before it, too. */
+        /* A definition gets an entry of its own. The model reads the store's registry only after
+         * the whole entry, so it would otherwise use the new definition for earlier commands of the
+         * entry, too. */
         for (uint32_t i = 0; i < count; i++) {
             commands[i] = make_command(&maker, &model);
             if (n < 2) {
@@ -498,7 +501,7 @@ execute_log(struct world *world, struct bytes log, uint64_t prng, uint32_t reope
     uint32_t again = 0;
     while (!cursor_done(&cursor)) {
         struct cursor *next = &cursor;
-        if (again > 0) { /* Some earlier entries, which were executed already. */
+        if (again > 0) { /* Submits some earlier entries a second time. */
             next = &behind;
             again--;
         }

@@ -1,8 +1,10 @@
 /*
  * Goal: a page has fingerprints (short hashes) of an order's older request ids, and finds the
- * versions with a given fingerprint. Each page belongs to one of the order's rows, its place
- * (apply/pages.h). Damaged pages and those of another place are rejected.
- * Method: pages of random blocks with gaps, compared with arrays; a table of invalid bytes.
+ * versions with a given fingerprint. An order has a fixed number of rows for pages, called places,
+ * and each page belongs in one of them (apply/pages.h). A page is rejected if it is damaged or in
+ * the wrong place.
+ * Method: pages with random fingerprints, in which some versions have none, compared with arrays; a
+ * table of invalid bytes.
  */
 #include "support/test.h"
 

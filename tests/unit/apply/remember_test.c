@@ -18,11 +18,12 @@
 #include "support/seed.h"
 
 enum {
-    /* Long enough that later pages replace earlier ones. Two of the replacing pages are never
-     * written, because their versions have no request ids. */
+    /* The number of versions of the longest history. It is so high that later pages replace earlier
+     * ones. Two of the replacing pages are never written, because their versions have no request
+     * ids. */
     LONG = PAGES_VERSIONS + 5 * PAGE_VERSIONS,
     ORDERS = 3,
-    COMMANDS = 400, /* Maximum in one entry. */
+    COMMANDS = 400, /* Maximum number of commands in one entry. */
     SHARED = 96,    /* Fingerprints that several ids share. */
     REOPEN_IN = 25, /* The store is reopened after one entry in 25. */
     REPEAT_IN = 8,  /* One command in 8 is a repeat. */
@@ -49,7 +50,7 @@ rotate_right(uint64_t x, uint32_t by)
     return x >> by | x << (64 - by);
 }
 
-/* The eight bytes whose XXH64 is `hash`, by the inverse steps of that function. */
+/* Writes the eight bytes whose XXH64 is `hash`, by reversing the steps of that function. */
 static void
 id_with_hash(uint64_t hash, uint8_t id[ID_SIZE])
 {
@@ -71,7 +72,7 @@ id_with_hash(uint64_t hash, uint8_t id[ID_SIZE])
 /* A version of an order. */
 struct known {
     uint64_t seq;
-    uint64_t hash; /* The hash of the request id; 0: none. */
+    uint64_t hash; /* The hash of the request id, or 0 if the version has none. */
 };
 
 struct history {
@@ -193,7 +194,7 @@ submit(struct run *run)
     arena_reset(&run->arena);
 }
 
-/* An old version, often at the end of a block. */
+/* Returns a random existing version, often one next to the end of a block. */
 static uint32_t
 old_version(struct run *run, const struct history *history)
 {
@@ -206,7 +207,8 @@ old_version(struct run *run, const struct history *history)
     return version;
 }
 
-/* Executes all histories completely on a node with this cache. Returns its digests. */
+/* Executes all histories completely on a node whose cache has `cache_bytes`. Returns the node's
+ * last applied position, which includes its digests. */
 static struct applied_point
 live(uint64_t seed, uint64_t cache_bytes)
 {
@@ -273,9 +275,9 @@ an_id_is_remembered_as_long_as_its_order_exists(void **state)
     assert_int_equal(kept.seq, evicted.seq);
 }
 
-/* Many ids of an order share a fingerprint only if they are chosen for that purpose. To check one
- * of them, apply reads the events of all earlier ones, while all other commands wait. So their
- * number is limited. */
+/* Many request ids of an order share a fingerprint only if a client chooses them for that purpose.
+ * To check such an id, apply reads the events of all earlier ids with this fingerprint, while all
+ * other commands wait. So the number of ids with the same fingerprint is limited. */
 static void
 few_ids_may_share_a_fingerprint(void **state)
 {

@@ -1,8 +1,9 @@
 /*
- * Goal: from level 4 on, a repeated request may have another actor and reason, but no other
- *     difference. Below level 4, any difference means that the request id is reused. Requests are
- *     compared by a digest of their content, which each event records. From level 5 on, this digest
- *     does not cover the values of other orders in the same batch.
+ * Goal: from cluster level 4 on (common/level.h), a repeated request may have another actor and
+ *     reason, but no other difference. Below level 4, any difference means that the request id is
+ *     reused for another request. Requests are compared by a digest of their content, which each
+ *     event records. From level 5 on, this digest does not cover the values of other orders in the
+ *     same batch.
  * Method: requests with the digests that the module wire computes, repeated with one difference.
  */
 #include "support/test.h"

@@ -1,7 +1,7 @@
 /*
  * Goal: a request has one effect, however often it is sent, and a group is applied completely or
  *     not at all: also inside one entry, after a restart, and after hundreds of later events.
- * Method: small scenes on a real store. The store recognises a request id by its fingerprint, a
+ * Method: small scenarios on a real store. The store recognises a request id by its fingerprint, a
  *     short hash, and then compares the whole id. Some ids have equal fingerprints, so that a known
  *     fingerprint does not prove a repeat. Random runs against a model are in model_test.c.
  *
@@ -31,8 +31,8 @@ a_repeat_returns_the_first_receipt(void **state)
     assert_int_equal(outcome->receipt.from, RECORD_NONE);
     assert_int_equal(outcome->receipt.at, 5000000);
     assert_int_equal(outcome->receipt.epoch, 1);
-    outcome = world_send(&world, "o", "pay", "count=1",
-                         "r2"); /* The same after more events, in a final state. */
+    /* A repeat also gets its receipt after later events, when the order is in a final state. */
+    outcome = world_send(&world, "o", "pay", "count=1", "r2");
     assert_replay_of(outcome, 2, 2);
     assert_true(bytes_equal(outcome->receipt.id, bytes_text("o")));
     assert_true(
@@ -195,8 +195,10 @@ a_history_costs_one_more_put_in_32_versions(void **state)
         before = store_counters(world.store);
         assert_applied(long_send(&world, &c, version));
         after = store_counters(world.store);
-        /* Each version writes four rows: the order, the event, the list row and the applied point.
-         * Entering state B also writes a deadline, and the version after every 32 a page. */
+        /* Each version writes four rows: the order, the event, the row in the list of its state,
+         * and the position of the last applied entry. Entering state B also writes a deadline.
+         * Versions 33 and 65 also write a page with the fingerprints of the 32 versions before
+         * them. */
         uint64_t deadline = version % 2 == 0 ? 1 : 0;
         uint64_t want = 4 + deadline + (version == 33 || version == 65);
         assert_int_equal(after.puts - before.puts, want);
@@ -291,7 +293,8 @@ a_repeat_must_match_the_whole_group(void **state)
         assert_applied(world_create(&world, ids[i], "loop", "", NULL));
         touch[i] = transition_of(ids[i], "go", list_of(&arena, "note=x"));
     }
-    assert_false(submit_group(&world, touch, 2, "r").failed); /* Seqs 4 and 5. */
+    /* This group creates the events with seqs 4 and 5. */
+    assert_false(submit_group(&world, touch, 2, "r").failed);
     struct {
         const char *name;
         struct operation operations[3];

@@ -1,10 +1,11 @@
 /*
- * Goal: for each kind of resources, either all machines of a cluster use names, or all use counts
- *     (`{a: 1, b: 2}`). From the values in `first_of`, names or counts, an order gets the first one
- *     whose resources are free and that the conditions allow. A capacity can apply to all resources
- *     of a kind, and a list can name several resources. Below level 5, members decide like the
- *     releases that do not know level 5.
- * Method: scenes on a real store, at levels 4 and 5.
+ * Goal: orders hold resources, such as seats or guides. For each kind of resource, either all
+ *     machines of a cluster refer to them by name, or all use counts (`{a: 1, b: 2}`). A request
+ *     can offer several values for an attribute in `first_of`. The order gets the first value whose
+ *     resources are free and that the event's conditions allow. A capacity can apply to all
+ *     resources of a kind, and a list can name several resources. Below cluster level 5
+ *     (common/level.h), members decide like the releases that do not know level 5.
+ * Method: scenarios on a real store, at levels 4 and 5.
  */
 #include "support/test.h"
 
@@ -125,7 +126,7 @@ skips_values_that_the_conditions_exclude(void **state)
                          "max"),
                   "\xa3"
                   "max");
-    /* A refusal is about the first value that the conditions allow. */
+    /* If no value can be chosen, the refusal is about the first value that the conditions allow. */
     assert_applied(world_create(&world, "v-2", "visit", "guide=eva", NULL));
     const struct outcome *outcome = CHOOSE(&world, "v-1", "change", "guide",
                                            "\xa3"
@@ -159,8 +160,9 @@ below_level_5_conditions_do_not_influence_the_choice(void **state)
     world_close(&world);
 }
 
-/* `guide != last` is false if `last` is absent. The refusal is stored, so all members must have the
- * same one. */
+/* `guide != last` is false if `last` is absent. Refusals are part of the replicated state, so all
+ * members must produce the same one, whatever their release. That is why the refusal names the
+ * absent attribute only from level 5 on. */
 static void
 refusals_name_the_absent_attribute_from_level_5_on(void **state)
 {
@@ -222,7 +224,8 @@ a_kind_has_either_names_or_counts(void **state)
 }
 
 /* `tour` uses seats by name, although the cluster counts them. A seat whose capacity was never set
- * has no row in the store, and the capacity 0. */
+ * has no row in the store, and its capacity is 0. Below level 5, `first_of` chooses such a seat
+ * nevertheless, and the command is refused. */
 static void
 below_level_5_a_name_without_a_row_is_chosen(void **state)
 {
@@ -286,7 +289,8 @@ a_kind_sets_the_capacity_of_resources_without_their_own(void **state)
     struct world world = world_at(LEVEL_5);
     (void)state;
     assert_int_equal(count_visits(&world, "eva"), 1);
-    /* While an order holds a resource, the store has a row for it. */
+    /* While an order holds `eva`, the store has a row for this resource. The new capacity of the
+     * kind must apply to it, too. */
     assert_applied(world_create(&world, "v-1", "visit", "guide=eva", NULL));
     assert_true(put(&world, "guide", "*", 3)->changed);
     assert_int_equal(count_visits(&world, "eva"), 2);

@@ -62,7 +62,7 @@ keeps_the_times_of_an_imported_order(void **state)
     assert_int_equal(record.entered_at, sent);
     assert_int_equal(record.deadline, sent + 30 * SECOND_US);
 
-    /* The event has the time of the log. */
+    /* The event itself has the time of its log entry, not the imported time. */
     world_event(&world, record.seq, &buf, &event);
     assert_true(event.at > sent);
     assert_int_equal(event.entered_at, sent);

@@ -1,7 +1,7 @@
 /*
- * support: a world for the tests of apply: a store in a temporary directory, with apply on top of
- * it. Also definitions of machines, and short functions that execute commands. All functions are
- * static inline. Include support/test.h first.
+ * support: the fixture for the tests of apply, `struct world`: a store in a temporary directory,
+ * with apply on top of it. This file also has definitions of machines, and short functions that
+ * execute commands. All functions are static inline. Include support/test.h first.
  */
 #ifndef APPLY_TEST_SUPPORT_H
 #define APPLY_TEST_SUPPORT_H
@@ -241,7 +241,8 @@ world_record(struct world *world, const char *id, struct buf *buf, struct order_
     return found;
 }
 
-/* The record of an existing order. Its numbers are valid, but its strings are freed. */
+/* Returns the record of an existing order. Only its numeric fields are valid, because its strings
+ * are already freed. */
 static inline struct order_record
 world_numbers(struct world *world, const char *id)
 {

@@ -1,9 +1,10 @@
 /*
- * Goal: a state is a queue. The oldest orders get the event, none twice, and orders that refuse it
- *     are skipped. Two things only save time and do not influence the result: store_sweep() deletes
- *     the list rows of orders that have left a state, and struct queue_front remembers up to which
- *     event all orders have left it.
- * Method: scenes on a real store; then the same random commands on two stores, one of which is
+ * Goal: a *take* uses a state as a queue: it sends an event to the orders that have been in this
+ *     state longest. No order is taken twice, and orders that refuse the event are skipped. Two
+ *     things only save time and do not influence the result: store_sweep() deletes the list rows of
+ *     orders that have left a state, and struct queue_front remembers up to which event all orders
+ *     have left it.
+ * Method: scenarios on a real store; then the same random commands on two stores, one of which is
  *     reopened and swept repeatedly. Their digests must be equal after each entry.
  */
 #include "support/test.h"
@@ -78,7 +79,7 @@ takes_the_oldest_orders_that_accept_the_event(void **state)
     ASSERT_TOOK(take_from(&world, "OPEN", "take", BYTES_NONE, 1), "t1");
     ASSERT_TOOK(take_from(&world, "OPEN", "take", BYTES_NONE, 9), "t4");
     assert_int_equal(take_from(&world, "OPEN", "take", BYTES_NONE, 1).outcomes_count, 0);
-    /* An order that returns is last in the queue. */
+    /* An order that returns to the state is last in the queue. */
     assert_applied(world_send(&world, "t4", "lose", "", NULL));
     assert_applied(world_send(&world, "t1", "lose", "", NULL));
     ASSERT_TOOK(take_from(&world, "OPEN", "take", BYTES_NONE, 2), "t4", "t1");
@@ -139,13 +140,13 @@ a_refused_take_moves_no_order(void **state)
     world_close(&world);
 }
 
-/* A list of one attribute with nearly the maximum length. */
+/* Returns a list of one attribute with nearly the maximum length. */
 static struct bytes
 long_list(struct arena *arena)
 {
     enum { SIZE = 15000 };
     struct buf value = {0}, buf = {0};
-    buf_put_u8(&value, 0xda); /* A string with a size of two bytes. */
+    buf_put_u8(&value, 0xda); /* The head of a MessagePack string with a 16-bit length. */
     buf_put_u8(&value, SIZE >> 8);
     buf_put_u8(&value, SIZE & 0xff);
     memset(buf_reserve(&value, SIZE), 'x', SIZE);
@@ -158,7 +159,7 @@ long_list(struct arena *arena)
     return list;
 }
 
-/* Every taken order must be in the answer. */
+/* The answer must contain every order that was taken, so its maximum size limits their number. */
 static void
 takes_no_more_than_one_answer_can_hold(void **state)
 {
@@ -183,7 +184,7 @@ takes_no_more_than_one_answer_can_hold(void **state)
     world_close(&world);
 }
 
-/* A random command. */
+/* Submits a random command. */
 static void
 submit_some(struct world *world, uint64_t *prng, uint32_t *made)
 {

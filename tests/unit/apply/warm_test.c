@@ -16,7 +16,7 @@ id_of(uint32_t order, char id[16])
     return id;
 }
 
-/* A node that has restarted with ORDERS orders. */
+/* Returns a node that has restarted with ORDERS orders in its store. */
 static struct world
 restarted_world(uint64_t cache_bytes)
 {
@@ -51,7 +51,8 @@ loads_all_orders_if_many_were_missing(void **state)
     assert_int_equal(apply_counters(world.apply).cache_misses, ENOUGH);
     assert_true(apply_warm(world.apply));
 
-    send_to_each(&world, 0, ENOUGH, "back"); /* Would be refused with an outdated record. */
+    /* These events would be refused if the cache had loaded outdated records. */
+    send_to_each(&world, 0, ENOUGH, "back");
     send_to_each(&world, ENOUGH, ORDERS, "go");
     assert_int_equal(apply_counters(world.apply).cache_misses, ENOUGH);
     world_close(&world);

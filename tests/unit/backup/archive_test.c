@@ -1,5 +1,6 @@
 /*
- * Goal: an archive is read as it was written, and every damaged byte is detected, with its place.
+ * Goal: an archive is read as it was written, and every damaged byte is detected, and its position
+ * is reported.
  * Method: each byte in turn is changed, and the archive is truncated to each length.
  */
 #include "support/test.h"
@@ -133,7 +134,8 @@ is_read_as_written(void **state)
 
 /* -- Damage ------------------------------------------------------------------------------------ */
 
-/* Returns the sentence that describes the damage. Fails if it is not detected. */
+/* Returns the error message that describes the damage. Fails the test if the damage is not
+ * detected. */
 static const char *
 find_damage(size_t place)
 {
@@ -203,7 +205,7 @@ a_later_version_is_named(void **state)
 }
 
 static void
-moments_are_read(void **state)
+times_are_parsed(void **state)
 {
     static const struct {
         const char *text;
@@ -239,7 +241,7 @@ main(void)
         cmocka_unit_test(each_changed_byte_is_detected),
         cmocka_unit_test(each_shorter_length_is_detected),
         cmocka_unit_test(a_later_version_is_named),
-        cmocka_unit_test(moments_are_read),
+        cmocka_unit_test(times_are_parsed),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

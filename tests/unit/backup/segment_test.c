@@ -24,8 +24,8 @@ enum { EPOCH = 7, FIRST = 100 };
 static char directory[64];
 static struct {
     bool fail_data;       /* The next sync of a segment fails. */
-    unsigned fail_fsync;  /* The n-th fsync() from now on fails; 0: none. */
-    uint64_t synced_size; /* Of the segment. */
+    unsigned fail_fsync;  /* The n-th fsync() from now on fails. If 0, none fails. */
+    uint64_t synced_size; /* The size of the segment at its last successful sync. */
     uint64_t written_from, written_to;
 } disk;
 
@@ -112,8 +112,8 @@ count_entry(void *context, const struct journal_entry *entry)
     return true;
 }
 
-/* Checks that the entries from FIRST to `next` - 1 can be read, and that the mark (backup/series.h)
- * names those before `marked` as durable. */
+/* Checks that the entries from FIRST to `next` - 1 can be read. Also checks that the mark, the file
+ * that names the last durable entry (backup/series.h), covers the entries before `marked`. */
 static void
 check_series(uint64_t next, uint64_t marked)
 {
@@ -149,7 +149,8 @@ lost_entries_are_appended_again(void **state)
 
     append(&segment, 5);
     disk.fail_data = true;
-    assert_false(segment_end(&segment)); /* The same at the end of a segment. */
+    /* If the sync at the end of a segment fails, the entries must be appended again, too. */
+    assert_false(segment_end(&segment));
     assert_int_equal(segment.next, FIRST + 15);
     append(&segment, 5);
     assert_true(segment_end(&segment));

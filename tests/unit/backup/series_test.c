@@ -44,7 +44,7 @@ begin(struct segment *segment, uint64_t first)
     assert_true(segment_begin(segment));
 }
 
-/* Every third entry is an internal entry of the log, which has no bytes. */
+/* Appends `count` entries. Every third one is an internal entry of Raft, which has no bytes. */
 static void
 append(struct segment *segment, uint64_t count)
 {
@@ -82,7 +82,7 @@ read_from(uint64_t from)
     return right ? from : 0;
 }
 
-/* Reading the entries starting at `from` must fail with this sentence. */
+/* Checks that reading the entries from `from` on fails with the message `sentence`. */
 static void
 check_failure(uint64_t from, const char *sentence)
 {
@@ -123,7 +123,7 @@ an_incomplete_entry_is_ignored(void **state)
     assert_int_equal(segment.next, FIRST + ENTRIES);
     append(&segment, 2);
     assert_true(segment_end(&segment));
-    resume(&segment); /* After a kill between two segments. */
+    resume(&segment); /* As if the process was killed between two segments. */
     assert_int_equal(segment.next, FIRST + ENTRIES + 2);
     assert_true(segment_begin(&segment));
     append(&segment, 1);

@@ -10,9 +10,9 @@
 #include "peer.h"
 #include "wire/writer.h"
 
-/* The client sends copies of a request until it knows the outcome. Nodes do not start to execute a
- * copy after this time. Even a slow machine sends the second copy before the first one is too old.
- */
+/* The client sends copies of a request until it knows the outcome. A node does not start to execute
+ * a copy that is older than COPY_MS. This time is so long that even a slow machine sends the second
+ * copy before the first one has expired. */
 enum { COPY_MS = 1500 };
 
 static const struct qo_operation operations[2] = {
@@ -68,7 +68,9 @@ repeats_a_batch_until_every_outcome_is_known(void **state)
     struct arrival *second = peer_next();
     assert_true(bytes_equal(second->request.operations[1].request_id, made));
     answer_batch(second, (const enum qo_error[]){QO_OK, QO_NOT_FOUND});
-    struct arrival *third = peer_next(); /* Sent because the first copy could still be executed. */
+    /* NOT_FOUND is not final while a node could still execute the first copy. So the client waits
+     * until that copy has expired, and sends a third one. */
+    struct arrival *third = peer_next();
     assert_true(third->at_us - doubted_us >= (int64_t)COPY_MS * 1000);
     answer_batch(third, (const enum qo_error[]){QO_OK, QO_NOT_FOUND});
     const struct qo_item *items = items_of(call, QO_OUTCOME_OK);
@@ -93,7 +95,8 @@ reports_the_known_part_of_an_expired_batch(void **state)
     assert_non_null(strstr(items[1].failure->message, "unknown"));
 }
 
-/* If the whole batch were reported as "no effect", the program would repeat the first operation. */
+/* The first operation succeeds, and all later copies of the batch fail. If the client reported "no
+ * effect" for the whole batch, the program would repeat the first operation. */
 static void
 keeps_receipts_when_later_copies_fail(void **state)
 {
@@ -101,7 +104,7 @@ keeps_receipts_when_later_copies_fail(void **state)
     world_open(1, (struct qo_options){0});
     struct test_call *call = start_call(&batch);
     answer_batch(peer_next(), (const enum qo_error[]){QO_OK, QO_OVERLOADED});
-    peer_error(peer_next(), QO_UNAVAILABLE); /* For the whole batch. */
+    peer_error(peer_next(), QO_UNAVAILABLE); /* This error applies to the whole batch. */
     peer_error(peer_next(), QO_INTERNAL);
     (void)peer_next(); /* The call continues until the client is closed. */
     world_close_client();

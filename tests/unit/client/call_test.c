@@ -1,6 +1,7 @@
 /*
  * Goal: a call has at most one effect and reports the right outcome, whatever happens to nodes and
- * connections.
+ * connections. The client may send the request of a call several times. Each of these messages is a
+ * *copy*. A copy is *in doubt* if its effect is unknown (client/judge.h).
  *
  * Method: a real client, and nodes whose answers the test writes (peer.h).
  */
@@ -144,7 +145,8 @@ sends_calls_to_the_new_leader(void **state)
     world.leader = world.nodes[2].address;
     world_down(0);
     struct arrival *second = peer_next_of("r-1");
-    assert_true(second->node == 1 || second->node == 2); /* Any node forwards requests. */
+    /* The client may use either node, because a follower forwards requests to the leader. */
+    assert_true(second->node == 1 || second->node == 2);
     peer_receipt(second, 1, true);
     const struct qo_result *result = assert_ends(call, QO_OUTCOME_OK);
     assert_true(qo_result_receipt(result)->replayed);
@@ -286,15 +288,16 @@ outcome_is_unknown_without_an_answer(void **state)
     struct test_call *call = start_call(&pay);
     struct test_call *read = start_call(&get);
     struct arrival *arrival = peer_next();
-    assert_true(arrival->request.timeout_ms <
-                1500); /* So that the node can report "no effect" first. */
+    /* The request's timeout is shorter than the call's deadline, so that the node can report "no
+     * effect" before the call ends. */
+    assert_true(arrival->request.timeout_ms < 1500);
     const struct qo_result *result = assert_ends(call, QO_OUTCOME_UNKNOWN);
     assert_int_equal(qo_result_code(result), QO_CODE_TIMEOUT);
     assert_ends(read, QO_OUTCOME_FAILED); /* Reads have no effect. */
     /* The late answer is ignored. */
     peer_receipt(arrival, 1, false);
     call = start_call(&pay);
-    (void)peer_next(); /* The read. */
+    (void)peer_next(); /* Skips the request of the earlier read. */
     struct arrival *next = peer_next();
     assert_int_equal(next->fd, arrival->fd);
     peer_receipt(next, 1, true);
@@ -363,8 +366,9 @@ only_completely_sent_copies_are_in_doubt(void **state)
         doubted += whole;
         certain += !whole;
     }
-    assert_true(doubted > 0 && certain > 0); /* Both kinds occurred. */
-    /* The copies in the client's own buffer, which are megabytes, do not count as sent. */
+    /* Some requests were sent completely, and others were not. */
+    assert_true(doubted > 0 && certain > 0);
+    /* The client's own buffer still has megabytes of copies, which must not count as sent. */
     assert_true((size_t)doubted * SOURCE < taken + QO_CLIENT_OUT_BYTES_MAX / 2);
 }
 
@@ -431,7 +435,8 @@ limits_the_calls_of_a_connection(void **state)
     while (world.arrived < QO_CLIENT_CONNECTION_CALLS_MAX) {
         world_turn(10);
     }
-    /* After another iteration of the client's loop, no further call has arrived. */
+    /* An invalid call makes the client's loop run once more. Even then, no further call arrives at
+     * the node. */
     const struct qo_request refused = {.method = QO_METHOD_BATCH};
     (void)result_of_call(start_call(&refused));
     world_turn(0);
@@ -630,7 +635,8 @@ shows_its_token_to_each_node(void **state)
     /* Notepad writes a byte order mark and this line end. */
     assert_int_equal(write(file, "\xef\xbb\xbfright\r\n", 10), 10);
     assert_tokens((struct qo_options){.token = "right"}, 1, 0);
-    assert_tokens((struct qo_options){.token = "wrong"}, 1, 1); /* Rejected once, then omitted. */
+    /* After a node has rejected the token, the client omits it. */
+    assert_tokens((struct qo_options){.token = "wrong"}, 1, 1);
     assert_tokens((struct qo_options){.token_file = path}, 1, 0);
     assert_int_equal(setenv("QUORDER_TOKEN_FILE", path, 1), 0);
     assert_tokens((struct qo_options){0}, 1, 0);

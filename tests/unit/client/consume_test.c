@@ -1,7 +1,8 @@
 /*
- * Goal: a worker that starts while no node answers repeats its first request for `wait_ms`, or
- * forever if that is 0. If the request can never be sent, the worker ends at once. Once its client
- * is being closed, it handles no further event.
+ * Goal: a worker receives the events of a consumer and handles them. A worker that starts while no
+ * node answers repeats its first request for `wait_ms`, or forever if that is 0. If the request can
+ * never be sent, the worker ends at once. Once its client is being closed, it handles no further
+ * event.
  *
  * Method: a node whose answers the test writes (peer.h). The worker runs on a thread of its own.
  */

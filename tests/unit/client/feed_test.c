@@ -20,16 +20,16 @@
 
 enum { EVENTS = 3000 };
 
-/* The filter omits events whose seq is a multiple of this; 0: none. */
+/* The filter omits events whose seq is a multiple of `skip`, unless it is 0. */
 static uint64_t skip;
 
 /* Recorded by the callback of the feed. */
 static struct seen {
     _Atomic uint64_t next_seq;
     _Atomic uint32_t batches, events, wrong;
-    _Atomic int ended; /* The code with which the feed ended; 0: it has not. */
+    _Atomic int ended; /* The code with which the feed ended, or 0 while it runs. */
     uint64_t last_seq, high_seq;
-    struct qo_feed *_Atomic feed; /* Not NULL: the next callback closes this feed. */
+    struct qo_feed *_Atomic feed; /* If not NULL, the next callback closes this feed. */
 } seen;
 
 static void
@@ -64,7 +64,7 @@ see(const struct qo_feed_batch *batch, void *context)
 /* The node's side of the subscription. `credit` is the number of events that the node may still
  * send until the client allows more. */
 static struct server {
-    struct arrival *subscribe; /* NULL: no subscription. */
+    struct arrival *subscribe; /* NULL if there is no subscription. */
     uint64_t next_seq, credit, subscription;
 } server;
 
@@ -238,7 +238,8 @@ ends_when_the_position_is_lost(void **state)
     qo_feed_close(feed);
 }
 
-/* After a restore of the cluster, the same seqs belong to other events, in a new epoch. */
+/* A cluster that is restored from a backup begins a new epoch, in which the same seqs belong to
+ * other events. */
 static void
 keeps_the_epoch_in_which_it_started(void **state)
 {
@@ -279,7 +280,7 @@ starts_with_the_next_event_and_resumes_there(void **state)
     leave(feed);
 }
 
-/* For a follower that lags, the next event may be an old one. */
+/* A follower may lag, so the event that it regards as the next one may be an old one. */
 static void
 asks_the_leader_for_the_next_event(void **state)
 {

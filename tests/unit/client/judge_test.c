@@ -163,7 +163,8 @@ backs_off_within_its_bounds(void **state)
         highest = wait_us > highest ? wait_us : highest;
         assert_true(wait_us >= (attempts == 0 ? 10000 : 20000) && wait_us <= 1000 * 1000);
     }
-    assert_true(lowest < 20000 && highest > 900 * 1000); /* The random part covers its range. */
+    /* The random delays reach both ends of their range. */
+    assert_true(lowest < 20000 && highest > 900 * 1000);
 }
 
 int

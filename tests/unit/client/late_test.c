@@ -1,6 +1,7 @@
 /*
- * Goal: a refusal is final only if no earlier copy of the request can still be accepted, whether
- * that copy belongs to the same call or to an earlier one with an unknown outcome.
+ * Goal: the client may send a request several times. Each of these messages is a *copy*. A refusal
+ * is final only if no earlier copy of the request can still be accepted, whether that copy belongs
+ * to the same call or to an earlier one with an unknown outcome.
  *
  * Method: nodes whose answers the test writes (peer.h) lose copies and refuse later ones.
  */
@@ -22,8 +23,8 @@ enum { COPY_MS = 3000 }; /* Long enough for a second copy on a slow machine. */
 enum doubt { LOST, UNKNOWN_OUTCOME, INTERNAL_UNKNOWN };
 
 /* The effect of the first copy is unknown, and the second copy is refused. The client must send a
- * third copy, but not before the first copy's time is over. `applied`: the first copy was executed
- * between the other two. */
+ * third copy, but not before the first copy's time is over. If `applied` is true, the first copy is
+ * executed between the other two. */
 static void
 refuse_after_doubt(enum doubt doubt, bool applied)
 {
@@ -79,8 +80,9 @@ outcome_is_unknown_if_the_late_copy_outlives_the_call(void **state)
     world_open(1, (struct qo_options){.timeout_ms = COPY_MS, .deadline_ms = DEADLINE_MS});
     struct test_call *call = start_call(&pay);
     struct arrival *first = peer_next();
-    /* The time of a copy is 7/8 of the call's time, and starts again when the copy is lost. So a
-     * copy that is lost after 1/8 of the call's time outlives the call. */
+    /* The client gives each copy a timeout of 7/8 of the call's time. It counts this timeout from
+     * the moment at which the copy is lost. So a copy that is lost after 1/8 of the call's time
+     * outlives the call. */
     while (clock_monotonic_us() - first->at_us < DEADLINE_MS / 8 * 1000) {
         world_turn(5);
     }
@@ -114,7 +116,8 @@ refusal_of_a_repeat_is_final_after_the_first_copys_time(void **state)
     world_open(1, (struct qo_options){.timeout_ms = COPY_MS});
     int64_t sent_us = end_with_unknown_outcome();
 
-    struct qo_request another = pay; /* Without a lost copy: the refusal is final at once. */
+    /* No copy with the request id r-2 was lost, so its refusal is final at once. */
+    struct qo_request another = pay;
     another.request_id = "r-2";
     struct test_call *other = start_call(&another);
     peer_error(peer_next(), QO_NOT_FOUND);

@@ -75,7 +75,8 @@ reads_every_type_of_value(void **state)
     (void)state;
     struct test_call *call = start_named_call(qo_request_new("thing.get", QO_EFFECT_NONE));
     struct arrival *arrival = peer_next();
-    /* In the client's copy, the NUL after "five" overwrites the head of the next key. */
+    /* The client terminates strings in place, in its copy of the answer. So the NUL after "five"
+     * overwrites the first byte of the next key. */
     notation_put_shortest(peer_result(arrival),
                           "{'text': 'five', 'next': '', 'large': 18446744073709551615, "
                           "'number': 2.5, 'nil': nil, 'list': [true], 'last': 'end'}");
@@ -103,8 +104,8 @@ reads_every_type_of_value(void **state)
     assert_string_equal(value.text, "end");
 }
 
-/* All copies of a transition have the same request id. A refusal is not final while a node may
- * still execute an earlier copy. */
+/* The client may send a transition several times, and all these copies have the same request id. A
+ * refusal is not final while a node may still execute an earlier copy. */
 static void
 repeats_a_write_until_its_outcome_is_known(void **state)
 {
@@ -158,7 +159,8 @@ refusal_after_a_lost_copy_is_unknown_without_a_request_id(void **state)
     assert_int_equal(qo_result_copies(result), 2);
     assert_null(qo_result_request_id(result));
 
-    call = start_named_call(put_capacity()); /* Without a lost copy. */
+    /* If no copy was lost, the same refusal is final. */
+    call = start_named_call(put_capacity());
     peer_failure(peer_next(), conflict);
     assert_ends(call, QO_OUTCOME_REFUSED);
 }
@@ -229,8 +231,8 @@ reads_keys_of_orders_and_events(void **state)
     assert_false(qo_order_value(&orders[0], "state", &value));
     assert_true(qo_order_value(&orders[1], "state", &value));
     assert_string_equal(value.text, "open");
-    assert_false(qo_order_value(&orders[1], "applied_seq",
-                                &value)); /* A key of the page, not of the order. */
+    /* `applied_seq` is a key of the page, not of the order. */
+    assert_false(qo_order_value(&orders[1], "applied_seq", &value));
 
     const struct wire_event event = {.seq = 3, .kind = bytes_text("order"), .id = bytes_text("o")};
     call = start_named_call(qo_request_new("feed.read", QO_EFFECT_NONE));
@@ -314,7 +316,8 @@ rejects_what_it_cannot_send(void **state)
     assert_false(qo_request_set_raw(request, "raw", "\x01\x02", 2));
     assert_rejected(request, "raw");
     request = qo_request_new("thing.make", QO_EFFECT_WRITE);
-    memset(large, 'x', sizeof large - 20); /* Too large for a message with other keys. */
+    /* This value fits alone, but not into a message together with the other keys. */
+    memset(large, 'x', sizeof large - 20);
     assert_true(qo_request_set_text(request, "source", large));
     assert_rejected(request, "message");
     request = qo_request_new("thing.make", QO_EFFECT_WRITE);
@@ -323,7 +326,8 @@ rejects_what_it_cannot_send(void **state)
     assert_rejected(request, "again");
 }
 
-/* A node must not take an order for a worker whose call has ended. */
+/* `order.take` waits up to `wait_ms` for an order. The wait must end before the call does, or a
+ * node could take an order for a worker that no longer waits for the answer. */
 static void
 shortens_the_wait_to_the_rest_of_the_call(void **state)
 {

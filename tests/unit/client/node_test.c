@@ -86,7 +86,7 @@ ignores_unknown_notifications(void **state)
 
 /* -- Nodes that do not respond ----------------------------------------------------------------- */
 
-/* The leader's machine has lost power, so there is not even a reset. */
+/* The leader's machine has lost power, so the client does not even receive a TCP reset. */
 static void
 leaves_a_node_that_stops_responding(void **state)
 {
@@ -116,7 +116,8 @@ leaves_a_node_that_does_not_answer_a_request(void **state)
     struct arrival *first = peer_next();
     uint32_t connections = world.accepted;
     struct arrival *second = peer_next();
-    assert_true(second->at_us - first->at_us >= 1000 * 1000); /* The timeout, and 1 s. */
+    /* The client waits for the timeout of the request plus 1 s. */
+    assert_true(second->at_us - first->at_us >= 1000 * 1000);
     assert_true(world.accepted > connections);
     peer_receipt(second, 1, false);
     assert_ends(call, QO_OUTCOME_OK);

@@ -25,7 +25,7 @@
 enum { PEER_NODES_MAX = 4, PEER_CONNECTIONS_MAX = 64, PEER_REQUESTS_MAX = 8192 };
 
 struct connection {
-    int fd; /* -1: none. */
+    int fd; /* -1 if there is no connection. */
     uint32_t node;
     struct buf in;
     struct wire_cutter cutter;
@@ -43,7 +43,7 @@ struct arrival {
 };
 
 struct node_peer {
-    int listener; /* -1: the node is down. */
+    int listener; /* -1 if the node is down. */
     uint16_t port;
     char address[32];
     bool deaf;  /* The kernel accepts connections, but the node neither reads nor answers. */
@@ -60,12 +60,12 @@ struct test_call {
 extern struct world {
     struct node_peer nodes[PEER_NODES_MAX];
     uint32_t count;
-    struct qo_client *client; /* NULL: none, or closed. */
+    struct qo_client *client; /* NULL if no client is open. */
     struct test_call *calls;
-    const char *leader; /* The leader in the answers to hello; NULL: nil. */
+    const char *leader; /* The leader in the answers to hello, or NULL for nil. */
     struct bytes members[QO_CLIENT_NODES_MAX];
-    uint32_t members_count; /* 0: hello names none. */
-    /* Nodes accept requests that this release cannot decode. The test finds their bytes in
+    uint32_t members_count; /* If 0, the answers to hello name no members. */
+    /* If true, nodes accept requests that this release cannot decode. The test finds their bytes in
      * `message` of struct arrival. */
     bool is_newer;
     uint64_t epoch;
@@ -73,10 +73,10 @@ extern struct world {
     struct connection connections[PEER_CONNECTIONS_MAX];
     struct arrival *arrivals[PEER_REQUESTS_MAX];
     uint32_t arrived, taken;
-    uint32_t accepted; /* Connections. */
+    uint32_t accepted; /* The number of accepted connections. */
     uint32_t hellos;
     const char *token;                /* Nodes reject hellos with another token. */
-    uint32_t tokens, tokens_rejected; /* Hellos with a token. */
+    uint32_t tokens, tokens_rejected; /* Hellos that had a token, and those with a wrong one. */
     struct wire_decoder decoder;
     struct buf out;
 } world;
@@ -102,12 +102,12 @@ extern const struct qo_request pay;
 struct test_call *start_call(const struct qo_request *request);
 /* Runs the world until the call has ended. */
 const struct qo_result *result_of_call(const struct test_call *call);
-/* The same, and fails the test unless the call has this outcome. */
+/* Like result_of_call(), but fails the test unless the call has this outcome. */
 const struct qo_result *assert_ends(const struct test_call *call, enum qo_outcome outcome);
 
 /* Returns the next request, except hello, in order of arrival. */
 struct arrival *peer_next(void);
-/* The same, and fails the test unless it is a transition with this request id. */
+/* Like peer_next(), but fails the test unless the request is a transition with this request id. */
 struct arrival *peer_next_of(const char *request_id);
 /* Closes the request's connection with a reset. */
 void peer_lose(const struct arrival *arrival);

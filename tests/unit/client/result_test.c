@@ -177,15 +177,15 @@ reads_many_orders_with_missing_ones(void **state)
 
     const struct qo_attribute match = {.name = "mail",
                                        .value = {.type = QO_TYPE_TEXT, .text = "a@b"}};
-    sent =
-        request_of((struct qo_request){.method = QO_METHOD_LIST,
-                                       .machine = "m",
-                                       .state = "open",
-                                       .entered_before_us = 8,
-                                       .limit = 7,
-                                       .match = &match,
-                                       .cursor = "c",
-                                       .descending = true}); /* Only for a history; ignored here. */
+    /* `descending` applies only to a history, so the client does not send it here. */
+    sent = request_of((struct qo_request){.method = QO_METHOD_LIST,
+                                          .machine = "m",
+                                          .state = "open",
+                                          .entered_before_us = 8,
+                                          .limit = 7,
+                                          .match = &match,
+                                          .cursor = "c",
+                                          .descending = true});
     assert_int_equal(sent->limit, 7);
     assert_false(sent->descending);
     assert_true(sent->has_entered_before && sent->entered_before == 8);
@@ -402,7 +402,8 @@ reads_machines(void **state)
     assert_true(got[2].version == 2 && got[2].at_us == 9);
 }
 
-/* Keys that need level 4: choices, effects of events, and details of refusals. */
+/* Reads the keys that need cluster level 4 (common/level.h): chosen values, effects of events, and
+ * details of refusals. */
 static void
 reads_choices_and_effects(void **state)
 {
@@ -442,7 +443,8 @@ reads_choices_and_effects(void **state)
     qo_attributes_free(attributes);
 }
 
-/* Level 5: `first_of` with counts, and the counts that were chosen. */
+/* From cluster level 5 on, `first_of` can offer several maps of counts. The result has the one that
+ * was chosen. */
 static void
 offers_and_reads_counts(void **state)
 {

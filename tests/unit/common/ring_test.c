@@ -14,7 +14,7 @@ static uint32_t items[ITEMS]; /* The n-th item pushed is always &items[n]. */
 
 struct ring_case {
     const char *name;
-    uint32_t capacity, start; /* `start`: the first value of both counters. */
+    uint32_t capacity, start; /* Both counters of the ring begin at `start`. */
 };
 
 static void
@@ -22,7 +22,8 @@ compare_with_model(const struct ring_case *c, uint64_t *prng)
 {
     struct ring ring;
     void *slots[64];
-    uint32_t in = 0, out = 0, full = 0, empty = 0; /* The model: `in` and `out`. */
+    /* `in` and `out` are the model: they count the pushed and the popped items. */
+    uint32_t in = 0, out = 0, full = 0, empty = 0;
     ring_init(&ring, slots, c->capacity);
     atomic_store(&ring.pushed, c->start);
     atomic_store(&ring.popped, c->start);

@@ -2,10 +2,11 @@
  * Goal: under random network faults, no two members apply different entries, no acknowledged entry
  * is lost, and a healed cluster catches up.
  *
- * Method: clusters of three and five members in simulated time, each from one seed: cuts in one or
- * both directions, slow links, slow disks, and writes at every member that considers itself the
- * leader. Then the network heals, and a last write must reach all members. QO_SEED repeats a run;
- * QO_CAMPAIGN sets the number of runs. tests/simulation covers crashes and lost writes.
+ * Method: clusters of three and five members in simulated time, each from one seed. A run has
+ * network partitions in one or both directions, slow links, slow disks, and writes at every member
+ * that considers itself the leader. Then the network heals, and a last write must reach all
+ * members. QO_SEED repeats a run; QO_CAMPAIGN sets the number of runs. tests/simulation covers
+ * crashes and lost writes.
  */
 #include "support/test.h"
 
@@ -20,9 +21,10 @@
 enum { SEEDS = SEED_ROUNDS(250), SEEDS_MIN = 10, FAULTS_MS = 25000, HEALED_MS = 60000 };
 static const int64_t budget_us = 25000000; /* Real time. A slow machine runs fewer seeds. */
 
-static struct world *world; /* The one under test. */
+static struct world *world; /* The cluster under test. */
 
-/* Events of all runs together. With too few of them the test would prove little. */
+/* Counts what has happened in all runs together. If these numbers were too low, the test would
+ * prove little. */
 struct coverage {
     uint32_t acknowledged, refused, unanswered, cuts, terms;
 };

@@ -31,7 +31,7 @@ struct member {
 };
 
 static struct {
-    struct member members[MEMBERS + 1]; /* By id. */
+    struct member members[MEMBERS + 1]; /* Indexed by id. */
     uint32_t count;
     int64_t now_us; /* The true time. */
     struct note notes[NOTES_MAX];
@@ -43,7 +43,7 @@ static struct {
 void __wrap_log_line(enum log_level level, const char *event, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Appends a line that starts with the member. */
+/* Appends the log line to `world.logged`, after the id of the member that wrote it. */
 void
 __wrap_log_line(enum log_level level, const char *event, const char *format, ...)
 {

@@ -73,7 +73,7 @@ start_all(struct cluster *cluster)
 static void
 pause_ms(int ms)
 {
-    (void)poll(NULL, 0, ms); /* Between two status requests. */
+    (void)poll(NULL, 0, ms);
 }
 
 static struct node_answer
@@ -270,7 +270,8 @@ catches_up_in_limited_messages(void **state)
     struct node *leader = wait_for_leader(cluster);
     struct node *slow = &cluster->nodes[leader->id % MEMBERS];
     node_signal(slow, SIGKILL);
-    /* 15 messages of QO_APPEND_BYTES_MAX, in four windows of QO_PEER_WINDOW_BYTES_MAX. */
+    /* The slow member will need 15 messages of QO_APPEND_BYTES_MAX for these entries. That is about
+     * four times the bytes that may be in flight to it (QO_PEER_WINDOW_BYTES_MAX). */
     propose(leader, 60, 1u << 20);
     node_start(slow);
     expect_equal(cluster, 60);
@@ -302,7 +303,7 @@ limits_the_log_and_reports_a_member_that_needs_a_rebuild(void **state)
     struct node *leader = wait_for_leader(cluster);
     struct node *lost = &cluster->nodes[leader->id % MEMBERS];
     node_signal(lost, SIGKILL);
-    for (int i = 0; i < 6; i++) { /* More than log_bytes_max each time. */
+    for (int i = 0; i < 6; i++) { /* Each iteration writes more than log_bytes_max. */
         propose(leader, 100, 1024);
         (void)wait_for_snapshot(leader);
     }
@@ -344,7 +345,7 @@ keeps_entries_in_the_log_while_the_client_has_no_room(void **state)
     answer = status_of(leader);
     uint64_t last = answer.consensus.last_index;
     int64_t until_us = clock_monotonic_us() + WAIT_US;
-    do { /* The member still stores and acknowledges entries. */
+    do { /* The blocked member still stores and acknowledges entries. */
         answer = status_of(leader);
         pause_ms(10);
     } while (answer.consensus.members[blocked->id - 1].match_index < last &&
@@ -394,8 +395,8 @@ flip_bits(const struct saved_file *file, size_t from)
     }
 }
 
-/* Flips bits at `from`, and in the second copy if the file has one. Leaves `file` unchanged in
- * memory. */
+/* Writes the file with flipped bits at `from`. Some files contain their data twice; if `from` is 0,
+ * the second copy is damaged too. Leaves `file` unchanged in memory. */
 static void
 damage(const struct saved_file *file, size_t from)
 {
@@ -429,8 +430,8 @@ static void
 does_not_continue_on_a_disk_that_has_lost_something(void **state)
 {
     enum { NOTHING, REMOVED, FLIPPED };
-    /* Not an exit status: the node runs. Its vote is readable, so it can fetch another member's
-     * state. */
+    /* REBUILDS takes the place of an exit status if the node keeps running. Its vote is readable
+     * then, so it can fetch another member's state. */
     enum { REBUILDS = 0 };
     enum { IN_THE_MIDDLE = 3 * 4096 }; /* Later blocks of the log show that this one was stored. */
     static const struct {
@@ -526,8 +527,8 @@ wait_until_described(struct node *node, uint64_t index)
 }
 
 /* The node's state contains a change of members. After the restart, libraft learns only from a
- * leader that the change was committed. Until then it would describe the members before the change.
- */
+ * leader that the change was committed. Until then, the node must not offer its state to another
+ * member, because it would describe the members before the change. */
 static void
 offers_no_state_after_a_restart_without_a_leader(void **state)
 {
@@ -548,7 +549,7 @@ offers_no_state_after_a_restart_without_a_leader(void **state)
     for (size_t i = 0; i < MEMBERS; i++) {
         node_signal(&cluster->nodes[i], SIGKILL);
     }
-    node->claim_applied = index; /* Like a store that was flushed. */
+    node->claim_applied = index; /* As if its store had been flushed up to `index`. */
     node->claim_term = answer.executed_term;
     node_start(node);
     assert_int_equal(describe_start(node, index), QO_UNAVAILABLE);
@@ -574,7 +575,7 @@ does_not_start_if_entries_are_missing(void **state)
     assert_int_equal(node_wait(node), FATAL_CORRUPT);
     node->claim_applied = 0;
     struct saved_file manifest = save_file(node, "log/manifest");
-    damage(&manifest, 0); /* Both copies. */
+    damage(&manifest, 0); /* Damages both copies in the file. */
     mem_free(manifest.bytes);
     node_start(node);
     assert_true(waits_for_a_state(node));
@@ -589,7 +590,8 @@ rejects_a_member_of_another_cluster(void **state)
         .cluster_id = "other", .node_id = 3, .shards = 16, .epoch = 1, .members_count = MEMBERS};
     char text[CONSENSUS_TEXT_MAX];
     struct node_answer answer = {0};
-    node_start(&cluster->nodes[0]); /* Its status has the addresses. */
+    /* Node 1 is started first, because its status has the addresses of all members. */
+    node_start(&cluster->nodes[0]);
     answer = status_of(&cluster->nodes[0]);
     for (uint32_t i = 0; i < MEMBERS; i++) {
         identity.members[i].id = i + 1;
@@ -697,7 +699,8 @@ change(struct node *leader, enum node_command_kind kind, uint32_t id, enum conse
     return answer.status;
 }
 
-/* Reduces three members to one, which continues alone. Removed members end at every start. */
+/* Reduces three members to one, which continues alone. The process of a removed member exits
+ * whenever it is started. */
 static void
 changes_its_members(void **state)
 {
@@ -718,7 +721,8 @@ changes_its_members(void **state)
     propose(leader, 20, 100);
     assert_int_equal(change(leader, NODE_REMOVE, second->id, 0), QO_OK);
     node_start(second);
-    assert_int_equal(node_wait(second), FATAL_REMOVED); /* The others report the removal. */
+    /* The other members notify it of its removal. */
+    assert_int_equal(node_wait(second), FATAL_REMOVED);
     assert_int_equal(change(leader, NODE_REMOVE, first->id, 0), QO_OK);
     assert_int_equal(node_wait(first), FATAL_REMOVED);
     node_start(first);

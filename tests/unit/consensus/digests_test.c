@@ -1,6 +1,6 @@
 /*
- * Goal: members compare digests, the hashes of their states after the same entry. A member whose
- *     digests differ from those of a majority ends, and no other member does.
+ * Goal: members compare digests, the hashes of their states after the same entry. If a member's
+ *     digests differ from those of a majority, its process exits. No other member exits.
  * Method: members that only have digests. The test delivers their notes, which are messages between
  *     members. A digest depends on the entry and on `wrong`.
  */
@@ -30,7 +30,7 @@ struct member {
 };
 
 static struct {
-    struct member members[MEMBERS + 1]; /* By id. */
+    struct member members[MEMBERS + 1]; /* Indexed by id. */
     uint32_t count;
     struct note notes[NOTES_MAX];
     uint32_t notes_count, notes_sent;
@@ -185,7 +185,8 @@ a_third_member_shows_which_one_is_wrong(void **state)
     assert_false(world.members[2].ended || world.members[3].ended);
 }
 
-/* Two members that differ from the first one after different entries may both be wrong. */
+/* Members 2 and 3 each differ from member 1, but after different entries. They may both be wrong,
+ * so they do not form a majority against member 1. */
 static void
 counts_only_digests_of_the_same_entry(void **state)
 {
@@ -205,7 +206,8 @@ counts_only_digests_of_the_same_entry(void **state)
     assert_false(world.members[1].ended || world.members[2].ended || world.members[3].ended);
 }
 
-/* After a restart, damaged memory is correct again, and the same entry is executed again. */
+/* A member whose memory was damaged restarts and executes the same entry again, now correctly. Its
+ * new digest must replace the wrong one. */
 static void
 uses_the_last_digest_of_a_member(void **state)
 {
@@ -285,7 +287,8 @@ ignores_digests_that_it_cannot_compare(void **state)
             digests_receive(digests, 2, kind, bytes_make(body, size)); /* For entry 0. */
         }
     }
-    put_le64(body, EVERY * (QO_DIGESTS_KEPT + 1ull)); /* Uses the slot of EVERY. */
+    /* This index maps to the same slot of the kept digests as the index EVERY. */
+    put_le64(body, EVERY * (QO_DIGESTS_KEPT + 1ull));
     digests_receive(digests, 2, DIGESTS_TELL, bytes_make(body, 24));
     assert_int_equal(world.notes_sent, 0);
     put_le64(body, EVERY);
@@ -310,7 +313,8 @@ keeps_digests_when_another_member_is_removed(void **state)
     execute_all(EVERY);
     deliver_notes();
     assert_false(world.members[1].ended);
-    digests_remove(&world.members[1].digests, 2); /* Member 5 moves to its slot. */
+    /* Member 5 moves to the slot that member 2 had. */
+    digests_remove(&world.members[1].digests, 2);
     world.members[3].cut_off = false;
     put_le64(body, EVERY);
     memcpy(body + 8, right.bytes, sizeof right);

@@ -1,6 +1,7 @@
 /*
- * Goal: a leader whose process has ended is replaced at once, a new cluster elects one at once,
- * and a wrong hint that a leader has ended has no effect.
+ * Goal: a leader whose process has ended is replaced at once, a new cluster elects one at once, and
+ * a wrong hint has no effect. A *hint* tells a follower that the leader's process has probably
+ * ended (leading/failover.h).
  *
  * Method: a cluster in simulated time whose timeouts are too long to elect a leader during a test.
  */
@@ -85,7 +86,8 @@ replaces_a_dead_leader_within_some_heartbeats(void **state)
     }
 }
 
-/* The member with the lowest id would win, but could not serve requests before it has caught up. */
+/* The member with the lowest id normally starts the first election. Here it has a backlog of
+ * entries to execute, so as a leader it could not serve requests before it has caught up. */
 static void
 lets_others_stand_first_if_it_has_a_backlog(void **state)
 {
@@ -120,7 +122,8 @@ stands_soon_if_all_have_a_backlog(void **state)
     assert_int_equal(raft_state(world_raft(world, lowest)), RAFT_LEADER);
 }
 
-/* The timer of the member with the lowest id ends first, but this member should not lead. */
+/* The election timer of the member with the lowest id expires first. But this member has
+ * `stands_last` set, so it should lead only if no other member does. */
 static void
 lets_others_lead_if_one_of_them_can(void **state)
 {
@@ -179,9 +182,9 @@ changes_nothing_if_the_leader_is_alive(void **state)
     assert_int_equal(world_raft(world, lowest)->follower_state.current_leader.id, leader + 1);
 }
 
-/* The hint arrives at every possible millisecond while entries of the leader are written. A
- * follower that stores an entry between the hint and the election knows no leader, so it
- * acknowledges the entry to no member. */
+/* The test repeats the scenario, with the hint at each millisecond during which the followers write
+ * entries of the leader. A follower that stores an entry between the hint and the election knows no
+ * leader, so it acknowledges the entry to no member. */
 static void
 forgets_a_leader_while_its_entries_are_written(void **state)
 {

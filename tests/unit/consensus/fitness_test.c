@@ -1,6 +1,6 @@
 /*
- * Goal: all members know which of them should not lead, and do not change this result with each
- * append.
+ * Goal: all members know which of them should not lead, because of a slow or nearly full disk.
+ * This result does not change with each append.
  *
  * Method: members that consist only of a struct fitness. Their notes, which are short messages,
  * reach the others at once. The test sets the duration of their appends to the log.
@@ -11,7 +11,7 @@
 
 enum { MEMBERS = 3 };
 
-static struct fitness members[MEMBERS + 1]; /* By id. */
+static struct fitness members[MEMBERS + 1]; /* Indexed by id. */
 static struct transport transports[MEMBERS + 1];
 static uint32_t ids[MEMBERS] = {1, 2, 3};
 static uint64_t now_ms;
@@ -78,7 +78,8 @@ stays_slow_for_a_while(void **state)
 {
     (void)state;
     run_rounds(4, 50, 4);
-    run_rounds(2 * QO_FITNESS_QUICK_ROUNDS, 20, 4); /* Better, but not good enough. */
+    /* Member 1 is faster now, but not fast enough to be fit again. */
+    run_rounds(2 * QO_FITNESS_QUICK_ROUNDS, 20, 4);
     assert_true(all_agree(1, false));
     run_rounds(QO_FITNESS_QUICK_ROUNDS - 1, 5, 4);
     assert_true(all_agree(1, false));

@@ -18,7 +18,7 @@ enum { STATE_INDEX = 10, STATE_TERM = 4, SEGMENT_BYTES = 1 << 16 };
 static struct member {
     struct sim_disk log, new_log;
     bool has_log, log_waits, state_waits, abstains;
-    uint64_t state_index; /* Of the installed state. */
+    uint64_t state_index; /* The last entry that the installed state includes. */
     bool put_back, finished;
     unsigned steps_left; /* Steps until the process is killed. */
     jmp_buf killed;

@@ -34,8 +34,9 @@ struct node {
     struct host_work *work;
     /* Calls of libraft's callbacks. */
     struct raft_io_append appends[APPENDS_MAX];
-    unsigned stored[APPENDS_MAX], stored_count; /* Appends in the order of their callbacks. */
-    bool put;                                   /* The snapshot is stored. */
+    /* The numbers of the appends, in the order of their callbacks. */
+    unsigned stored[APPENDS_MAX], stored_count;
+    bool put; /* The snapshot is stored. */
     unsigned ticks_count, messages_count;
     bool stopped;
     enum fatal_reason stopped_for;
@@ -48,7 +49,7 @@ struct node {
     size_t count;
 };
 
-extern struct node *node; /* The one under test. */
+extern struct node *node; /* The node under test. */
 extern uint64_t prng;
 extern uint8_t filler[APPENDS_MAX][ENTRY_BYTES]; /* Contents of entries, by letter. */
 
@@ -59,7 +60,7 @@ int tear_down(void **state);
 /* Returns members 1 to `count`, all voters. */
 void configuration_of(unsigned count, struct raft_configuration *configuration);
 
-/* Return false on failure, with the reason in node->failure. */
+/* These two return false on failure, with the reason in node->failure. */
 bool create_log(void);
 bool open_io(uint64_t salt);
 /* Loads the log into `node`. */

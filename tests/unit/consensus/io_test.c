@@ -88,7 +88,8 @@ stores_term_and_vote_before_it_returns(void **state)
     shim_init(&shim, node->raft, &hooks);
     assert_int_equal(shim.io.set_term(&shim.io, 7), 0);
     assert_int_equal(shim.io.set_vote(&shim.io, 3), 0);
-    restart(); /* No entry has term 7. */
+    /* No entry has term 7, so only the stored term and vote can restore it. */
+    restart();
     assert_true(node->term == 7 && node->vote == 3 && node->count == 1);
     assert_int_equal(node->raft->set_term(node->raft, 8), 0);
     restart();
@@ -115,7 +116,7 @@ rejects_a_damaged_term_and_vote(void **state)
 {
     (void)state;
     struct sim_file *vote = &node->disk.files[sim_find(&node->disk, "vote")];
-    vote->data[24] ^= 4; /* Only one of the two copies. */
+    vote->data[24] ^= 4; /* Damages only one of the two copies. */
     start();
     assert_int_equal(node->term, 1);
     end_process();
@@ -191,9 +192,9 @@ ends_the_process_at_a_failed_write(void **state)
     assert_string_equal(letters(), "");
 }
 
-/* raft_uv loses the truncation, and loads a to i followed by X and Y. */
+/* raft_uv loses the truncation, and so loads the entries a to i followed by X and Y. */
 static void
-keeps_a_truncation_that_meets_a_snapshot(void **state)
+keeps_a_truncation_during_a_snapshot(void **state)
 {
     (void)state;
     start();
@@ -263,7 +264,8 @@ rejects_a_log_with_a_damaged_record_in_the_middle(void **state)
     }
     end_process();
     struct sim_file *segment = &node->disk.files[sim_find(&node->disk, "segment-0000")];
-    /* The blocks are: header, configuration, a, b, c. */
+    /* The blocks of the segment contain its header, the configuration, and the entries a, b and
+     * c. */
     uint8_t *record = segment->data + 4 * LOG_BLOCK;
     bool is_c = memchr(record, 'c', 128) != NULL;
     assert_true(is_c);
@@ -388,7 +390,7 @@ main(void)
         TEST(reports_appends_in_order_when_they_are_durable),
         TEST(loads_entries_of_any_length),
         TEST(ends_the_process_at_a_failed_write),
-        TEST(keeps_a_truncation_that_meets_a_snapshot),
+        TEST(keeps_a_truncation_during_a_snapshot),
         TEST(loads_one_tail_after_a_crash_at_a_truncation),
         TEST(rejects_a_log_with_a_damaged_record_in_the_middle),
         TEST(stores_a_snapshot_and_removes_its_entries),

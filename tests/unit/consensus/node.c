@@ -37,7 +37,7 @@ struct process {
     char state_path[256];
     bool room;
     uint64_t leaderships;
-    struct node_command proposing; /* `count`: entries that are not proposed yet. */
+    struct node_command proposing; /* Its `count` is the number of entries left to propose. */
     uint32_t in_flight;
     uint64_t committed;
     enum qo_error worst;
@@ -114,7 +114,7 @@ deliver(void *context, uint64_t index, uint64_t term, struct bytes entry)
     (void)pthread_mutex_lock(&process->mutex);
     process->state.index = index;
     process->state.term = term;
-    if (entry.data != NULL) { /* BYTES_NONE has nothing to execute. */
+    if (entry.data != NULL) { /* An entry without data has nothing to execute. */
         put_le64(before, process->state.hash);
         process->state.hash =
             hash_crc32c_more(hash_crc32c(bytes_make(before, sizeof before)), entry);
@@ -326,7 +326,7 @@ listen_for_links(struct process *process, uv_loop_t *loop, uint32_t id)
 static void
 behind(void *context, uint64_t first_index)
 {
-    (void)context; /* Tests read this from the status. */
+    (void)context; /* Tests read from the status that a member is behind. */
     (void)first_index;
 }
 

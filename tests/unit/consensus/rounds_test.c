@@ -33,14 +33,15 @@ struct member {
 };
 
 struct reader {
-    uint64_t acknowledged; /* The last acknowledged entry when it arrived. */
+    /* The last entry that was acknowledged when the reader arrived. */
+    uint64_t acknowledged;
     uint64_t index;
     enum qo_error status;
     bool asked, done;
 };
 
 static struct {
-    struct member members[MEMBERS + 1]; /* By id. */
+    struct member members[MEMBERS + 1]; /* Indexed by id. */
     struct note notes[NOTES_MAX];
     uint32_t notes_count;
     uint64_t sent_count, dropped_count;
@@ -228,7 +229,8 @@ only_members_in_the_same_term_confirm(void **state)
         deliver_all();
         assert_false(reader->done);
         assert_int_equal(world.sent_count, 2);
-        world.members[2].view.term = 4; /* The leader's message has arrived. */
+        /* As if a message of the leader had raised the member's term. */
+        world.members[2].view.term = 4;
         rounds_tick(&world.members[1].rounds);
         deliver_all();
         assert_true(reader->done);
@@ -344,9 +346,9 @@ the_newest_configuration_decides_which_answers_count(void **state)
     view->members[1].votes = false; /* Member 2 has confirmed, but loses its vote. */
     deliver(1, 3);
     deliver(3, 1);
-    assert_false(reader->done); /* Two of four. */
+    assert_false(reader->done); /* Only two of four voters have confirmed. */
     view->members[4].votes = false;
-    rounds_tick(&world.members[1].rounds); /* Two of three. */
+    rounds_tick(&world.members[1].rounds); /* Now two of three voters have confirmed. */
     settle(1);
     assert_true(reader->done && reader->status == QO_OK);
 }
@@ -360,7 +362,7 @@ a_leader_without_a_vote_does_not_count_itself(void **state)
     struct reader *reader = begin_read(5);
     deliver(5, 1);
     deliver(1, 5);
-    assert_false(reader->done); /* One of three. */
+    assert_false(reader->done); /* Only one of three voters has confirmed. */
     deliver(5, 2);
     deliver(2, 5);
     assert_true(reader->done);

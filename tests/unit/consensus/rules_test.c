@@ -313,7 +313,8 @@ ignore_outcome(struct raft_change *request, int status)
 static void
 remove_member(unsigned leader, raft_id id)
 {
-    static struct raft_change requests[WORLD_MAX]; /* libraft keeps using them. */
+    /* Static, because libraft uses a request after the call has returned. */
+    static struct raft_change requests[WORLD_MAX];
     struct shim *shim = &world->shims[leader];
     if (shim_may_change(shim)) {
         shim_enter(shim);

@@ -26,18 +26,18 @@ struct fake {
     unsigned appends_count;
     struct raft_io_send *sends[PENDING_MAX];
     unsigned sends_count;
-    struct raft_message message; /* The last one that was sent. */
+    struct raft_message message; /* The last message that was sent. */
     raft_term term;
     raft_id vote;
     /* Calls of libraft's callbacks. */
     unsigned completed, received, ticked;
-    int status;                   /* Of the last completion. */
-    struct raft_message incoming; /* The last one that libraft received. */
+    int status;                   /* The status of the last completion. */
+    struct raft_message incoming; /* The last message that libraft received. */
     struct raft_request_vote first_vote;
     bool voted; /* Whether libraft saw itself as a voter at the last tick or message. */
 };
 
-extern struct fake *fake; /* The one under test. */
+extern struct fake *fake; /* The node under test. */
 extern struct raft_entry entries[ENTRIES];
 
 /* Starts a follower in term 3. Each of `entries` has 8 bytes and term 3. */

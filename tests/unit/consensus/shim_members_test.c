@@ -69,7 +69,8 @@ treats_a_loaded_configuration_as_uncommitted(void **state)
     assert_int_equal(fake->raft.configuration_index, 1);
     assert_int_equal(configuration_voters(&fake->shim.committed), 3);
     (void)set_up(NULL);
-    fake->shim.rules.doubt_loaded = false; /* libraft treats entry 3 as committed. */
+    /* Without the rule, libraft treats entry 3 as committed. */
+    fake->shim.rules.doubt_loaded = false;
     load_log(2);
     assert_int_equal(fake->raft.configuration_uncommitted_index, 0);
 }
@@ -117,7 +118,8 @@ restores_the_committed_configuration(void **state)
     assert_int_equal(configuration_voters(&fake->raft.configuration), 3);
     assert_int_equal(fake->raft.configuration_uncommitted_index, 0);
     (void)set_up(NULL);
-    fake->shim.rules.restore_members = false; /* Now libraft itself has to read entry 1. */
+    /* Without the rule, libraft itself has to read the configuration from entry 1. */
+    fake->shim.rules.restore_members = false;
     load_log(2);
     receive_other_entry(4, 3);
     assert_int_equal(fake->raft.configuration_uncommitted_index, 3);
@@ -198,7 +200,8 @@ reuses_the_slots_of_former_members(void **state)
     for (raft_id id = 2; id < 2 + SHIM_PEERS_MAX; id++) {
         assert_non_null(shim_peer(&fake->shim, id));
     }
-    /* Without this rule, a new member gets no slot in the shim, and no other rule applies to it. */
+    /* The shim keeps its data about each member in a slot, and all slots are in use. Without the
+     * rule, a new member gets no slot, so that no other rule applies to it. */
     fake->shim.rules.reuse_slots = false;
     assert_null(shim_peer(&fake->shim, 100));
     fake->shim.rules.reuse_slots = true;

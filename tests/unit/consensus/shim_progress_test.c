@@ -52,7 +52,8 @@ removes_committed_entries_from_a_message(void **state)
     receive(message_from_index_1(7)); /* No entry is left: a heartbeat. */
     assert_true(incoming->prev_log_index == 10 && incoming->prev_log_term == 2);
     assert_true(incoming->n_entries == 0 && incoming->entries == NULL);
-    fake->shim.rules.skip_committed = false; /* libraft would append all 12 after entry 10. */
+    /* Without the rule, libraft would append all 12 entries after entry 10. */
+    fake->shim.rules.skip_committed = false;
     receive(message_from_index_1(12));
     assert_true(incoming->prev_log_index == 0 && incoming->n_entries == 12);
     free_incoming_entries();

@@ -71,7 +71,7 @@ reports_the_next_append_when_the_last_is_committed(void **state)
     assert_int_equal(append(&second, 1), 0);
     finish_append(0);
     assert_int_equal(fake->completed, 1);
-    fake->raft.last_stored = 6; /* libraft does this in the callback. */
+    fake->raft.last_stored = 6; /* libraft would do this in the callback. */
     finish_append(1);
     assert_int_equal(fake->completed, 1);
     fake->raft.commit_index = 6;
@@ -263,7 +263,8 @@ limits_messages_and_bytes_in_flight(void **state)
     fake->sends[0]->cb(fake->sends[0], 0);
     assert_int_equal(send_entries(&sends[5], next - 1, ENTRIES, 90), 0);
     assert_int_equal(fake->message.append_entries.n_entries, 4);
-    fake->shim.rules.windows = false; /* All entries, without a limit. */
+    /* Without the rule, all entries are sent at once. */
+    fake->shim.rules.windows = false;
     assert_int_equal(send_entries(&sends[6], next - 1, ENTRIES, 90), 0);
     assert_int_equal(fake->message.append_entries.n_entries, ENTRIES);
 }
@@ -289,7 +290,8 @@ waits_for_a_member_whose_disk_is_slow(void **state)
         next += fake->message.append_entries.n_entries;
         assert_true((next - 1 - stored) * ENTRY_BYTES <=
                     QO_LOG_BYTES_MAX_DEFAULT + QO_APPEND_BYTES_MAX);
-        stored += i % 4 == 0 ? 1 : 0; /* A sixteenth of the entries that are sent. */
+        /* The member stores only a sixteenth as many entries as the leader could send. */
+        stored += i % 4 == 0 ? 1 : 0;
     }
     assert_true(next > 400); /* The member gets more entries as it stores them. */
 }
@@ -303,7 +305,9 @@ commits_only_entries_that_messages_have_verified(void **state)
     (void)state;
     receive(message);
     assert_int_equal(fake->incoming.append_entries.leader_commit, 5);
-    fake->shim.rules.windows = false; /* libraft would commit its own entries up to 9. */
+    /* Without the rule, libraft would commit its own entries up to 9, although no message has shown
+     * that they equal the leader's. */
+    fake->shim.rules.windows = false;
     receive(message);
     assert_int_equal(fake->incoming.append_entries.leader_commit, 9);
 }

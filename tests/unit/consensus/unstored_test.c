@@ -46,21 +46,21 @@ struct member {
     struct operation operations[OPERATIONS_MAX];
     unsigned begun, done;
     unsigned answers;
-    struct raft_append_entries_result answer; /* The last one. */
-    raft_id answered;                         /* Its receiver. */
-    bool too_early; /* It has acknowledged or applied an entry that was not on its disk. */
-    bool holds;     /* Its links do not finish sending messages with entries. */
+    struct raft_append_entries_result answer; /* The member's last answer. */
+    raft_id answered;                         /* The receiver of that answer. */
+    bool too_early; /* The member has acknowledged or applied an entry that was not on its disk. */
+    bool holds;     /* If true, sends of messages with entries do not complete. */
     unsigned held;
     struct {
         struct raft_io_send *request;
         raft_io_send_cb callback;
-        const void *bytes; /* Of the first entry. */
+        const void *bytes; /* The data of the message's first entry. */
     } sends[HELD_MAX];
     struct raft_io_send *sent[HELD_MAX]; /* The other sends, until their callback. */
     unsigned sent_count;
 };
 
-static struct member *member; /* The one under test. */
+static struct member *member; /* The member under test. */
 
 /* Completes all sends. Called after every event. */
 static void
@@ -500,7 +500,8 @@ removes_only_entries_that_differ(void **state)
     static const raft_term of_x[] = {2, 2, 2}, of_y[] = {2, 3};
     (void)state;
     start_member(true);
-    member->shim.rules.windows = false; /* That rule limits the commit index too. */
+    /* Turns off the rule `windows`, which would also limit the commit index. */
+    member->shim.rules.windows = false;
     receive_entries(X, 2, COMMON, COMMON, of_x, 2);
     finish_append();
     receive_entries(X, 2, 7, COMMON, &of_x[2], 1);

@@ -34,7 +34,7 @@ world_snapshot(struct raft_fsm *fsm, struct raft_buffer *buffers[], unsigned *co
     (void)fsm;
     (void)buffers;
     (void)count;
-    return RAFT_BUSY; /* There are no snapshots here. */
+    return RAFT_BUSY; /* This simulated cluster has no snapshots. */
 }
 
 static int
@@ -69,7 +69,7 @@ add_member(struct world *world, unsigned i, const struct shim_rules *rules)
     server->tracer.enabled = false;
     shim_init(&world->shims[i], &server->io, &hooks);
     world->shims[i].rules = *rules;
-    world->shims[i].io.data = &server->raft; /* Otherwise raft_init() does this. */
+    world->shims[i].io.data = &server->raft; /* Normally raft_init() does this. */
     server->raft.io = &world->shims[i].io;
     raft_set_snapshot_threshold(&server->raft, 1u << 30);
     if (world->chance != NULL) {

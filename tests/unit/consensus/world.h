@@ -37,7 +37,8 @@ struct world {
  * closing libraft has faults of its own. */
 struct world *world_make(unsigned count, const struct shim_rules *rules, uint64_t *chance);
 
-/* A fault of libraft. `alone` has the rules that work around it, and `off` only those that the
+/* A fault of libraft. `appears` runs a scenario with the given rules, and returns whether the fault
+ * occurred. `alone` has the rules that work around the fault. `off` has only the rules that the
  * scenario needs in any case. */
 struct world_fault {
     const char *name;

@@ -1,8 +1,9 @@
 /*
- * Goal: the workers of a consumer share its events by shard, a part of all orders. They get the
- *     events of a shard by ascending seq. The log decides which worker has a shard (a *lease*),
- *     which events are done, and whether the operations of a worker are executed.
- * Method: scenes on a real store, in which the test acts as the leader and as a worker.
+ * Goal: a consumer delivers events to its workers. The orders are divided into shards, and a worker
+ *     gets the events of a shard in ascending order of seq. The log decides which worker has a
+ *     shard (a *lease*), which events are done, and whether the operations of a worker are
+ *     executed.
+ * Method: scenarios on a real store, in which the test acts as the leader and as a worker.
  */
 #include "support/test.h"
 
@@ -33,7 +34,7 @@ delivers_the_events_of_a_shard_in_order(void **state)
     struct taken taken = world_take(&world, "mail", 2);
     assert_taken(&taken, "a/1*1 h/1*1");
     assert_int_equal(taken.until, world.time + 30000000);
-    /* The shard is leased. */
+    /* The shard is leased, so no other worker gets its events. */
     assert_int_equal(world_take(&world, "mail", 10).kind, CHOICE_NONE);
     assert_false(world_done(&world, "mail", taken.lease, 0).consumer->replayed);
     assert_true(world_done(&world, "mail", taken.lease, 0).consumer->replayed);
@@ -80,9 +81,9 @@ a_repeated_take_returns_the_same_lease(void **state)
     world_close(&world);
 }
 
-/* The same lease is proposed twice, as by two leaders that have read the same state. */
+/* The same lease is proposed twice, as if two leaders had read the same state. */
 static void
-a_lease_by_an_older_state_is_refused(void **state)
+a_lease_based_on_an_outdated_state_is_refused(void **state)
 {
     struct world world = world_with_consumer();
     struct arena arena = {0};
@@ -221,7 +222,7 @@ main(void)
         cmocka_unit_test(delivers_the_events_of_a_shard_in_order),
         cmocka_unit_test(returns_events_that_the_worker_has_not_reached),
         cmocka_unit_test(a_repeated_take_returns_the_same_lease),
-        cmocka_unit_test(a_lease_by_an_older_state_is_refused),
+        cmocka_unit_test(a_lease_based_on_an_outdated_state_is_refused),
         cmocka_unit_test(operations_and_position_are_decided_together),
         cmocka_unit_test(stopping_ends_leases_and_keeps_positions),
         cmocka_unit_test(reset_and_remove_leave_no_rows),

@@ -1,7 +1,7 @@
 /*
  * Goal: retention removes events even if a consumer has not received them. Such a consumer stops
  * and reports the loss.
- * Method: scenes on a real store, in which the test removes events as a leader does.
+ * Method: scenarios on a real store, in which the test removes events as a leader does.
  */
 #include "support/test.h"
 
@@ -121,10 +121,11 @@ older_events_of_other_machines_remain(void **state)
     world_close(&world);
 }
 
-/* In a command, `from_seq` 1 means the first position after all removed events. But if 1 is the
- * position of a shard, it must mean event 1, even after later events were removed. */
+/* In a command, `from_seq` 1 means the first position after all removed events. But if a consumer's
+ * position in a shard (a part of all orders) is 1, that must mean event 1, even after later events
+ * were removed. */
 static void
-the_first_event_of_all_remains(void **state)
+a_shard_at_position_1_still_gets_event_1(void **state)
 {
     struct world world = world_with_jobs(NULL);
     (void)state;
@@ -208,7 +209,7 @@ main(void)
         cmocka_unit_test(removed_events_of_others_stop_no_consumer),
         cmocka_unit_test(events_that_are_done_stop_no_consumer),
         cmocka_unit_test(older_events_of_other_machines_remain),
-        cmocka_unit_test(the_first_event_of_all_remains),
+        cmocka_unit_test(a_shard_at_position_1_still_gets_event_1),
         cmocka_unit_test(failed_events_disappear),
         cmocka_unit_test(a_consumer_that_misses_an_event_of_a_parked_order_stops),
         cmocka_unit_test(a_consumer_that_misses_a_leased_event_of_a_parked_order_stops),

@@ -144,7 +144,8 @@ world_take(struct world *world, const char *name, uint32_t limit)
     return world_take_as(world, name, limit, NULL);
 }
 
-/* Reports all events of the lease as done, except the event whose seq is `failed` (0: none). */
+/* Reports all events of the lease as done, except the event whose seq is `failed`. If `failed` is
+ * 0, no event fails. */
 static inline struct command_result
 world_done(struct world *world, const char *name, const char *lease, uint64_t failed)
 {

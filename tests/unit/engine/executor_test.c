@@ -24,10 +24,11 @@ struct scene {
     uint32_t woken; /* Entries for which the thread was woken and that it has not executed. */
     uint32_t thread_wakes; /* All entries for which it was woken. */
     uint32_t loop_wakes;
-    uint32_t pushed, taken; /* Entries: `taken` counts those whose results the loop has taken. */
-    uint64_t last_index;    /* Of the last entry whose result the loop has taken. */
-    bool back;              /* The next event of the order `a` is `back`. */
-    sem_t items, loop;      /* For the real thread. */
+    /* The numbers of entries that were pushed, and of those whose results the loop has taken. */
+    uint32_t pushed, taken;
+    uint64_t last_index; /* The last entry whose result the loop has taken. */
+    bool back;           /* The next event of the order `a` is `back`. */
+    sem_t items, loop;   /* For the real thread. */
     bool threaded;
 };
 
@@ -221,7 +222,8 @@ the_loop_executes_a_light_entry_and_stays_awake_for_it(void **state)
         assert_int_equal(scene->loop_wakes, round);
         executor_take_back(scene->executor);
         assert_int_equal(scene->taken, scene->pushed);
-        executor_stay_awake(scene->executor); /* Now the loop may wait. */
+        /* No results are left, so this call does not wake the loop. */
+        executor_stay_awake(scene->executor);
         assert_int_equal(scene->loop_wakes, round);
     }
     assert_int_equal(scene->thread_wakes, 0);
@@ -286,7 +288,8 @@ the_thread_executes_heavy_entries_and_those_behind_them(void **state)
     push_light(scene);
     assert_int_equal(scene->thread_wakes, 2);
     run_thread(scene);
-    push_light(scene); /* For the thread, because the loop has not taken the earlier results. */
+    /* This light entry goes to the thread, because the loop has not taken the earlier results. */
+    push_light(scene);
     assert_int_equal(scene->thread_wakes, 3);
     assert_int_equal(scene->loop_wakes, 2);
     run_thread(scene);

@@ -15,7 +15,7 @@ static const int64_t wall = 1700000000000000, start = 5000000;
 
 struct clock_case {
     const char *name;
-    int64_t ahead_us; /* The leader's first time minus the majority's. */
+    int64_t ahead_us; /* How far the leader's time is ahead of the majority's at the start. */
 };
 
 static void

@@ -41,7 +41,8 @@ keeps_pace_with_operations_under_load(void **state)
             if (spread_is_due(&spread)) {
                 spread_removal_proposed(&spread);
                 removals++;
-                assert_false(spread_is_due(&spread)); /* Due after more operations. */
+                /* The next removal is due only after more operations. */
+                assert_false(spread_is_due(&spread));
             }
             spread_operations_proposed(&spread, sizes[i]);
             operations += sizes[i];

@@ -14,7 +14,7 @@ enum { NAMES_MAX = 4 };
 
 struct taker {
     const struct world *world;
-    uint32_t room; /* Events that it accepts before it is full. */
+    uint32_t room; /* The number of events that the taker accepts before it is full. */
     uint32_t count;
     uint64_t seqs[QO_LIMIT_MAX];
     bool wrong;

@@ -342,8 +342,8 @@ detects_a_changed_event(void **state)
     } cases[] = {
         {"nothing", change_nothing, true, false},
         {"reason, chain left", change_reason, false, true},
-        {"reason, chain made again", change_reason, true,
-         false}, /* Indistinguishable from an event that was written that way. */
+        /* The verification cannot tell this change from an event that was written that way. */
+        {"reason, chain made again", change_reason, true, false},
         {"jump", change_jump, true, true},
         {"from", change_from, true, true},
         {"at", change_at, true, true},

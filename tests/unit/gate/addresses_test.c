@@ -10,8 +10,8 @@
 
 enum { ADDRESSES = 1000, STREAMS = 3 };
 
-/* Returns address number `i`. The search for four consecutive addresses begins in the same slot of
- * the table. */
+/* Returns address number `i`. The addresses collide in groups of four, which hash to the same slot
+ * of the table. */
 static uint64_t
 address_of(uint64_t i)
 {

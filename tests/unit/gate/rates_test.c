@@ -38,7 +38,8 @@ addresses_are_independent(void **state)
         assert_int_equal(count(rates, ips[i], 5250000), 0); /* One quarter of a second later. */
         assert_int_equal(count(rates, ips[i], 5250000), 1);
     }
-    assert_int_equal(count(rates, "2001:db8:0:2::2", 5250000), 1); /* The same network. */
+    /* This address is in the same IPv6 network as an earlier one, so it shares that limit. */
+    assert_int_equal(count(rates, "2001:db8:0:2::2", 5250000), 1);
     assert_int_equal(count(rates, "10.0.0.1", 9000000), 0);
     rates_free(rates);
 }

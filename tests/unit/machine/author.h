@@ -187,8 +187,8 @@ effect(struct author *author)
     return joined(author, "{", &parts, "}");
 }
 
-/* An event, and also `create`, has one or more entries. Adds the keywords that both kinds of
- * entries can have. */
+/* An event, and also `create`, has one or more entries, which are alternative rules. Adds the
+ * keywords that are valid both in the entry of an event and in an entry of `create`. */
 static inline void
 add_rule(struct author *author, struct parts *parts)
 {

@@ -250,7 +250,7 @@ static const char *const files[] = {
 };
 
 /* A kind of resource can use an attribute of type `list`, whose strings name the resources.
- * Releases before level 5 cannot decode such a definition. */
+ * Releases that do not know cluster level 5 (common/level.h) cannot decode such a definition. */
 static void
 a_list_of_resources_needs_level_5(void **state)
 {
@@ -299,7 +299,7 @@ opens_what_was_compiled(void **state)
         char *text = read_text(files[i]);
         struct buf compiled = {0}, again = {0};
         struct machine_error error;
-        buf_append(&compiled, "before", 6); /* The form is appended. */
+        buf_append(&compiled, "before", 6); /* machine_compile() must append after this. */
         assert_int_equal(machine_compile(bytes_text(text), &compiled, &error), QO_OK);
         struct bytes form = bytes_make(compiled.data + 6, compiled.size - 6);
         struct machine *machine = machine_open(form);

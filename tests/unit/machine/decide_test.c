@@ -87,7 +87,7 @@ event_of(const char *name)
     return (uint16_t)index;
 }
 
-/* `held` and `brought`: see put_list(). */
+/* Decides an event. `held` and `brought` are written as for put_list() (support/lists.h). */
 static enum qo_error
 transition(const char *state, const char *event, const char *held, const char *brought)
 {
@@ -136,7 +136,7 @@ expect_refusal(const char *name, enum qo_error result, const char *attribute, co
 struct creation {
     const char *name, *brought;
     const char *held;            /* NULL if the command is refused. */
-    const char *attribute, *why; /* Of the refusal. */
+    const char *attribute, *why; /* The expected details of the refusal. */
 };
 
 static void
@@ -236,7 +236,7 @@ value_must_have_the_type_of_its_attribute(void **state)
 struct change {
     const char *name, *state, *event, *held, *brought;
     const char *after;           /* NULL if the event is refused. */
-    const char *attribute, *why; /* Of the refusal. */
+    const char *attribute, *why; /* The expected details of the refusal. */
 };
 
 static void

@@ -317,7 +317,7 @@ limits_size_and_depth(void **state)
                            "nested too deeply");
         }
     }
-    /* Few brackets, but two values on the stack for each of them. */
+    /* The brackets are nested only moderately, but each level leaves two values on the stack. */
     enum { LEVELS = 40 };
     struct buf nested = {0};
     for (int i = 0; i < LEVELS; i++) {

@@ -53,7 +53,7 @@ limits_the_number_of_states_events_and_attributes(void **state)
     static const struct {
         const char *name;
         uint32_t states, events, attributes;
-        uint32_t line; /* Of the error; 0 if the definition is valid. */
+        uint32_t line; /* The line of the error; 0 if the definition is valid. */
     } table[] = {
         {"all at their limits", QO_STATES_MAX, QO_EVENTS_MAX, QO_DECLARED_ATTRIBUTES_MAX, 0},
         {"a state too many", QO_STATES_MAX + 1, 300, 1, 4 + 1 + 1 + QO_STATES_MAX + 1},
@@ -111,8 +111,8 @@ limits_the_size_of_names_and_source(void **state)
     buf_free(&text.buf);
 }
 
-/* A compiled form has an edge for each event and each of its states `from`. It must have room for
- * the largest number of edges that a source can contain. */
+/* A compiled definition has an edge for each pair of an event and a state in its `from`. It must
+ * have room for the largest number of edges that a source can contain. */
 static void
 compiles_the_densest_source(void **state)
 {
@@ -123,8 +123,9 @@ compiles_the_densest_source(void **state)
         add(&text, ",%c%c: {}", 'a' + (int)(i / 26), 'a' + (int)(i % 26));
     }
     add(&text, "}\nevents:\n  e: [");
+    /* A chain of transitions, so that every state can be reached. */
     for (uint32_t i = 1; i < QO_STATES_MAX - 1;
-         i++) { /* A chain, so that every state can be reached. */
+         i++) {
         add(&text, "{from: %c%c, to: %c%c},", 'a' + (int)((i - 1) / 26), 'a' + (int)((i - 1) % 26),
             'a' + (int)(i / 26), 'a' + (int)(i % 26));
     }

@@ -117,7 +117,7 @@ changed_definitions_are_rejected_or_usable(void **state)
         usable += expect_rejected_or_usable(buf_bytes(&text));
         buf_free(&text);
     }
-    /* Otherwise the changes are too wild or too tame to test anything. */
+    /* If nearly all or no changed texts were valid, the changes would test nothing. */
     assert_in_range(usable, ROUNDS / 50, ROUNDS - ROUNDS / 50);
 }
 

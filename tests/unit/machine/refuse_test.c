@@ -445,7 +445,7 @@ rejects_a_cycle_if_acyclic(void **state)
 #define TWO "attributes:\n  p: {type: string}\n  q: {type: string, required: true}\n"
 
 static void
-rejects_a_state_whose_orders_may_miss_an_attribute(void **state)
+rejects_a_state_whose_orders_may_lack_an_attribute(void **state)
 {
     static const struct refusal table[] = {
         {"no event sets it", HEAD TWO "states:\n  A: {}\n  B: {final: true, has: [q, ^p]}\n" EVENTS,
@@ -657,7 +657,7 @@ main(void)
         cmocka_unit_test(rejects_undeclared_names),
         cmocka_unit_test(rejects_inconsistent_definitions),
         cmocka_unit_test(rejects_a_cycle_if_acyclic),
-        cmocka_unit_test(rejects_a_state_whose_orders_may_miss_an_attribute),
+        cmocka_unit_test(rejects_a_state_whose_orders_may_lack_an_attribute),
         cmocka_unit_test(accepts_a_state_whose_orders_have_its_attributes),
         cmocka_unit_test(counts_columns_in_bytes),
         cmocka_unit_test(rejects_names_that_yaml_may_not_read_as_strings),

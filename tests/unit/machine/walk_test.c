@@ -365,7 +365,9 @@ has_exactly_the_expected_timeouts(void **state)
                     bytes_equal(machine_event_name(machine, event), bytes_text(timeout->event)) &&
                     after_us == timeout->after_us;
             }
-            found += 1000; /* A timeout counts 1,000, and 1 more if it is in the table. */
+            /* Each timeout of the machine adds 1,000, and 1 more if it is in the table. So the sum
+             * shows both missing and extra timeouts. */
+            found += 1000;
         }
         assert_int_equal(found, 1001 * want->timeouts_count);
         machine_close(machine);

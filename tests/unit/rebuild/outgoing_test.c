@@ -238,7 +238,7 @@ the_receiver_stops_asking(void **state)
 /* Each checkpoint contains the state at the time of its request, even if the previous checkpoint
  * was still being made or removed then. */
 static void
-another_one_is_requested(void **state)
+a_second_request_gets_a_new_checkpoint(void **state)
 {
     (void)state;
     make_checkpoint();
@@ -277,7 +277,8 @@ main(void)
         cmocka_unit_test_setup_teardown(released_while_it_is_made, open_store, close_store),
         cmocka_unit_test_setup_teardown(released_while_a_piece_is_read, open_store, close_store),
         cmocka_unit_test_setup_teardown(the_receiver_stops_asking, open_store, close_store),
-        cmocka_unit_test_setup_teardown(another_one_is_requested, open_store, close_store),
+        cmocka_unit_test_setup_teardown(a_second_request_gets_a_new_checkpoint, open_store,
+                                        close_store),
         cmocka_unit_test_setup_teardown(the_process_crashes, open_store, close_store),
     };
     return cmocka_run_group_tests_name("rebuild/outgoing", tests, NULL, NULL);

@@ -66,7 +66,7 @@ close_machine(void **state)
     return 0;
 }
 
-/* Returns the sentence of the error, or "" if the wire module will write its standard sentence. */
+/* Returns the message of the error, or "" if the wire module will write its standard message. */
 static const char *
 render(struct outcome outcome)
 {
@@ -103,7 +103,8 @@ names_what_an_attribute_may_be(void **state)
     assert_string_equal(render_attribute("at", MACHINE_MISSING),
                         "The attribute `at` is required here, but missing. A creation needs `at` "
                         "and `size`.");
-    /* Without `min`, this refusal means that the value is below the range of 64 bits. */
+    /* `big` has no `min`, so this refusal means that the value is below the range of 64-bit
+     * integers. */
     assert_string_equal(render_attribute("big", MACHINE_MIN), "");
     assert_string_equal(render_attribute("other", MACHINE_UNDECLARED), "");
 }

@@ -149,13 +149,15 @@ reads_the_secret_file_that_was_set_last(void **state)
 {
     struct config config;
     char why[CONFIG_WHY_MAX];
-    char *secret = write_file("sixteen bytes it\n"); /* mkstemp() excludes other users. */
+    /* mkstemp() creates a file that other users cannot read, as a secret requires. */
+    char *secret = write_file("sixteen bytes it\n");
     char *path = write_file("data: /d\nsecret_file: /nowhere/secret\n");
     (void)state;
     config_init(&config);
     assert_true(config_read(&config, path, why));
     assert_null(config.node.secret.data);
-    assert_true(config_set(&config, "secret_file", secret, why)); /* As a flag does. */
+    /* Overrides the file's setting, as a command-line flag does. */
+    assert_true(config_set(&config, "secret_file", secret, why));
     assert_true(config_read_files(&config, why));
     assert_int_equal(config.node.secret.size, 16);
     assert_memory_equal(config.node.secret.data, "sixteen bytes it", 16);

@@ -42,7 +42,8 @@ counts_all_resources_in_steps(void **state)
     (void)state;
     world_open(&world, 0);
     (void)world_outcome(&world, &raise);
-    resource_sums_count(sums, world.store); /* There is no kind yet. */
+    /* No kind of resource is defined yet. */
+    resource_sums_count(sums, world.store);
     resource_sums_publish(sums);
     (void)resource_sums_get(sums, &kinds);
     assert_int_equal(kinds, 0);

@@ -56,7 +56,7 @@ accepts_sizes_within_the_limits(void **state)
     static const struct {
         size_t size;
         bool newline;
-        size_t want; /* 0: rejected. */
+        size_t want; /* The size of the secret, or 0 if the file is rejected. */
     } cases[] = {
         {0, false, 0},      {1, true, 0},     {15, false, 0},     {16, true, 0},
         {16, false, 16},    {17, true, 16},   {1023, true, 1022}, {1024, false, 1024},
@@ -145,9 +145,9 @@ is_accepted_by_node(gid_t group, mode_t mode)
     return is_accepted();
 }
 
-/* Lets the user NODE read the file by an access control list, like systemd (LoadCredential=). */
+/* An access control list lets the user NODE read the file, as with systemd's LoadCredential=. */
 static void
-accepts_a_file_of_root_that_a_list_lets_the_node_read(void **state)
+accepts_a_file_of_root_with_an_acl_for_the_node(void **state)
 {
     /* The version of the format, then an entry for each of the owner, NODE, the group, the mask and
      * all others. An entry is tag:le16 permissions:le16 id:le32. */
@@ -234,7 +234,7 @@ main(void)
         cmocka_unit_test(removes_one_newline_only),
         cmocka_unit_test(rejects_a_file_that_others_can_use),
         cmocka_unit_test(accepts_a_file_of_root_that_a_group_of_the_node_can_read),
-        cmocka_unit_test(accepts_a_file_of_root_that_a_list_lets_the_node_read),
+        cmocka_unit_test(accepts_a_file_of_root_with_an_acl_for_the_node),
         cmocka_unit_test(rejects_everything_but_regular_files),
         cmocka_unit_test(has_no_bytes_without_a_secret),
     };

@@ -410,7 +410,8 @@ drops_a_session_after_a_reset(void **state)
     assert_int_equal(close(fd), 0);
     run_until(!session_exists(&test.node, session));
     assert_null(session_output(&test.node, session));
-    session_request_answered(&test.node, session, 1); /* Without effect. */
+    /* The session has ended, so this call has no effect. */
+    session_request_answered(&test.node, session, 1);
     run_until(sessions_count(&test.node) == 0);
 }
 
@@ -418,7 +419,7 @@ static void
 ends_after_half_a_message(void **state)
 {
     static const struct {
-        int64_t idle_ms; /* From the last byte until the time is checked. */
+        int64_t idle_ms; /* The time between the last byte and the check for timeouts. */
         bool ends;
     } cases[] = {{QO_HALF_MESSAGE_IDLE_MS - 5000, false}, {QO_HALF_MESSAGE_IDLE_MS, true}};
     struct buf buf = {0};
@@ -447,7 +448,7 @@ ends_after_half_a_message(void **state)
 /* -- Limits ------------------------------------------------------------------------------------ */
 
 static void
-admits_a_client_only_while_there_is_a_place(void **state)
+admits_a_client_only_below_the_limit_of_sessions(void **state)
 {
     static const char get[] = "GET /livez HTTP/1.1\r\n\r\n";
     char response[512];
@@ -540,7 +541,7 @@ main(void)
         cmocka_unit_test_teardown(answers_after_the_end_of_the_clients_stream, close_sessions),
         cmocka_unit_test_teardown(drops_a_session_after_a_reset, close_sessions),
         cmocka_unit_test_teardown(ends_after_half_a_message, close_sessions),
-        cmocka_unit_test_teardown(admits_a_client_only_while_there_is_a_place, close_sessions),
+        cmocka_unit_test_teardown(admits_a_client_only_below_the_limit_of_sessions, close_sessions),
         cmocka_unit_test_teardown(replaces_the_oldest_spare_connection, close_sessions),
         cmocka_unit_test_teardown(closes_a_client_that_does_not_read, close_sessions),
     };

@@ -81,7 +81,8 @@ move_orders(struct scene *scene)
     }
 }
 
-/* Checks the first order of the first state and reports whether it is the only one. */
+/* Checks that `expected` is the first order in the list of the first state. Returns whether it is
+ * the only one. */
 static bool
 assert_first(struct scene *scene, struct store_view *view, bool descending, uint32_t expected)
 {

@@ -123,7 +123,8 @@ decodes_an_order_as_encoded(void **state)
                             sizeof decoded.fingerprints);
         assert_memory_equal(decoded.prefixes, input.record.prefixes,
                             8 * (size_t)decoded.prefixes_count);
-        encode(&decoded, &second); /* Encodes all fields again. */
+        /* If encoding gives the same bytes again, all other fields were decoded correctly, too. */
+        encode(&decoded, &second);
         assert_true(bytes_equal(buf_bytes(&first), buf_bytes(&second)));
     }
     buf_free(&first);

@@ -82,7 +82,7 @@ names_keep_their_number_in_all_versions(void **state)
     }
     assert_int_equal(state_of(registry, 0, "AJAR"), 2);
     assert_int_equal(state_of(registry, 1, "AJAR"), -1);
-    /* `key` keeps its number, `note` has none, `alias` gets the next one. */
+    /* `key` keeps its number, `note` has no number, and `alias` gets the next one. */
     assert_int_equal(first->attribute_numbers[0], 0);
     assert_int_equal(first->attribute_numbers[1], RECORD_NONE);
     assert_int_equal(second->attribute_numbers[0], 1);

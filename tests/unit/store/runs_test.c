@@ -23,8 +23,9 @@ event_size(uint64_t seq)
     uint64_t prng = seq * 1000003;
     static const size_t wholes[] = {RUN_BYTES, RUN_BYTES / 2, RUN_BYTES / 3, 2 * RUN_BYTES};
     switch (seed_below(&prng, 8)) {
-    case 0: /* Just below, at and above the size that fits into a run, alone or with one or two
-               others. */
+    /* Sizes just below, at and above the largest one that fits into a run, either alone or together
+     * with one or two other events. */
+    case 0:
         return wholes[seed_below(&prng, 4)] - 12 + seed_below(&prng, 24);
     case 1:
         return 1 + seed_below(&prng, EVENT_SIZE_MAX);
@@ -298,7 +299,8 @@ reads_a_list_from_any_position(void **state)
     store_close(store);
     store = world_store(directory, 0);
     check_listed(store, listed);
-    assert_int_equal(store_sweep(store, 100000), LISTED / GONE_EVERY); /* Shortens the runs. */
+    /* The sweep deletes the rows of the orders that have moved, which shortens the runs. */
+    assert_int_equal(store_sweep(store, 100000), LISTED / GONE_EVERY);
     check_listed(store, listed);
     check_listed_back(store, listed);
     assert_int_equal(store_sweep(store, 100000), 0);

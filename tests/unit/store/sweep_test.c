@@ -91,7 +91,7 @@ lists_open(struct lists *lists, const char *directory)
 }
 
 struct rows {
-    uint64_t live, stale, stale_old; /* Old: up to a given seq. */
+    uint64_t live, stale, stale_old; /* `stale_old`: stale rows up to the seq `old_to`. */
 };
 
 /* Counts the rows on disk. A row is live if it has the seq of the event with which its order
@@ -295,8 +295,8 @@ works_with_more_lists_than_counters(void **state)
         for (uint32_t i = 0; i < PER_ENTRY; i++) {
             uint64_t seq = ++lists.applied.seq;
             store_put_list(lists.store, 1, (uint16_t)(seq % LISTS), seq, order_id(0, text));
-            /* Every other row becomes stale much later, so that few blocks can be passed to the
-             * sweeper. */
+            /* Each row with an odd seq is reported as stale at the next event. Rows with even
+             * seqs are never reported, so their blocks cannot be passed to the sweeper. */
             if (seq % 2 == 0 && left < seq) {
                 store_leave_list(lists.store, 1, (uint16_t)(left % LISTS), left);
                 left += 2;
@@ -311,7 +311,7 @@ works_with_more_lists_than_counters(void **state)
     sweep_all(lists.store, 5000);
     struct rows rows = rows_on_disk(&lists, 0);
     assert_int_equal(rows.live, 1);
-    /* The number of counters is that of the slots in use. */
+    /* `counters->count` must equal the number of slots in use. */
     uint32_t found = 0;
     for (uint32_t slot = 0; slot < SWEEP_SLOTS; slot++) {
         found += counters->slots[slot].put > 0;
@@ -410,7 +410,8 @@ deletes_rows_of_removed_orders_as_ranges(void **state)
     for (uint64_t from = 1; from < FIRST; from += SWEEP_BLOCK_SEQS / 2) {
         remove_orders(&lists, from,
                       from + SWEEP_BLOCK_SEQS / 2 < FIRST ? from + SWEEP_BLOCK_SEQS / 2 : FIRST);
-        /* No row is read or counted, not even if most of a block is stale. */
+        /* The rows of removed orders are deleted as a range. So no block waits to be read row by
+         * row, even if most of its rows are stale. */
         (void)store_sweep(lists.store, 0);
         assert_int_equal(sweep_backlog_count(lists.store), 0);
     }

@@ -27,8 +27,9 @@ enum {
     WORLD_ORDERS_MAX = 64,
     WORLD_VERSIONS_MAX = 600,
     WORLD_EVENTS_MAX = 20000,
-    /* Every fifth version of an order is added to two rows for old request ids: one with this
-     * fingerprint (store_put_spilled()), and one at this place (store_put_page()). */
+    /* The seq of every fifth version of an order is added to two rows, which apply would use for
+     * old request ids (apply/pages.h). store_put_spilled() writes one under WORLD_FINGERPRINT, and
+     * store_put_page() writes the other at WORLD_PLACE. */
     WORLD_SPILL_EVERY = 5,
     WORLD_FINGERPRINT = 77,
     WORLD_PLACE = 3,
@@ -71,7 +72,7 @@ struct world_order {
 struct world {
     uint64_t seed;
     struct registry *registry; /* The store's, or one for a model without a store. */
-    struct store *store;       /* NULL: a model without a store. */
+    struct store *store;       /* NULL for a model without a store. */
     char directory[256];       /* Set by world_open(). */
     struct applied_point applied;
     uint32_t orders_count;
@@ -496,7 +497,7 @@ world_check_deadlines(const struct world *world, struct store *store)
         }
         assert_true(found);
     }
-    if (count > 2) { /* Both ends of the range are included, and the limit holds. */
+    if (count > 2) { /* Checks a scan of a range: it includes both ends, and keeps its limit. */
         const struct deadline_place from = {rows[1].deadline, 0};
         int64_t to = rows[count - 2].deadline;
         struct store_deadline some[WORLD_ORDERS_MAX];

@@ -135,7 +135,8 @@ struct ends {
     struct end client, server;
 };
 
-/* Frees the contexts at once: the streams must keep what they need. */
+/* Connects a client and a server. Frees their contexts at once, to check that the streams keep what
+ * they need. */
 static struct ends
 connect_ends(struct tls_context *client, const char *host, struct tls_context *server)
 {

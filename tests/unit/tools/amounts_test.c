@@ -69,7 +69,7 @@ the_table_decides_about_its_numbers(void **state)
 }
 
 static void
-factors_move_the_point(void **state)
+factors_move_the_decimal_point(void **state)
 {
     static const struct {
         const char *plain;
@@ -95,7 +95,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_table_decides_about_its_numbers),
-        cmocka_unit_test(factors_move_the_point),
+        cmocka_unit_test(factors_move_the_decimal_point),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

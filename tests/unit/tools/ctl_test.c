@@ -220,7 +220,8 @@ members_have_their_own_positions(void **state)
     free(text);
     json_decref(rows);
 
-    /* The lag is unknown without the positions of the current leader. */
+    /* Node 3 reports a newer term. The leader of that term has not answered, so the lag of all
+     * members is unknown. */
     json_add(answers, make_answer(3, 8, "follower", 120, 120));
     rows = view_merge(answers);
     for (size_t i = 0; i < 3; i++) {

@@ -28,7 +28,7 @@
 #define DEAD_STANDBY "," ROW(4, standby, unreachable, null)
 
 static void
-the_sentence_is_true(void **state)
+the_summary_describes_the_members(void **state)
 {
     (void)state;
     static const struct {
@@ -82,6 +82,6 @@ the_sentence_is_true(void **state)
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_sentence_is_true)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_summary_describes_the_members)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

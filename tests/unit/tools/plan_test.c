@@ -154,7 +154,8 @@ a_plan_has_the_fewest_possible_events(void **state)
             }
         }
     }
-    assert_int_equal(plans.count, 12); /* Every row except the last, whose value is invalid. */
+    /* Every row of the table has a cached plan, except the last, whose value is invalid. */
+    assert_int_equal(plans.count, 12);
     plans_free(&plans);
     machine_close(machine);
 }

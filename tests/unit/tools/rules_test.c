@@ -57,7 +57,8 @@ notes_describe_the_effects_of_rules(void **state)
         {"{\"cause\": {\"id\": \"m-1\", \"seq\": 41}}", "caused by m-1 (seq 41)"},
         {"{\"request_id\": \"import-0123456789abcdef0123456789abcdef\"}",
          "imported; `order get` shows its original times"},
-        {"{\"request_id\": \"import-0123\"}", NULL}, /* Not made by an import. */
+        /* This id is too short to come from an import. */
+        {"{\"request_id\": \"import-0123\"}", NULL},
         {"{\"resources\": {\"stock\": {\"soup\": -2}, \"driver\": {\"d-7\": 1}}}",
          "takes 2 stock/soup; frees driver/d-7"},
         {"{\"cause\": {\"id\": \"m-1\", \"seq\": 41}, \"not_done\": [{\"order\": \"p-1\", "

@@ -138,7 +138,8 @@ relative_times_count_from_now(void **state)
     int64_t now_us = 0;
     char why[TIME_WHY_SIZE];
     assert_true(time_read(bytes_text("now"), &now_us, why));
-    assert_in_range(clock_wall_us() - now_us, 0, INT64_C(60000000)); /* `now` is read once. */
+    /* The clock is read only once, so all later times count from this `now`. */
+    assert_in_range(clock_wall_us() - now_us, 0, INT64_C(60000000));
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         int64_t us = 0;
         if (!time_read(bytes_text(table[i].text), &us, why) ||

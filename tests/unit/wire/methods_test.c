@@ -83,7 +83,7 @@ every_parameter_is_valid(void **state)
         struct wire_params params = wire_method_params(i);
         (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(wire_method_name(i)));
         check_params(name, params);
-        assert_in_range(params.count, 2, 32); /* The decoder keeps a bit for each. */
+        assert_in_range(params.count, 2, 32); /* The decoder has 32 bits, one for each parameter. */
         assert_string_equal(params.items[params.count - 2].name, "trace");
         assert_string_equal(params.items[params.count - 1].name, "timeout_ms");
     }

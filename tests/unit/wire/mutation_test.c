@@ -97,7 +97,7 @@ survives_mutated_streams(void **state)
         const struct buf *base = &valid[seed_below(&seed, SEEDS)];
         buf_clear(&stream);
         buf_append(&stream, base->data, base->size);
-        if (seed_below(&seed, 10) == 0) { /* Keeps only the first byte. */
+        if (seed_below(&seed, 10) == 0) { /* Replaces all bytes but the first by random ones. */
             for (size_t i = 1; i < stream.size; i++) {
                 stream.data[i] = (uint8_t)seed_next(&seed);
             }

@@ -20,7 +20,7 @@ struct wire_property {
     struct wire_decoder decoder;
     struct arena arena;
     struct buf first, second;
-    uint64_t taken, refused; /* Messages so far. */
+    uint64_t taken, refused; /* The numbers of accepted and rejected messages so far. */
 };
 
 static inline void

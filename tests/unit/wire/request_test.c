@@ -400,7 +400,7 @@ an_error_names_the_control_character(void **state)
     }
 }
 
-/* Pairs of requests that have the same meaning from level 4 on. */
+/* Pairs of requests that have the same meaning from cluster level 4 on (common/level.h). */
 static const struct {
     const char *loose, *strict;
     const char *field; /* The field in the error below level 4; NULL if `loose` is valid there. */

@@ -2,8 +2,8 @@
  * Goal: a client reads the same fields that a node has written, even if a newer node has added
  * keys. Every error has exactly the keys that belong to it.
  * Method: write structs with all fields and with none, and read them back; read structs with
- * unknown keys; write and read every error of the protocol; exceed the limits of an error's
- * sentence and of its list of allowed events.
+ * unknown keys; write and read every error of the protocol; exceed the limits of an error's message
+ * and of its list of allowed events.
  */
 #include "support/test.h"
 
@@ -155,7 +155,7 @@ skips_keys_of_a_newer_node(void **state)
     assert_true(wire_read_receipt(&reader, &got) && wire_reader_done(&reader));
     assert_int_equal(got.seq, 5);
     is_text(got.to, "t");
-    reader = wire_reader_of(bytes_text("\xc0")); /* Nil: all fields are zero. */
+    reader = wire_reader_of(bytes_text("\xc0")); /* Nil is read as a receipt of zeros. */
     assert_true(wire_read_receipt(&reader, &got) && wire_reader_done(&reader));
     assert_true(got.id.data == NULL && got.seq == 0);
     buf_free(&buf);
@@ -319,7 +319,8 @@ errors_of_a_batch_have_few_allowed_events(void **state)
         buf_clear(&buf);
         wire_put_error(&buf, 1, &failure);
         struct wire_reader reader = wire_reader_of(buf_bytes(&buf));
-        for (int i = 0; i < 3; i++) { /* Skips the head of the array, the 1 and the msgid. */
+        /* Skips the head of the array, the message type and the msgid. */
+        for (int i = 0; i < 3; i++) {
             assert_true(wire_next(&reader, &token));
         }
         assert_true(wire_read_failure(&reader, &arena, &read));

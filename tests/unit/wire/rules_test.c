@@ -1,6 +1,6 @@
 /*
- * Goal: a node rejects the methods and parameters of level 4 while its cluster has a lower level.
- * The optional keys of results are omitted if they have no value.
+ * Goal: a node rejects the methods and parameters of level 4 (common/level.h) while its cluster has
+ * a lower level. The optional keys of results are omitted if they have no value.
  * Method: a table of requests at both levels, just under and just over each limit; decoded fields;
  * encoded results.
  */
@@ -28,7 +28,8 @@ static const struct {
     const char *text;
     const char *field; /* The field in the error; NULL if the request is valid. */
     int64_t limit;     /* The limit in the error; 0 if it has none. */
-    const char *key;   /* The parameter that is unknown below level 4; NULL: the whole method is. */
+    /* The parameter that is unknown below level 4, or NULL if the whole method is unknown. */
+    const char *key;
 } shapes[] = {
     {LIST(", 'match': {'c': 'x', 'n': 5}"), NULL, 0, "match"},
     {LIST(", 'match': {}"), NULL, 0, "match"},
@@ -152,7 +153,7 @@ accepts_since_from_level_4_on(void **state)
 /* The errors are those of a release that does not know the methods and parameters. In addition,
  * they have the reason `level`. */
 static void
-rejects_all_of_it_below_level_4(void **state)
+rejects_new_methods_and_parameters_below_level_4(void **state)
 {
     (void)state;
     for (size_t i = 0; i < SHAPES; i++) {
@@ -258,7 +259,7 @@ warnings_are_optional(void **state)
 }
 
 static void
-only_kinds_of_names_have_held_by(void **state)
+only_named_resources_have_held_by(void **state)
 {
     const struct wire_resource driver = {
         .name = bytes_text("d-7"), .capacity = 1, .held = 1, .held_by = bytes_text("o-1")};
@@ -277,7 +278,8 @@ only_kinds_of_names_have_held_by(void **state)
     buf_free(&buf);
 }
 
-/* The conflict of an order has a version and a state, that of a resource only a capacity. */
+/* A version conflict about an order has a version and a state. One about a resource has only a
+ * capacity. */
 static void
 a_conflict_has_the_keys_of_its_kind(void **state)
 {
@@ -302,12 +304,12 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(accepts_requests_up_to_the_limits),
         cmocka_unit_test(accepts_since_from_level_4_on),
-        cmocka_unit_test(rejects_all_of_it_below_level_4),
+        cmocka_unit_test(rejects_new_methods_and_parameters_below_level_4),
         cmocka_unit_test(first_of_is_part_of_the_content),
         cmocka_unit_test(decodes_the_fields),
         cmocka_unit_test(encodes_what_it_decodes),
         cmocka_unit_test(warnings_are_optional),
-        cmocka_unit_test(only_kinds_of_names_have_held_by),
+        cmocka_unit_test(only_named_resources_have_held_by),
         cmocka_unit_test(a_conflict_has_the_keys_of_its_kind),
     };
     return cmocka_run_group_tests_name("wire/rules", tests, at_newest_level, free_all);

@@ -205,8 +205,8 @@ lost_a_link(void *context)
     return ((const struct member *)context)->links_down > 0;
 }
 
-/* The user of the links may count them. Without this report, its count would stay too high, and
- * leave no room for later members. */
+/* The code that uses the links may count the open ones. If the loss of a removed member's link were
+ * not reported, that count would stay too high, and leave no room for later members. */
 static void
 reports_the_lost_link_of_a_removed_member(void **state)
 {
@@ -215,7 +215,8 @@ reports_the_lost_link_of_a_removed_member(void **state)
     (void)state;
     member_pair(&a, &b, &loop, "127.0.0.1");
     member_meets(&a, &alone, 1);
-    assert_int_equal(a.links_down, 0); /* Reported only after the call. */
+    /* The callback does not run inside member_meets(). */
+    assert_int_equal(a.links_down, 0);
     assert_true(world_run(&loop, lost_a_link, &a));
     assert_int_equal(a.links_up, 1);
     assert_int_equal(a.links_down, 1);
@@ -335,7 +336,8 @@ closes_on_invalid_frames_and_messages(void **state)
     }
     assert_int_equal(one.seen_count, 0);
     assert_int_equal(one.notes_count, 0);
-    assert_int_equal(one.gone_count, 0); /* Closed here, not by the other side. */
+    /* This member has closed the connections, so it does not report the other one as gone. */
+    assert_int_equal(one.gone_count, 0);
     member_stop(&one);
 }
 
@@ -410,7 +412,8 @@ votes_and_heartbeats_overtake_bulk_data(void **state)
     static uv_loop_t other;
     static uint8_t bulk[QO_KIB(128)];
     struct raft_entry entry = {.term = 1, .type = RAFT_COMMAND, .buf = {bulk, sizeof bulk}};
-    struct wanted wanted = {&b, BULK + 3}; /* A heartbeat is two messages: links.h. */
+    /* Besides the entries, the vote and two copies of the heartbeat arrive (links.h). */
+    struct wanted wanted = {&b, BULK + 3};
     struct links_status before = {0}, status = {0};
     uint32_t ahead = 0, passed = 0;
     (void)state;

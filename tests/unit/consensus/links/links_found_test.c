@@ -94,9 +94,9 @@ time_has_come(void *context)
     return uv_now(&loop) >= until_ms;
 }
 
-/* After each failed dial, a member waits longer before the next one. A link that lived for
- * QO_LINK_STEADY_MS ends this: when it breaks, the member dials immediately. Only a refused dial
- * shows that the process of a leader has ended. */
+/* After each failed dial, a member waits longer before the next one. But if a link has lived for
+ * QO_LINK_STEADY_MS and then breaks, the member dials immediately. This matters for failover,
+ * because only a refused dial shows that the process of a leader has ended. */
 static void
 dials_immediately_after_a_short_link(void **state)
 {

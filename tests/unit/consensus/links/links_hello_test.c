@@ -1,7 +1,8 @@
 /*
  * Goal: the first message of another member, its hello, is either read without loss or rejected. A
- *       sentence that another member sends for the log cannot begin a new line there.
- * Method: a valid hello with up to two random bytes, which is sometimes cut off.
+ *       string that another member sends for the log output cannot begin a new line there.
+ * Method: up to two bytes of a valid hello are changed at random, and the hello is sometimes
+ *   truncated.
  */
 #include "support/test.h"
 

@@ -22,14 +22,14 @@ struct seen {
     uint32_t from;
     uint64_t term, index; /* `index` distinguishes messages of one type. */
     uint32_t entries;
-    uint64_t bytes, hash; /* Of all entries. */
+    uint64_t bytes, hash; /* The size and the hash of all its entries. */
 };
 
 /* A member. */
 struct member {
     uint32_t id;
     uv_loop_t *loop;
-    struct links *links; /* NULL: not running. */
+    struct links *links; /* NULL if the member is not running. */
     struct transport transport;
     int listener;
     uint16_t port;
@@ -37,13 +37,16 @@ struct member {
     uv_poll_t incoming;
     struct seen seen[SEEN_MAX];
     uint32_t seen_count, notes_count, gone_count, gone_member;
-    uint32_t copied_by, removed_by; /* The member that refused this one as a copy of another
-                                       process, or as a removed member; 0: none. */
+    /* The member that refused this one as a copy of another process, or as a removed member. 0 if
+     * no member did. */
+    uint32_t copied_by, removed_by;
     uint8_t note_kind;
     uint8_t note[QO_LINK_NOTE_BYTES_MAX];
     size_t note_bytes;
     uint32_t parcels_count, links_up, links_down;
-    struct digest parcels; /* Of the bodies of all received parcels (links.h), in order. */
+    /* A hash of the bodies of all received parcels, in order. Parcels carry the data of other
+     * modules, such as pieces of a checkpoint (links.h). */
+    struct digest parcels;
     bool closed;
 };
 

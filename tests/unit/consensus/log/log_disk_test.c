@@ -1,7 +1,7 @@
 /*
  * Goal: the log works on a real disk. Acknowledged entries survive a restart and a kill. Segments,
- * the files that contain the entries, are used again when a snapshot has replaced their entries. If
- * a file is damaged, the error names it.
+ * the files that contain the entries, are reused when a snapshot has replaced their entries. If a
+ * file is damaged, the error names it.
  *
  * Method: a log with small segments in a temporary directory. For the kill, a child process writes
  * entries until it is killed.
@@ -334,7 +334,8 @@ names_the_damaged_file(void **state)
     flip("vote", 30); /* Damages one of the two copies of the vote. */
     assert_true(start(&node, &failure));
     stop(&node);
-    flip("vote", 30); /* The start has repaired this copy. Now both are damaged. */
+    /* The start has repaired the first copy. Now the test damages both copies. */
+    flip("vote", 30);
     flip("vote", 4096 + 30);
     assert_false(start(&node, &failure));
     stop(&node);

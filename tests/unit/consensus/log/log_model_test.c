@@ -109,8 +109,8 @@ free_requests(void)
 /* -- Content ----------------------------------------------------------------------------------- */
 
 /* Writes the content number `id` into `data`. Some contents include a forged record, as a client
- * could send it. It starts where the second block of the write may start. Only the secret seed of
- * the log's checksums makes it invalid. */
+ * could send it. The forged record starts where the second block of the write may start. It is
+ * invalid only because its checksum was calculated without the log's secret seed. */
 static void
 fill(uint64_t id, uint8_t *data, uint32_t size)
 {
@@ -522,7 +522,7 @@ cleans(struct world *world)
     log_clean(world->log);
     for (unsigned i = 0; i < ROUNDS_MAX && !log_is_clean(world->log); i++) {
         if (world->count + 4 > RECORDS_MAX || world->manifests_count == MANIFESTS_MAX) {
-            return true; /* The model has no room to finish. */
+            return true; /* The model's arrays are full, so the check cannot be completed. */
         }
         append(world);
         if (!settle(world)) {

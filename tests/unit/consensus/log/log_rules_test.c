@@ -295,7 +295,8 @@ keeps_segments_up_to_a_limit(void **state)
         settle();
         log_status(world.log, &status);
         assert_int_equal(status.live_bytes, keeps[i] == 0 ? SEGMENT_BYTES : keeps[i]);
-        /* The log prepares three more segments than contain entries, and removes all others. */
+        /* The log keeps QO_LOG_SEGMENTS_AHEAD empty segments, plus one for each segment that
+         * contains entries. It removes all others. */
         assert_int_equal(status.ahead, status.live_bytes / SEGMENT_BYTES + QO_LOG_SEGMENTS_AHEAD);
         assert_int_equal(status.segments, status.live_bytes / SEGMENT_BYTES + status.ahead);
         (void)end(state);
@@ -332,7 +333,8 @@ rejects_a_segment_of_another_log(void **state)
     memcpy(world.sim.files[to].data, other.files[from].data, SEGMENT_BYTES);
     assert_false(open_log());
     assert_int_equal(world.failure.reason, FATAL_CORRUPT);
-    /* Only the chain of checksums shows the difference. */
+    /* Only the chain of checksums, in which each one depends on the previous one, shows the
+     * difference. Without that check, the log opens. */
     struct log_options careless = {.disk = &world.sim.table, .without = LOG_WITHOUT_CHAIN};
     world.log = log_open(&careless, &world.failure);
     assert_non_null(world.log);

@@ -114,7 +114,7 @@ make_operation(struct maker *maker, const struct model *model)
             uint32_t choice = below(maker, count);
             if (machine_state_count(machine) > 2 && below(maker, 4) > 0) {
                 /* Prefers the last allowed event, which leads to a final state less often. */
-choice = count - 1;
+                choice = count - 1;
             }
             operation.event = machine_event_name(machine, allowed[choice]);
         }

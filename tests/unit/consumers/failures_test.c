@@ -1,8 +1,8 @@
 /*
  * Goal: a failed event delays the later events of its order, and no other order. Retries, dead
- *     letters (events without further retries), outages, and expired leases (a worker's temporary
- *     right to some events) follow the rules. No event is lost or overtakes an earlier one of its
- *     order.
+ *     letters (events without further retries), outages and expired leases follow the rules. A
+ *     lease is a worker's temporary right to some events. No event is lost or overtakes an earlier
+ *     one of its order.
  * Method: fixed scenarios; then random workers that fail, die and repeat, until all events are
  *     done. The test checks each delivery against the order's history.
  */

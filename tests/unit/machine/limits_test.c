@@ -124,8 +124,7 @@ compiles_the_densest_source(void **state)
     }
     add(&text, "}\nevents:\n  e: [");
     /* A chain of transitions, so that every state can be reached. */
-    for (uint32_t i = 1; i < QO_STATES_MAX - 1;
-         i++) {
+    for (uint32_t i = 1; i < QO_STATES_MAX - 1; i++) {
         add(&text, "{from: %c%c, to: %c%c},", 'a' + (int)((i - 1) / 26), 'a' + (int)((i - 1) % 26),
             'a' + (int)(i / 26), 'a' + (int)(i % 26));
     }

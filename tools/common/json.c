@@ -48,8 +48,9 @@ json_add(json_t *array, json_t *value)
     QO_ASSERT(failed == 0);
 }
 
-/* Escapes control characters and invisible characters with \u, which does not change the value:
- * they occur only inside strings. Takes ownership of `text`. */
+/* Escapes the control characters and invisible characters in a JSON text with \u. This does not
+ * change the JSON value, because these characters occur only inside strings. Takes ownership of
+ * `text`. */
 static char *
 escape_hidden(char *text)
 {
@@ -59,7 +60,8 @@ escape_hidden(char *text)
         size_t begin = at;
         bool hidden = false;
         uint32_t character = text_next(bytes, &at, &hidden);
-        /* jansson has escaped the line breaks in strings. The others are between values. */
+        /* jansson has already escaped the characters below 0x20 in strings. Any that remain are
+         * line breaks between values, and must stay. */
         if (!hidden || character < 0x20) {
             buf_append(&out, bytes.data + begin, at - begin);
             continue;

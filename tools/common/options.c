@@ -90,8 +90,8 @@ options_next(struct options *options, int argc, char **argv)
     }
     const struct option_spec *spec = find_spec(options, found);
     if (spec == NULL) {
-        /* getopt_long() does not move optind inside a group of letters (-ab), so name the letter.
-         */
+        /* getopt_long() does not move optind inside a group of letters (-ab), so argv[optind - 1]
+         * may be the wrong word. The message names only the letter instead. */
         char letter[3] = {'-', (char)optopt, '\0'};
         bool is_letter = optopt > 0 && optopt < KEY_BASE;
         report_invalid_option(options, found, is_letter ? letter : argv[optind - 1]);

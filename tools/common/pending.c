@@ -8,7 +8,8 @@
 #include "common/assert.h"
 #include "common/clock.h"
 
-/* One mutex and one condition for all requests: only a few threads use them. */
+/* One mutex and one condition variable are enough for all requests, because only a few threads use
+ * them. */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t has_result = PTHREAD_COND_INITIALIZER;
 

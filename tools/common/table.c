@@ -82,7 +82,8 @@ color_of(struct bytes cell, enum table_kind kind)
     return serves ? GREEN : bytes_equal(cell, bytes_text("unreachable")) ? RED : YELLOW;
 }
 
-/* Prints a cell with spaces up to `width`. The last column has no spaces, so `width` is 0 there. */
+/* Prints a cell, padded with spaces to `width`. The last column is not padded, so its `width` is
+ * 0. */
 static void
 put_cell(FILE *out, struct bytes cell, size_t width, const char *color)
 {

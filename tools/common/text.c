@@ -16,8 +16,8 @@ enum { FORMATTED_MAX = 1024 };
 static uint32_t
 decode_utf8(struct bytes text, size_t *at)
 {
-    /* The smallest character of each size in bytes. A smaller one has a shorter form, and UTF-8
-     * allows only the shortest. */
+    /* The smallest code point for each length of a UTF-8 sequence. A smaller code point would be an
+     * overlong encoding, which is invalid. */
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     uint8_t head = text.data[*at];
     size_t size = head < 0x80 ? 1 : head < 0xc0 ? 0 : head < 0xe0 ? 2 : head < 0xf0 ? 3 : 4;
@@ -75,7 +75,7 @@ is_invisible(uint32_t character)
 }
 
 /* Returns whether the zero-width joiner or non-joiner from `begin` to `end` is between two
- * characters beyond ASCII. Some writing systems and emoji need it there; at other places it has no
+ * non-ASCII characters. Some writing systems and emoji need it there; at other places it has no
  * effect and is invisible. */
 static bool
 is_needed_joiner(struct bytes text, size_t begin, size_t end)

@@ -1,5 +1,5 @@
-/* See tools/times.h. Thread: main. The C library does not help: strptime() accepts 31 February, and
- * getdate() depends on the locale. */
+/* See tools/times.h. Thread: main. The parser does not use the C library, because strptime()
+ * accepts 31 February, and getdate() depends on the locale. */
 #include "tools/times.h"
 
 #include <stdio.h>
@@ -10,8 +10,9 @@
 
 #define SECOND_US INT64_C(1000000)
 /* A time given as a number counts microseconds since 1970 and must be in this range, 1973-03-03 to
- * 2199-12-31. So present times in other units are rejected: milliseconds reach the range in the
- * year 5138, seconds after three million years. */
+ * 2199-12-31. A present-day time in another unit is outside the range, and so is rejected. A count
+ * of milliseconds would reach the range only in the year 5138, and a count of seconds after three
+ * million years. */
 #define NUMBER_US_MIN INT64_C(100000000000000)
 #define NUMBER_US_MAX INT64_C(7258118400000000)
 
@@ -24,7 +25,8 @@ us_of_day(int64_t year, int64_t month, int64_t day, int64_t *us_out)
 {
     struct tm parts = {.tm_year = (int)year - 1900, .tm_mon = (int)month - 1, .tm_mday = (int)day};
     *us_out = timegm(&parts) * SECOND_US;
-    /* timegm() has changed an invalid date to a valid one, such as 31 February to 3 March. */
+    /* timegm() normalises an invalid date, such as 31 February to 3 March. So the date is valid
+     * only if `parts` has not changed. */
     return year >= 1 && parts.tm_mon + 1 == month && parts.tm_mday == day;
 }
 

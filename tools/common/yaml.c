@@ -139,8 +139,8 @@ yaml_put(struct buf *out, json_t *value)
 
 /* -- On one line ------------------------------------------------------------------------------- */
 
-/* Appends a value. Of a container that is not empty, appends only the opening bracket and returns
- * true: its entries have to follow. */
+/* Appends a value. If it is a non-empty container, appends only the opening bracket and returns
+ * true; the caller must then append the entries. */
 static bool
 put_yaml_value(struct buf *out, json_t *value)
 {

@@ -12,10 +12,10 @@
  * level. */
 enum { DEPTH_MAX = QO_NESTING_MAX + 1 };
 
-/* A list or map that is not complete. */
+/* A list or map whose end has not been read yet. */
 struct level {
     json_t *container;
-    json_t *key; /* Of a map: the key of the next value, or NULL if a key is next. */
+    json_t *key; /* In a map, the key of the next value, or NULL if a key comes next. */
 };
 
 struct yaml_reader {
@@ -151,7 +151,7 @@ yaml_read(struct bytes text, char why[YAML_WHY_SIZE])
 {
     struct yaml_reader reader = {.why = why};
     int ready = yaml_parser_initialize(&reader.parser);
-    QO_ASSERT(ready != 0); /* It can fail only without memory. */
+    QO_ASSERT(ready != 0); /* It fails only if memory runs out. */
     yaml_parser_set_input_string(&reader.parser, text.data, text.size);
     bool is_read = read_document(&reader);
     for (uint32_t i = 0; i < reader.depth; i++) {

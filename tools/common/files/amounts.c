@@ -6,16 +6,16 @@
 
 enum { AMOUNT_SIZE_MAX = 64 };
 
-/* A number in its parts: digits in groups, and the separators between them. */
+/* A number, split into its parts: digits in groups, and the separators between them. */
 struct amount {
     bool is_negative;
     char digits[AMOUNT_SIZE_MAX];
     uint32_t digits_count;
-    uint32_t marks_count;  /* Marks: points and commas. */
+    uint32_t marks_count;  /* The number of marks (points and commas). */
     char first, last;      /* The first and the last mark. */
     uint32_t after_last;   /* Digits after the last mark. */
     uint32_t before_first; /* Digits before the first separator of any kind. */
-    bool is_grouped;       /* Three digits between all separators. */
+    bool is_grouped;       /* The separators are three digits apart. */
     bool has_spaces;       /* Spaces or apostrophes separate thousands. */
 };
 

@@ -62,7 +62,7 @@ put_number(struct buf *out, enum machine_type type, json_t *number)
 
 /* Appends the refused value. If the attribute is a map of counts, appends the first refused count
  * with its name. If the event computes the refused value, `value` is only the attribute's value
- * before the event. It is within the bound, so nothing is appended. */
+ * before the event. That earlier value is within the bound, so nothing is appended. */
 static void
 put_refused_value(struct buf *out, enum machine_type type, json_t *value, json_t *bound,
                   bool is_max)

@@ -64,8 +64,9 @@ records_check_id(const struct records *records, struct record *record, struct by
 }
 
 /* Checks the cell of a string. Orders are found by indexed and unique attributes, so their values
- * are checked like ids, except that `2.0` is valid: it may be a version or a size. Any other string
- * can be a long number too, such as that of a parcel. */
+ * are checked like ids, except that `2.0` is valid: it may be a version or a size. Every string is
+ * checked for a number that a spreadsheet has shortened, because any string can be a long number,
+ * such as a tracking number. */
 static void
 check_string_cell(const struct records *records, struct record *record, uint32_t column,
                   struct bytes cell)
@@ -108,8 +109,8 @@ is_number_attribute(const struct records *records, uint16_t attribute)
     return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
 }
 
-/* If exactly one value of an enum differs from the string only in case or width, replaces the
- * string by that value. Signs must be equal, because `A+` is not `A`. */
+/* If exactly one value of an enum differs from the string only in case or in full-width characters,
+ * replaces the string by that value. Punctuation must match, because `A+` is not `A`. */
 static void
 match_enum(const struct machine *machine, uint16_t attribute, json_t **value)
 {
@@ -143,8 +144,8 @@ set_attribute(const struct records *records, struct record *record, uint16_t att
         (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
         return;
     }
-    /* In attributes of the type `number`, the cluster stores whole numbers as reals, too.
-     * `order import` compares the stored values with those of the record. */
+    /* In attributes of the type `number`, the cluster stores whole numbers as reals, too. The
+     * record must do the same, because `order import` compares its values with the stored ones. */
     if (json_is_integer(value) &&
         machine_attribute_type(records->machine, attribute) == MACHINE_NUMBER) {
         double number = (double)json_integer_value(value);
@@ -160,8 +161,8 @@ set_attribute(const struct records *records, struct record *record, uint16_t att
 /* -- Tables ------------------------------------------------------------------------------------ */
 
 /* Returns whether a number such as `1.250` needs --decimal-mark. Programs write fractions in this
- * form, so its point is decimal if the attribute can have fractions. The exception is a table with
- * semicolons, which spreadsheets write in countries with decimal commas. */
+ * form, so the point counts as a decimal point if the attribute can have fractions. The exception
+ * is a table with semicolons, which spreadsheets write in countries with decimal commas. */
 static bool
 needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number)
 {

@@ -40,7 +40,8 @@ has_content(const struct columns *columns, int32_t content)
 
 /* -- Maps ------------------------------------------------------------------------------------ */
 
-/* Finds the content that `name` stands for, the right side of `--map COLUMN=ATTRIBUTE`. */
+/* Finds the field or attribute that `name` means. `name` is the right side of `--map
+ * COLUMN=ATTRIBUTE`. */
 static bool
 find_content(const struct columns *columns, struct bytes name, int32_t *content_out)
 {
@@ -124,7 +125,8 @@ add_maps(struct columns *columns, const struct record_options *options)
 
 /* -- Names of the order's fields --------------------------------------------------------------- */
 
-/* Adds a column for a field, with the field's name, unless a --map has the field or the name. */
+/* Adds a column for a field, with the field's name, unless a --map already uses the field or the
+ * name. */
 static void
 add_field(struct columns *columns, struct bytes name, int32_t content)
 {
@@ -143,7 +145,8 @@ add_time(struct columns *columns, const char *name, int32_t content)
 }
 
 /* Adds two columns for an attribute: one with the attribute's name, unless another field has that
- * name, and one with ATTRIBUTE_PREFIX before the name. Adds none if a --map has the attribute. */
+ * name, and one with ATTRIBUTE_PREFIX before the name. Adds none if a --map already assigns a
+ * column to the attribute. */
 static void
 add_attribute_column(struct columns *columns, uint16_t attribute)
 {
@@ -160,9 +163,8 @@ add_attribute_column(struct columns *columns, uint16_t attribute)
     add_name(columns, bytes_text(prefixed), attribute);
 }
 
-/* Adds the fields of `resource list`. Three of them are ignored, because only the cluster sets
- * them.
- */
+/* Adds the column `name`, and three other columns that `resource list` prints. These three are
+ * ignored, because only the cluster sets them. */
 static void
 add_resource_columns(struct columns *columns)
 {

@@ -2,12 +2,12 @@
  * columns: finds out which part of an order each column of a table contains. Keys of a JSON object
  * work the same way.
  *
- * The caller's maps (COLUMN=ATTRIBUTE) come first. Their columns and attributes are no longer found
- * by name. `Total*100=total_cents` is a map with a factor: the numbers of the column are multiplied
- * by 100. All other columns are found by name: `id`, `machine`, `state`, and the attributes of the
- * machine. An attribute with one of these three names has a prefix: `attributes.state`.
- * `created_at` and `entered_at` are the times of the order, unless the machine declares an
- * attribute with that name.
+ * The user's maps (--map COLUMN=ATTRIBUTE) take precedence: a column or attribute that appears in a
+ * map is not also matched by its own name. `Total*100=total_cents` is a map with a factor: the
+ * numbers of the column are multiplied by 100. All other columns are found by name: `id`,
+ * `machine`, `state`, and the attributes of the machine. If an attribute is itself called `id`,
+ * `machine` or `state`, its column needs a prefix: `attributes.state`. `created_at` and
+ * `entered_at` are the times of the order, unless the machine declares an attribute with that name.
  *
  * Thread: main. Memory: columns_free() releases the names; the machine is borrowed until then.
  */
@@ -35,18 +35,18 @@ struct columns {
     const struct machine *machine;
     const char *id_name; /* "id", or "name" for resources. */
     char *names[COLUMNS_MAX];
-    int32_t contents[COLUMNS_MAX]; /* By index in `names`. */
-    uint8_t zeros[COLUMNS_MAX];    /* By index in `names`: zeros of the factor, 2 for 100. */
-    uint32_t count, maps_count;    /* The first `maps_count` names are those of the maps. */
+    int32_t contents[COLUMNS_MAX]; /* The content of each name in `names`. */
+    uint8_t zeros[COLUMNS_MAX];    /* For each name, the zeros of its factor: 2 for `*100`. */
+    uint32_t count, maps_count;    /* The first `maps_count` names come from the maps. */
 };
 
-/* Returns false after printing which map is invalid. */
+/* Builds the list of column names. If a map is invalid, prints it and returns false. */
 bool columns_make(struct columns *columns, const struct machine *machine,
                   const struct record_options *options);
 void columns_free(struct columns *columns);
 
-/* Returns the content of a JSON key. `is_inner`: the key is in the object `attributes`, where `id`
- * and `state` are attributes like all others. */
+/* Returns the content of a JSON key. `is_inner` means that the key is inside the nested object
+ * `attributes`, where `id` and `state` are attributes like all others. */
 int32_t columns_of_key(const struct columns *columns, const char *key, bool is_inner);
 /* Returns the number of zeros of the factor in the key's map: 2 for `Total*100`. Returns 0 if there
  * is no factor. */

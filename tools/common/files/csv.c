@@ -12,7 +12,7 @@ enum {
 };
 
 struct cell {
-    size_t start, size; /* The place in `text` of struct csv, or in `titles` for the header. */
+    size_t start, size; /* Offset and size in `csv->text`, or in `csv->titles` for the header. */
 };
 
 struct csv {
@@ -26,7 +26,7 @@ struct csv {
     char problem[CSV_WHY_SIZE]; /* Why the row is invalid, or "". */
     char failure[CSV_WHY_SIZE]; /* Why the rest cannot be read, or "". */
 
-    uint32_t header_rows; /* Rows up to the header, including it. */
+    uint32_t header_rows; /* The number of rows up to and including the header. */
     struct buf titles;
     struct cell title_spans[CSV_COLUMNS_MAX];
     uint32_t columns_count, names_count;

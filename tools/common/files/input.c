@@ -50,8 +50,9 @@ static const struct {
     {"%PDF", 4, NULL, "is a PDF; export the table as CSV"},
 };
 
-/* Returns the encoding that the first bytes identify, with the size of the byte-order mark. Returns
- * NULL if it is unknown, or with a problem if the file is not text. */
+/* Returns the encoding that the first bytes identify, and sets the size of the byte-order mark.
+ * Returns NULL if the encoding is unknown. If the file is not text, returns NULL and sets
+ * `*problem_out`. */
 static const char *
 detect_mark(const uint8_t *head, size_t size, size_t *mark_size_out, const char **problem_out)
 {
@@ -63,7 +64,7 @@ detect_mark(const uint8_t *head, size_t size, size_t *mark_size_out, const char 
             return marks[i].encoding;
         }
     }
-    /* UTF-16 without a mark is detected if the text begins with two ASCII characters. */
+    /* UTF-16 without a byte-order mark is detected if the text begins with two ASCII characters. */
     if (size >= 4 && head[0] != 0 && head[1] == 0 && head[2] != 0 && head[3] == 0) {
         return "UTF-16LE";
     }
@@ -74,18 +75,19 @@ detect_mark(const uint8_t *head, size_t size, size_t *mark_size_out, const char 
 }
 
 /* The words of a file that are relevant for its encoding. A word is a sequence of ASCII letters and
- * bytes from 0x80 on. Lines count from 1; 0 means that there is no such word. */
+ * non-ASCII bytes. Lines count from 1; 0 means that there is no such word. */
 struct words {
-    uint64_t line; /* The current one. */
-    /* Of the first word that is UTF-8 and has characters of three or four bytes, or both ASCII
-     * letters and others. */
+    uint64_t line; /* The line that is being scanned. */
+    /* The line of the first word that is clearly UTF-8: it has characters of three or four bytes,
+     * or it mixes ASCII and non-ASCII letters. */
     uint64_t utf8_line;
-    /* Of the first word that is UTF-8 and has only characters of two bytes. The same bytes can be
-     * Chinese or Korean in another encoding. */
+    /* The line of the first word that is valid UTF-8 and has only characters of two bytes. The same
+     * bytes can be Chinese or Korean in another encoding. */
     uint64_t pairs_line;
-    uint64_t utf8_count, other_count; /* Words beyond ASCII that are UTF-8, and that are not. */
-    /* Of the first word that is not UTF-8, and of the first such word that is not the same in all
-     * code pages of Europe (source_word_is_clear()). */
+    /* How many non-ASCII words are valid UTF-8, and how many are not. */
+    uint64_t utf8_count, other_count;
+    /* The line of the first word that is not UTF-8, and the line of the first such word that reads
+     * differently in different European code pages (source_word_is_clear()). */
     uint64_t other_line, ambiguous_line;
     char other[WORD_SHOWN_MAX], ambiguous[WORD_SHOWN_MAX]; /* The bytes of these two words. */
 };
@@ -123,7 +125,7 @@ has_only_pairs(struct bytes word)
     return is_right;
 }
 
-/* Records a word with a byte from 0x80 on. */
+/* Records a word that contains a non-ASCII byte. */
 static void
 record_word(struct words *words, struct bytes word)
 {
@@ -144,8 +146,8 @@ record_word(struct words *words, struct bytes word)
     }
 }
 
-/* Records the words of a piece. Returns the offset of the last word, which may continue in the next
- * piece. */
+/* Records the words in a piece of the file. Returns the offset of the last word, which may continue
+ * in the next piece. */
 static size_t
 record_words(struct words *words, struct bytes piece)
 {
@@ -244,7 +246,7 @@ describe_ambiguity(const struct words *words, char why[INPUT_WHY_SIZE])
     }
 }
 
-/* Returns the encoding of a file without a byte-order mark, or NULL with a problem. */
+/* Returns the encoding of a file without a byte-order mark, or NULL with the problem in `why`. */
 static const char *
 detect_by_words(FILE *file, char why[INPUT_WHY_SIZE])
 {

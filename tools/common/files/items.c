@@ -17,7 +17,8 @@ struct items {
     struct input *input;
     uint64_t number;
     enum form form;
-    const char *page_key; /* The first key of a page, with its quotes. */
+    /* The key, with its quotes, that begins a page (the output of `order list -o json`). */
+    const char *page_key;
     bool in_page; /* The list is in a page of `order list`. Text after the list is ignored. */
     struct buf text;
     uint32_t depth;          /* Open brackets before the next byte of the value. */
@@ -102,8 +103,8 @@ skip_page_head(struct items *items)
     }
 }
 
-/* Skips spaces, and lines that are not JSON but remarks (// or #) or the fence (```) of text that
- * was copied from Markdown. Returns the next byte. */
+/* Skips spaces, and lines that are not JSON: comments (// or #), and the fence (```) around text
+ * that was copied from Markdown. Returns the next byte. */
 static int
 skip_remarks(struct input *input)
 {
@@ -219,7 +220,7 @@ read_value_text(struct items *items)
                        "be closed",
                        (int)ITEM_SIZE_MAX, (unsigned long long)input_line(items->input));
     }
-    /* People copy lines out of a list. Each of these lines ends with a comma. */
+    /* Removes a trailing comma, which remains when people copy lines out of a JSON list. */
     while (items->text.size > 0 && items->form == FORM_LINES &&
            (is_json_space(items->text.data[items->text.size - 1]) ||
             items->text.data[items->text.size - 1] == ',')) {

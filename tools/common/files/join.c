@@ -38,8 +38,9 @@ join_number(int64_t *value, int64_t more)
     return agrees;
 }
 
-/* Adds a row to `record->lines`. Returns 0, or the line of an equal earlier row of the order. Finds
- * it by its text, because an order with thousands of rows would need millions of comparisons. */
+/* Adds a row to `record->lines`. Returns 0, or the line of an equal earlier row of the order. Looks
+ * the row up by its text, because comparing all pairs of rows is too slow: an order with thousands
+ * of rows would need millions of comparisons. */
 static unsigned long long
 add_line(struct record *record, const json_t *source, uint64_t line)
 {

@@ -15,9 +15,11 @@
 #include "tools/results.h"
 #include "tools/text.h"
 
-/* A search creates a node for a state and a path into it (struct node). There can be more nodes
- * than states, because paths to a state can differ in the attributes that they require. NODES_MAX
- * is an estimate: even a machine of 256 states hardly ever needs this many nodes. */
+/* The search for a plan builds a tree. Each node (struct node) is a state together with a path of
+ * events that leads into it. An event *brings* an attribute if its request contains the attribute.
+ * There can be more nodes than states, because paths to a state can differ in the attributes that
+ * they require. NODES_MAX is an estimate: even a machine of 256 states hardly ever needs this many
+ * nodes. */
 enum { NODES_MAX = 4096, NO_NODE = -1 };
 
 /* The result of an earlier search. It can be used again for orders with the same state and the same
@@ -41,7 +43,8 @@ struct node {
 
 /* -- Searching ------------------------------------------------------------------------------- */
 
-/* Returns whether a path may use the attribute, and notes it if the order does not have it. */
+/* Returns whether a path may use the attribute, and adds it to `missing` if the order does not have
+ * it. */
 static bool
 may_use(const struct search *search, uint32_t attribute, struct attribute_set *missing)
 {
@@ -52,9 +55,9 @@ may_use(const struct search *search, uint32_t attribute, struct attribute_set *m
     return true;
 }
 
-/* Returns whether an event can follow a node, with the next node in `next`. If the next state must
- * have an attribute (`has` in the definition), this function assumes that the creation brings it.
- * check_path() later checks the whole path. */
+/* Returns whether an event can follow a node, and fills `next` with the resulting node. If the next
+ * state must have an attribute (`has` in the definition), this function assumes that the creation
+ * brings it. check_path() later checks the whole path. */
 static bool
 try_event(struct search *search, int32_t from, int32_t event, struct node *next)
 {
@@ -114,9 +117,10 @@ is_redundant(const struct search *search, const struct node *node)
     return false;
 }
 
-/* Lets the machine decide every step of a plan. Returns whether the plan leads into the state
- * `wanted`, and the order then has its own value of each attribute in `all`. Either a step has
- * brought this value, or a rule of the machine has set the same one. */
+/* Runs every step of a plan through the machine. Returns whether the plan leads into the state
+ * `wanted` and leaves each attribute in `all` with the value that the imported order has. An
+ * attribute has this value if a step has brought it, or if a rule of the machine has set an equal
+ * value. */
 static bool
 walk_plan(struct search *search, const struct plan *plan, uint16_t wanted,
           const struct attribute_set *all, struct machine_refusal *refusal)
@@ -136,7 +140,7 @@ walk_plan(struct search *search, const struct plan *plan, uint16_t wanted,
     return step.to == wanted && sets_are_equal(&held, all);
 }
 
-/* Makes a plan of the path into a node, and checks it as a whole. The creation brings all
+/* Converts the path into a node to a plan, and checks the whole plan. The creation brings all
  * attributes that it accepts, except immutable ones that an event brings. */
 static bool
 check_path(struct search *search, int32_t last, struct plan *plan, struct machine_refusal *refusal)
@@ -226,8 +230,8 @@ find_path(struct search *search, uint16_t wanted, struct plan *plan,
     return false;
 }
 
-/* Finds a path that the order could take if it also had the attributes `*missing_out`: of the
- * shortest paths, one with the fewest missing attributes. */
+/* Finds a path that the order could take if it also had the attributes `*missing_out`. Among the
+ * shortest such paths, chooses one with the fewest missing attributes. */
 static bool
 find_path_with_missing(struct search *search, uint16_t wanted, struct plan *plan,
                        struct attribute_set *missing_out, struct machine_refusal *refusal)
@@ -338,8 +342,9 @@ put_refused_value(const struct search *search, const struct machine_refusal *ref
     }
 }
 
-/* Appends ": the creation sets `left` to 500, and does not accept it" for the first such attribute.
- * Appends nothing if there is none. */
+/* Appends ": the creation sets `left` to 500, and does not accept it" for the first attribute that
+ * the creation neither accepts nor sets to the order's value. Appends nothing if there is no such
+ * attribute. */
 static void
 put_unaccepted(struct search *search, struct buf *out)
 {
@@ -373,8 +378,8 @@ put_unaccepted(struct search *search, struct buf *out)
 }
 
 /* Explains why there is no path. Searches again to find out which attributes are missing. Returns
- * false if the reason may be a value: an order that has the same attributes with other values may
- * have a path. */
+ * false if one of the order's values may be the reason. The result then does not apply to other
+ * orders, because the same attributes with other values may have a path. */
 static bool
 explain_no_path(struct search *search, uint16_t wanted, struct plan *plan, char why[PLAN_WHY_SIZE])
 {
@@ -461,7 +466,7 @@ search_and_keep(struct plans *plans, struct search *search, uint16_t state, char
     return kept;
 }
 
-/* Checks that the attributes are within the limit of an order. */
+/* Checks that the attributes are within the size limit of an order. */
 static bool
 check_size(struct search *search, char why[PLAN_WHY_SIZE])
 {

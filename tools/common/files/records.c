@@ -135,7 +135,8 @@ set_state(const struct records *records, struct record *record, struct bytes tex
     record->state = state;
 }
 
-/* Sets one of the order's times. If the time is unreadable, `why` is the problem, else NULL. */
+/* Sets one of the order's times. `why` is the problem if the time was unreadable, and NULL
+ * otherwise. */
 static void
 set_time(struct record *record, int32_t content, int64_t us, const char *why)
 {
@@ -340,7 +341,8 @@ reject_doubtful_id(const struct records *records, struct record *record)
     }
 }
 
-/* Returns whether the row is not an order but units or totals, and prints that it is ignored. */
+/* Returns whether the row contains units or totals instead of an order. If so, prints that the row
+ * is ignored. */
 static bool
 skips_row(const struct records *records, const struct csv_row *row)
 {

@@ -30,23 +30,26 @@ struct records {
     uint8_t zeros[CSV_COLUMNS_MAX]; /* By column: numbers are multiplied by 10^zeros. */
     char *states[QO_STATES_MAX];    /* Names of the machine's states. */
     struct seen seen;               /* Ids of valid records. Not used if `survey` is set. */
-    struct survey *survey;          /* Of a table; NULL if `columns_are_fixed`. */
-    struct survey *items_survey;    /* Of a JSON file; NULL if `columns_are_fixed`. */
+    struct survey *survey;          /* Survey of a table; NULL if `columns_are_fixed`. */
+    struct survey *items_survey;    /* Survey of a JSON file; NULL if `columns_are_fixed`. */
     struct record next;             /* The first row of the next order, if `has_next`. */
     bool has_next;
-    /* `order export` has written the table, or the present JSON object. Its ids and strings are
-     * those of a cluster, so they are valid even if they look damaged. */
+    /* The table, or the current JSON object, was written by `order export`. Its ids and strings
+     * come from a cluster, so they are valid even if they look damaged. */
     bool is_export;
 };
 
-/* The state for records without a state; NULL if the options name none. */
+/* Returns the state for records without a state, or NULL if the options name none. */
 const char *records_default_state(const struct record_options *options);
-/* Appends text of the file and `rest` as one word for a shell: people copy it to a command line. */
+/* Appends `text`, which comes from the file, followed by `rest`. Quotes both as one shell word,
+ * because people copy it from a message to a command line. */
 void records_put_word(struct buf *out, struct bytes text, const char *rest);
 /* Rejects the record if a program has damaged the id, so that it would not match the real one. For
- * a table, `text` is the cell with the apostrophe of value_for_sheet(). */
+ * a table, `text` is the raw cell, including any apostrophe that value_for_sheet() has added. */
 void records_check_id(const struct records *records, struct record *record, struct bytes text);
-/* Both set an attribute of the record, or its problem. `zeros` is that of a factor such as *100. */
+/* Both set an attribute of the record, from a cell or from a JSON value. If the value is invalid,
+ * they set the record's problem instead. The number is multiplied by 10^zeros: `zeros` is 2 for
+ * `--map Total*100=cents`. */
 void records_read_cell(const struct records *records, struct record *record, uint32_t column,
                        struct bytes cell);
 void records_read_member(const struct records *records, struct record *record, uint16_t attribute,

@@ -10,7 +10,8 @@
 #include "tools/values.h"
 
 /* Appends a cell as it was read, but protects text that a spreadsheet would run as a formula.
- * Numbers need no protection. An apostrophe would make a shortened number valid. */
+ * Numbers need no protection. A number that a spreadsheet has shortened (1.23E+12) must not get the
+ * protecting apostrophe, because the next import would then accept it. */
 static void
 put_cell(const struct records *records, struct buf *out, const char *text, size_t size)
 {
@@ -53,8 +54,8 @@ records_put_head(const struct records *records, struct buf *out)
     buf_append(out, RECORD_REFUSED_BECAUSE "\n", sizeof RECORD_REFUSED_BECAUSE);
 }
 
-/* The rows that show the table's decimal mark may not be among the refused ones, so a number that
- * depends on them is rewritten. */
+/* Appends a row and its reason. A number such as `1.250` is rewritten in an unambiguous form,
+ * because the rows that revealed the table's decimal mark may be missing from the new file. */
 static void
 put_refused_row(const struct records *records, json_t *cells, const char *reason, struct buf *out)
 {

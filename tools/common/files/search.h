@@ -25,7 +25,7 @@ struct search {
     const struct machine *machine;
     json_t *attributes;
     struct attribute_set known; /* Attributes that the order has. */
-    struct attribute_set set;   /* Other attributes, which a rule of the creation sets. */
+    struct attribute_set set;   /* Attributes that only a rule of the creation sets. */
     /* Attributes that the order has, but the creation does not accept. A rule of the creation may
      * set them. */
     struct attribute_set unaccepted;
@@ -33,13 +33,13 @@ struct search {
     struct {
         size_t start, size;
         enum value_type type;
-    } spans[QO_DECLARED_ATTRIBUTES_MAX]; /* By attribute: the place of its value in `values`. */
+    } spans[QO_DECLARED_ATTRIBUTES_MAX]; /* The position of each attribute's value in `values`. */
     struct buf held, brought, scratch;
     /* The attributes of the order after the steps that search_walk() has decided. An attribute that
      * a step has brought has its value from the imported order. Rules of the machine have set the
      * values of all other attributes. */
     struct buf walked;
-    struct arena arena; /* Memory of one decision. */
+    struct arena arena; /* Temporary memory for one call of the machine. */
     struct node *nodes;
     uint32_t count;
     bool may_miss; /* Paths may need attributes that the order does not have. */
@@ -93,14 +93,14 @@ void search_put_missing(struct search *search);
  * changes. */
 struct bytes search_make_list(const struct search *search, const struct attribute_set *set,
                               struct buf *out);
-/* Lets the machine decide a creation, or an event of an order that is in `state` and has the
- * attributes `held`. The request has the attributes `brings`. */
+/* Asks the machine for the result of a creation, or of an event. For an event, the order is in
+ * `state` and has the attributes `held`. The request has the attributes `brings`. */
 enum qo_error search_decide(struct search *search, uint16_t state, int32_t event,
                             const struct attribute_set *held, const struct attribute_set *brings,
                             struct machine_step *step, struct machine_refusal *refusal);
-/* Lets the machine decide the next step of a plan, from the state `step->to` and with the
- * attributes `walked`. Adds the attributes that the step brings to `brought`, and updates `walked`.
- */
+/* Asks the machine for the result of the next step of a plan. The order is in the state `step->to`
+ * and has the attributes `search->walked`. Adds the attributes that the step brings to `brought`,
+ * and updates `walked`. */
 enum qo_error search_walk(struct search *search, const struct plan_step *next,
                           struct attribute_set *brought, struct machine_step *step,
                           struct machine_refusal *refusal);

@@ -187,8 +187,8 @@ survey_has_added_decimal(struct bytes text)
            bytes_equal(bytes_make(text.data + digits, text.size - digits), bytes_text(".0"));
 }
 
-/* Writes the form of a cell, after the number of its column. Returns false if the cell is not a
- * number, so that no other cell can have the same form. */
+/* Writes "COLUMN/FORM", where FORM is the normalised cell (survey_form()). Returns false if the
+ * cell is not a number, because only numbers can differ and still have the same form. */
 static bool
 make_value_form(uint32_t column, struct bytes cell, char out[COLUMN_KEY_SIZE])
 {
@@ -247,7 +247,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
     struct row_kind kind = {.has_id = false};
     uint32_t columns = csv_columns_count(csv);
     uint64_t rows = 0, last_line = 0;
-    bool has_details = false; /* A row has more than an id and numbers. */
+    bool has_details = false; /* Some row has more than an id and numbers. */
     while (csv_next(csv, &row)) {
         if (row.problem != NULL) {
             continue;
@@ -273,7 +273,9 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
             }
         }
     }
-    /* Without details or a word such as `Total`, the last row may only be missing its id. */
+    /* A last row with nothing but numbers is a row of totals if it has a word such as `Total`, or
+     * if other rows have more than an id and numbers. Otherwise it may be an order whose id is
+     * missing. */
     if (rows > 1 && !kind.has_id && !kind.has_state && !kind.has_other && kind.has_number &&
         (kind.has_total_word || has_details)) {
         survey->totals_line = last_line;

@@ -7,7 +7,7 @@
  *     19.99, the cell 20 means 20.00 and not 20 cents.
  *   - Ids: finds orders with several rows that do not follow each other, and ids that differ only
  *     in how a program has written them, such as 000123 and 123. Compares the values of
- *     *keys* in the same way: these are the indexed and unique strings.
+ *     *keys* in the same way. A key is a string attribute that is indexed or unique.
  *   - Rows that are not orders: finds a row of units below the header, and a row of totals at the
  *     end.
  *
@@ -25,26 +25,26 @@
 
 enum { SURVEY_SHOWN_MAX = 24 };
 
-/* A cell with decimals in a column of whole numbers, or of a key. */
+/* A cell with decimals, in a column of whole numbers or in the column of a key. */
 struct survey_decimals {
-    uint64_t line; /* 0: none. */
+    uint64_t line; /* 0 if there is no such line. */
     char text[SURVEY_SHOWN_MAX + 1];
 };
 
 struct survey {
     struct amount_style style;
-    /* By column. The first list is valid if the table has decimal points, the second one if it has
-     * decimal commas. */
+    /* The first cell with decimals in each column. The first array is valid if the table has
+     * decimal points, the second one if it has decimal commas. */
     struct survey_decimals decimals[2][CSV_COLUMNS_MAX];
-    uint64_t units_line, totals_line; /* 0: none. */
-    /* All ids, and their forms: 123 is the form of 000123 (survey_form()). */
+    uint64_t units_line, totals_line; /* 0 if there is no such line. */
+    /* All ids, and their normalised forms: the form of 000123 is 123 (survey_form()). */
     struct seen ids, forms;
     /* Ids whose rows do not follow each other, and forms that several ids have. */
     struct seen apart, similar;
     /* Like `ids`, `forms` and `similar`, for the numbers in the columns of keys. */
     struct seen values, value_forms, similar_values;
-    struct survey_decimals
-        added_decimals[CSV_COLUMNS_MAX]; /* By column of a key: its first 2001.0. */
+    /* For the column of each key, the first cell such as 2001.0. */
+    struct survey_decimals added_decimals[CSV_COLUMNS_MAX];
 };
 
 /* Reads all rows of `csv`. `contents` says what each column contains: the index of an attribute, or
@@ -66,10 +66,11 @@ bool survey_apart(const struct survey *survey, const char *id, uint64_t lines_ou
 /* If another id has the same form (survey_form()), returns true with the lines of the first two ids
  * that have it. */
 bool survey_similar(const struct survey *survey, const char *id, uint64_t lines_out[2]);
-/* The same for a cell in the column of a key. */
+/* Like survey_similar(), but compares a cell with the other cells in the column of a key. */
 bool survey_similar_value(const struct survey *survey, uint32_t column, struct bytes cell,
                           uint64_t lines_out[2]);
-/* Return whether the content of a column is a number, or a key. */
+/* These return whether a column with this content (columns.h) holds a number attribute, or a
+ * key. */
 bool survey_is_number(const struct machine *machine, int32_t content);
 bool survey_is_key(const struct machine *machine, int32_t content);
 /* Returns whether the text is an integer to which a program may have added a decimal, as in 2001.0.

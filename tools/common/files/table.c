@@ -18,8 +18,8 @@ records_default_state(const struct record_options *options)
     return NULL;
 }
 
-/* Reports the columns whose values do not reach the cluster. Omits columns that the user has
- * excluded (--map COLUMN=), and fields that only the cluster sets, such as `version`. */
+/* Reports the columns whose values do not reach the cluster. Does not mention columns that the user
+ * has excluded (--map COLUMN=), and fields that only the cluster sets, such as `version`. */
 static void
 report_ignored_columns(const struct records *records)
 {
@@ -92,7 +92,7 @@ open_csv(struct records *records)
     return true;
 }
 
-/* Checks that the table has every column in the caller's maps. */
+/* Checks that the table has every column that is named in `options->maps`. */
 static bool
 has_fixed_columns(const struct records *records)
 {
@@ -197,7 +197,8 @@ report_added_decimals(const struct records *records)
     }
 }
 
-/* Reads the whole table for the survey, then opens it again at its first row. */
+/* Reads the whole table to find problems that no single row shows (survey.h), then opens it again
+ * at its first row. */
 static bool
 survey_table(struct records *records)
 {

@@ -99,16 +99,16 @@ is_decimal_of_cents(const struct machine *machine, uint16_t attribute, struct by
 }
 
 /* Returns whether the number is an amount of money because it has two decimals. In a column of
- * amounts such as 12.50, 12.00 means 12 units and must not become 12 cents. One decimal proves
- * nothing: spreadsheets write the integer 1250 as 1250.0. */
+ * amounts such as 12.50, 12.00 means 12 euros or dollars and must not become 12 cents. One decimal
+ * proves nothing: spreadsheets write the integer 1250 as 1250.0. */
 static bool
 has_two_decimals(struct bytes text)
 {
     return text.size > 3 && (text.data[text.size - 3] == '.' || text.data[text.size - 3] == ',');
 }
 
-/* An amount is rejected and not converted to cents, because only the owner of the file knows what
- * its commas mean. */
+/* Explains why an amount of money is rejected. It is not converted to cents, because only the owner
+ * of the file knows what its commas mean. */
 static void
 explain_cents(struct bytes text, char why[VALUE_WHY_SIZE])
 {

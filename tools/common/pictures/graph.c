@@ -30,7 +30,7 @@ put_mermaid_character(struct buf *out, char c)
     }
 }
 
-/* Appends `before` and the words; nothing if there are no words. */
+/* Appends `before` and the escaped `words`. Appends nothing if `words` is empty. */
 static void
 put_words(struct buf *out, put_character_fn put_character, const char *before, struct bytes words)
 {
@@ -54,7 +54,8 @@ put_way(struct buf *out, put_character_fn put_character, const struct machine *m
     put_words(out, put_character, " / ", bytes_text(note.does));
 }
 
-/* The arrow of a timeout has the time, but not the actions: the arrow of its event shows them. */
+/* Appends the label of a timeout's arrow. It has the time but not the actions, because the ordinary
+ * arrow of the same event shows them. */
 static void
 put_timeout(struct buf *out, put_character_fn put_character, const struct machine *machine,
             uint32_t way)
@@ -95,7 +96,7 @@ put_held_kinds(struct buf *out, const struct machine *machine, uint16_t state)
 
 /* -- Graphviz -------------------------------------------------------------------------------- */
 
-/* Graphviz shows the name of a state if it has no label. */
+/* Only states that hold resources need a label. For the others, Graphviz shows the name. */
 static void
 put_dot_states(struct buf *out, const struct machine *machine)
 {

@@ -17,7 +17,7 @@
 /* The number of sweeps in each step. In trials, every picture needed fewer sweeps. */
 enum { ORDER_SWEEPS = 12, PLACE_SWEEPS = 40 };
 
-/* The items of all layers, sorted by layer and place. */
+/* The items of all layers, sorted by layer and then by their index in the layer (`place`). */
 struct rows {
     uint32_t *items;
     uint32_t *first; /* Layer n has items[first[n]] to items[first[n + 1] - 1]. */

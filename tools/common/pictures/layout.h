@@ -1,8 +1,10 @@
 /*
  * layout: places the boxes, labels and lines of a picture in layers.
  *
- * Words    item: a box, a label, or the point at which a line crosses a layer. Along: from layer to
- *          layer. Across: within a layer. Sizes and positions are in pixels.
+ * An *item* is a box, a label, or the point at which a line crosses a layer. *Along* is the
+ * direction from one layer to the next, and *across* is the direction within a layer. Sizes and
+ * positions are in pixels.
+ *
  * Boxes are in every second layer and labels between them, so that nothing covers a label. A line
  * that spans several layers has an item in each of them, so that it avoids the boxes there.
  *
@@ -18,14 +20,14 @@ struct layout_item {
     uint32_t layer;
     double size_along, size_across; /* A line has `size_along` 0 and crosses the whole layer. */
     double along, across;           /* Result: the position of the middle. */
-    /* Used only inside of layout_solve(). */
-    uint32_t place; /* Position in the order of the layer. */
+    /* The remaining fields are private to layout_solve(). */
+    uint32_t place; /* The item's index within its layer. */
     double wanted, sum, weight;
 };
 
 /* A part of a line, between items of neighbouring layers. */
 struct layout_link {
-    uint32_t from, to; /* Items; `to` is in the next layer. */
+    uint32_t from, to; /* Indexes of items; `to` is in the layer after `from`. */
     double weight;     /* Links of high weight are drawn straighter. */
 };
 
@@ -39,8 +41,8 @@ struct layout {
     double size_along, size_across; /* Result: the size of the picture. */
 };
 
-/* Computes the results. There must be at least one layer. Memory grows with the number of items,
- * and time with the square of this number. */
+/* Computes the fields that are marked "Result". There must be at least one layer. Memory grows with
+ * the number of items, and time with the square of this number. */
 void layout_solve(struct layout *layout);
 
 #endif

@@ -1,4 +1,4 @@
-/* print: formatted text at the end of a buffer. Thread: any. */
+/* print: appends formatted text to a buffer. Thread: any. */
 #ifndef TOOLS_PICTURES_PRINT_H
 #define TOOLS_PICTURES_PRINT_H
 

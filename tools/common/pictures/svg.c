@@ -1,8 +1,8 @@
 /*
  * See tools/picture.h: SVG. Thread: any; pure.
  *
- * The layout is our own, so that no web page needs Graphviz. A few hundred lines of code are
- * enough, because machines are small and most of their events lead forward.
+ * This file and layout.c compute the layout, so that no web page needs Graphviz. A few hundred
+ * lines of code are enough, because machines are small and most of their events lead forward.
  */
 #include <stdio.h>
 
@@ -17,9 +17,9 @@ enum {
     NAME_PX = 9,   /* Width of a character of a state's name. */
     LABEL_PX = 7,  /* Width of a character of a label. */
     LINE_PX = 15,  /* Height of a line of a label. */
-    BOX_PX = 48,   /* Height of a state without events that stay in it. */
+    BOX_PX = 48,   /* Height of a state's box if no event loops back to the state. */
     PAD_PX = 16,   /* Space around the picture, and left and right of a name. */
-    COUNT_PX = 64, /* Least width of a state: room for the number of its orders. */
+    COUNT_PX = 64, /* Minimum width of a box: room for the number of its orders. */
 };
 /* Maximum number of items (layout.h) in a picture with arrows. A larger picture would be unreadable
  * and slow to lay out, so it shows only the states. */
@@ -38,7 +38,7 @@ struct arrow {
 struct drawing {
     const struct machine *machine;
     bool down, conditions;
-    uint32_t *ranks; /* By state. A state of rank n is in layer 2n. */
+    uint32_t *ranks; /* The rank of each state. A state of rank n is in layer 2n. */
     struct arrow *arrows;
     uint32_t arrows_count;
     struct layout layout;
@@ -140,7 +140,7 @@ collect_arrows(struct drawing *drawing)
 /* The depth-first search of mark_back_arrows(). */
 struct search {
     enum { NEW, ON_PATH, DONE } marks[QO_STATES_MAX];
-    uint32_t next[QO_STATES_MAX]; /* By state: the next arrow to look at. */
+    uint32_t next[QO_STATES_MAX]; /* For each state, the next arrow to examine. */
     uint16_t path[QO_STATES_MAX];
 };
 
@@ -175,7 +175,8 @@ mark_back_arrows(struct drawing *drawing)
 {
     struct search *search = mem_zalloc(sizeof *search);
     search_from(drawing, search, machine_initial(drawing->machine));
-    /* An entry of `create` may start orders in states that the initial one does not lead to. */
+    /* The `create` rules of a definition may start orders in states that cannot be reached from the
+     * initial state. */
     for (uint16_t state = 0; state < machine_state_count(drawing->machine); state++) {
         if (search->marks[state] == NEW) {
             search_from(drawing, search, state);
@@ -324,8 +325,8 @@ point_at(const struct drawing *drawing, double along, double across)
                          : (struct point){along + PAD_PX, across + PAD_PX};
 }
 
-/* Returns the position at which an arrow meets a box: away from the middle of the box, in the
- * direction of `towards`. */
+/* Returns the position at which an arrow meets the side of a box. The position is shifted from the
+ * middle of the side in the direction of `towards`. */
 static double
 port_of(const struct layout_item *box, double towards)
 {
@@ -334,7 +335,7 @@ port_of(const struct layout_item *box, double towards)
     return box->across + (offset > most ? most : offset < -most ? -most : offset);
 }
 
-/* Both ends of the curve are perpendicular to the layers. */
+/* Appends a curve whose ends are both perpendicular to the layers. */
 static void
 put_curve(struct drawing *drawing, double from_along, double from_across, double to_along,
           double to_across)

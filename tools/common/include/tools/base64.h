@@ -1,10 +1,10 @@
-/* base64: bytes as text, with padding (RFC 4648). Thread: any; pure. */
+/* base64: encodes bytes as text, with padding (RFC 4648). Thread: any; pure. */
 #ifndef TOOLS_BASE64_H
 #define TOOLS_BASE64_H
 
 #include "common/bytes.h"
 
-/* The length of the text for `size` bytes, with a NUL. */
+/* The size of the encoded text for `size` bytes, including the NUL. */
 #define BASE64_SIZE(size) (((size) + 2) / 3 * 4 + 1)
 
 /* Writes BASE64_SIZE(bytes.size) bytes to `out`. */

@@ -1,8 +1,8 @@
 /*
- * bounds: the values that a machine allows for an attribute, in words for people.
+ * bounds: describes, for error messages, the values that a machine allows for an attribute.
  *
- * A bound can be the value of another attribute. So the functions have a parameter `given`: the
- * attributes of the order or of the request, by name.
+ * A bound can be the value of another attribute. The functions look up that value in `given`, which
+ * contains the attributes of the order or of the request, by name.
  *
  * Thread: any.
  */

@@ -1,5 +1,6 @@
 /*
- * counts: reads numbers of things as people type them: mug=2, tea=1.
+ * counts: reads attributes of the type `counts`, which map names to quantities, in the form that
+ * people type: mug=2, tea=1.
  *
  * Thread: any.
  */

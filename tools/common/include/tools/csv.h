@@ -31,11 +31,11 @@ struct csv_row {
 };
 
 /*
- * Opens a table and finds its header: the row, among the first 20, with most of the `count` names.
- * If no row has any, the header is the row with most cells that are not empty. Returns NULL and
- * fills `why` if the table is empty or two columns have the same name. `why` completes a sentence
- * that begins with the name of the file, without a full stop. Borrows `input` until csv_close();
- * `names` is not used after the return.
+ * Opens a table and finds its header: the row, among the first 20, that contains the most of the
+ * `count` strings in `names`. If no row contains any of them, the header is the row with the most
+ * non-empty cells. Returns NULL and fills `why` if the table is empty or two columns have the same
+ * name. `why` completes a sentence that begins with the name of the file, without a full stop.
+ * Borrows `input` until csv_close(); `names` is not used after the return.
  */
 struct csv *csv_open(struct input *input, const char *const *names, uint32_t count,
                      char why[CSV_WHY_SIZE]);
@@ -56,8 +56,8 @@ bool csv_next(struct csv *csv, struct csv_row *row_out);
 const char *csv_failure(const struct csv *csv);
 
 /* Returns the index of the name that is equal to the title. If no name is equal, compares only the
- * letters and digits, in any case and width: returns the index of the name that matches, or -1 if
- * no name or several names match. */
+ * letters and digits, ignoring case and treating full-width (East Asian) characters as ASCII:
+ * returns the index of the name that matches, or -1 if no name or several names match. */
 int32_t csv_find_name(struct bytes title, const char *const *names, uint32_t count);
 
 /* Appends a cell. Adds quotes if the cell needs them in a table with any of the delimiters. */

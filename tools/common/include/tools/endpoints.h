@@ -20,9 +20,9 @@ struct endpoints {
     uint32_t count;
 };
 
-/* Reads a list separated by commas, spaces or line breaks. If `text` is NULL, the list is in the
- * environment variable QUORDER_ENDPOINTS, or is ENDPOINTS_DEFAULT. Returns false after printing a
- * message. */
+/* Reads a list separated by commas, spaces or line breaks. If `text` is NULL, reads the environment
+ * variable QUORDER_ENDPOINTS instead. A missing or empty list means ENDPOINTS_DEFAULT. If the list
+ * is invalid, prints a message and returns false. */
 bool endpoints_parse(const char *text, struct endpoints *endpoints_out);
 
 /* Adds an address, unless it is invalid, already in the list, or the list is full. */

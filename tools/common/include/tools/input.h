@@ -4,7 +4,7 @@
  * A byte-order mark identifies UTF-8 and UTF-16. A file without one is scanned before its first
  * byte is returned:
  *   - If all of it is valid UTF-8, it is UTF-8.
- *   - If every word reads the same in all code pages of Europe (`Müller`), it is windows-1252.
+ *   - If every word reads the same in all European code pages (`Müller`), the file is windows-1252.
  *   - Otherwise the file is rejected, because a guess could store wrong text. The message shows a
  *     word in the possible encodings (`Genève`, `Genčve`), each with the option that selects it.
  * A file that is rejected for its encoding has no effect, because the caller has received no part
@@ -36,16 +36,17 @@ int input_next(struct input *input);
 /* Returns the line of the next byte, from 1. */
 uint64_t input_line(const struct input *input);
 /* Returns the text from the next byte on, as far as it is already in memory. Its line breaks are
- * those of the file. */
+ * not converted to '\n'. */
 struct bytes input_buffered(const struct input *input);
 
-/* Returns to the first byte. */
+/* Moves back to the first byte. */
 void input_rewind(struct input *input);
-/* Appends the whole text, with the line breaks of the file. Stops when `out` has more than
+/* Appends the whole text, without converting its line breaks. Stops when `out` has more than
  * `size_max` bytes. Returns false after a failure, see input_failure(). */
 bool input_read_all(struct input *input, size_t size_max, struct buf *out);
 
-/* Returns why the rest of the file cannot be read, in the form of input_open(), or NULL. */
+/* Returns why the rest of the file cannot be read, or NULL if there was no failure. The phrase has
+ * the same form as `why` of input_open(). */
 const char *input_failure(const struct input *input);
 
 /* Returns the fraction of the file that has been read, from 0 to 1. */

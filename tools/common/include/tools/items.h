@@ -1,10 +1,11 @@
 /*
  * items: reads the JSON values of a file one by one.
  *
- * A file has one value on each line, or a list, or values that span several lines, or a page of
- * `order list -o json`, whose orders are the values. Remarks (lines that begin with // or #) and
- * a comma before a closing bracket are ignored. An invalid value is returned with its problem;
- * reading continues at the next line, or after the next comma of the list.
+ * A file can contain one value on each line, one list of values, or values that span several lines.
+ * It can also be the output of `quorderctl order list -o json` (a *page*); then the values are the
+ * orders in it. Comments (lines that begin with // or #) and a comma before a closing bracket are
+ * ignored. An invalid value is returned with its problem; reading continues at the next line, or
+ * after the next comma of the list.
  *
  * Thread: one at a time. Memory: one value of at most ITEM_SIZE_MAX bytes.
  */
@@ -22,11 +23,12 @@ enum { ITEM_SIZE_MAX = 4 * 1024 * 1024, ITEM_WHY_SIZE = 512 };
 struct items;
 
 struct item {
-    uint64_t line;       /* Its first line in the file, from 1. */
-    uint64_t number;     /* The line if each line has one value, otherwise 1, 2, 3 ... */
+    uint64_t line; /* Its first line in the file, from 1. */
+    /* Equal to `line` if each line has one value. Otherwise it counts the values, from 1. */
+    uint64_t number;
     json_t *value;       /* Owned by the caller. NULL if it is invalid. */
     const char *problem; /* Why it is invalid, without a full stop; valid until the next call. */
-    size_t size;         /* In the file, in bytes. */
+    size_t size;         /* Its size in the file, in bytes. */
 };
 
 /* Borrows `input` until items_close(). */

@@ -1,8 +1,8 @@
 /*
- * json: converts between MessagePack and JSON, and helpers for jansson.
+ * json: converts between MessagePack and JSON, and provides helpers for jansson.
  *
- * Attributes survive the way to JSON and back: jansson distinguishes reals from integers, so that
- * the number 2.0 does not become the integer 2.
+ * Converting attributes to JSON and back does not change them: jansson distinguishes reals from
+ * integers, so that the number 2.0 does not become the integer 2.
  *
  * Thread: any, one at a time per value. Memory: the caller owns each json_t that is returned.
  */
@@ -15,36 +15,39 @@
 
 #include "common/bytes.h"
 
-/* Converts exactly one object. Returns NULL if it is malformed, is nested deeper than the protocol
- * allows, or contains an extension, NaN or a string that is not UTF-8. */
+/* Converts exactly one MessagePack object. Returns NULL if it is malformed, is nested deeper than
+ * the protocol allows, or contains an extension, NaN or a string that is not UTF-8. */
 json_t *json_of_messagepack(struct bytes object);
 
-/* Appends the value as one object. Returns false and appends nothing if it is nested too deeply. */
+/* Appends the value as one MessagePack object. Returns false and appends nothing if it is nested
+ * too deeply. */
 bool json_to_messagepack(json_t *value, struct buf *out);
 
-/* Returns a string, or null for NULL. Invalid UTF-8, which no node sends, becomes "(not UTF-8)". */
+/* Both return a JSON string; json_text() returns JSON null for NULL. Invalid UTF-8, which no node
+ * sends, becomes "(not UTF-8)". */
 json_t *json_text(const char *text);
 json_t *json_bytes(struct bytes text);
 json_t *json_natural(uint64_t value); /* INT64_MAX if the value is larger. */
 
-/* Returns the value as JSON text; free it with free(). Reals have 15 digits, so that 19.99 is
- * not printed as 19.989999999999998. If 15 digits would change a real in the value, all reals have
- * 17. Characters that text.h escapes are escaped. */
+/* Returns the value as JSON text; free it with free(). Reals have 15 digits, so that 19.99 is not
+ * printed as 19.989999999999998. If 15 digits would change a real in the value, all reals have 17.
+ * Control characters and invisible characters (text.h) are escaped. */
 char *json_print(json_t *value, size_t flags);
 
 /* An iterator over a list or an object; initially all members except `container` are zero. Code
- * that visits a tree keeps one for each level instead of recursing. */
+ * that visits a tree keeps one iterator for each level instead of recursing. */
 struct json_place {
     json_t *container; /* Borrowed. */
-    size_t index;      /* Of the next value. */
-    void *iterator;    /* Of the current member of an object. */
+    size_t index;      /* The index of the next value. */
+    void *iterator;    /* Points to the current member of an object. */
 };
-/* Returns the next value and its key, or NULL at the end. Values of a list have no key: its data is
- * NULL. */
+/* Returns the next value and its key, or NULL at the end. Values of a list have no key, so
+ * `key_out->data` is NULL for them. */
 json_t *json_next(struct json_place *place, struct bytes *key_out);
 
-/* Like json_object_set_new() and json_array_append_new(), but assert that the call succeeds. It
- * fails without memory, or if `value` is NULL or `key` is not UTF-8. Take ownership of `value`. */
+/* Like json_object_set_new() and json_array_append_new(), but assert that the call succeeds. The
+ * call fails if memory runs out, `value` is NULL or `key` is not UTF-8. Both functions take
+ * ownership of `value`. */
 void json_set(json_t *object, const char *key, json_t *value);
 void json_add(json_t *array, json_t *value);
 

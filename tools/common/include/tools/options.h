@@ -19,7 +19,7 @@ enum { EXIT_OK = 0, EXIT_ERROR = 1, EXIT_USAGE = 2, EXIT_UNREACHABLE = 3, EXIT_N
 
 struct option_spec {
     int key;              /* Returned by options_next(); from 1. */
-    char letter;          /* Of the short option, or 0. */
+    char letter;          /* The letter of the short option, or 0. */
     const char *name;     /* Without the dashes. */
     const char *argument; /* Name of the value in the help; NULL if the option has none. */
     const char *help;     /* Lines are separated by '\n'. */
@@ -28,15 +28,15 @@ struct option_spec {
 enum { OPTIONS_SPECS_MAX = 96, OPTIONS_END = 0, OPTIONS_WRONG = -1 };
 
 struct options {
-    const char *program; /* Begins each message. */
+    const char *program; /* The program's name, which begins each message. */
     const struct option_spec *specs;
     uint32_t specs_count;
-    const char *value; /* Of the last option; NULL if it has none. */
-    int rest;          /* After OPTIONS_END: index in argv of the first argument. */
+    const char *value; /* The value of the last option; NULL if it has none. */
+    int rest;          /* After OPTIONS_END: index of the first positional argument. */
 };
 
 /* Returns the key of the next option, OPTIONS_END, or OPTIONS_WRONG after printing a message. Moves
- * the arguments to the end of argv. */
+ * the positional arguments to the end of argv. */
 int options_next(struct options *options, int argc, char **argv);
 
 /* Prints the list of options for --help: those for which `shows` returns true, or all if `shows` is
@@ -44,13 +44,14 @@ int options_next(struct options *options, int argc, char **argv);
 void options_help(FILE *out, const struct option_spec *specs, uint32_t specs_count,
                   bool (*shows)(int key, const void *context), const void *context);
 
-/* Makes the clients of this process, and programs that it starts, use the token in a file. */
+/* Makes libquorder use the access token in a file. It sets environment variables, so it also
+ * applies to programs that this process starts. */
 void options_use_token_file(const char *path);
-/* Returns the token that these clients use; "" if there is none or its file cannot be read. */
+/* Returns the access token that libquorder uses; "" if there is none or its file cannot be read. */
 const char *options_read_token(void);
 
-/* The options for TLS, as rows of `specs`. `first` is the key of the first one; the keys of the
- * others follow. */
+/* The options for TLS, as rows of `specs`. `first` is the key of the first one; the others have the
+ * next three keys. */
 enum { OPTIONS_TLS_COUNT = 4 };
 /* clang-format off */
 #define OPTIONS_TLS(first)                                                                         \
@@ -65,12 +66,12 @@ enum { OPTIONS_TLS_COUNT = 4 };
      "is dialled)"}
 /* clang-format on */
 
-/* Makes the clients of this process, and programs that it starts, use the value of a TLS option.
+/* Makes libquorder use the value of a TLS option, here and in programs that this process starts.
  * `place` is the option's position in OPTIONS_TLS, from 0. */
 void options_use_tls(int place, const char *value);
 
-/* The parse functions return false after printing a sentence that begins with `what`, such as
- * "--connections". */
+/* If `text` is invalid, the parse functions return false after printing a sentence that begins with
+ * `what`, such as "--connections". */
 bool parse_natural(const char *what, const char *text, uint64_t min, uint64_t max,
                    uint64_t *value_out);
 /* Reads a whole number with the unit ms, s, m, h or d; without a unit it is seconds. The result is

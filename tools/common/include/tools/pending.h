@@ -1,5 +1,5 @@
 /*
- * pending: many requests in flight from one thread.
+ * pending: lets one thread have many requests in flight and wait for their results.
  *
  *     struct pending pending = {.result = NULL};
  *     if (qo_call_async(client, &request, pending_complete, &pending) == QO_CODE_OK) {
@@ -24,8 +24,8 @@ struct arrivals {
 
 struct pending {
     struct qo_result *result;  /* Set by another thread: use pending_look() until it is set. */
-    struct arrivals *arrivals; /* NULL if the caller waits for this request. */
-    struct pending *next;      /* In `arrivals`. */
+    struct arrivals *arrivals; /* NULL if the caller waits with pending_wait(). */
+    struct pending *next;      /* The next request in `arrivals`. */
 };
 
 /* The callback of a request whose context is a `struct pending`. */

@@ -1,5 +1,5 @@
 /*
- * picture: draws machines: as SVG, or as text for Graphviz and Mermaid.
+ * picture: draws state machines as SVG, or as text for Graphviz and Mermaid.
  *
  * A picture depends on nothing but the machine and the arguments. Thread: any; pure.
  */
@@ -25,10 +25,11 @@ void picture_mermaid(const struct machine *machine, struct buf *out);
 
 /* Appends an SVG image. The states are in layers, which begin with the initial state and continue
  * to the right, or down if `down` is set (for narrow screens). Arrows show their condition if
- * `conditions` is set. If there were too many arrows to be readable, the image has only the states.
+ * `conditions` is set. If the arrows would be too many to read, the image shows only the states.
  *
- * A page can add the number of orders in each state: a state is a group of class `state` with the
- * name in `data-state`, and contains an empty text of class `count`. */
+ * A web page can add the number of orders in each state. For this purpose, each state is a <g>
+ * element of class `state`, with its name in `data-state`. It contains an empty <text> element of
+ * class `count`. */
 void picture_svg(const struct machine *machine, bool down, bool conditions, struct buf *out);
 
 #endif

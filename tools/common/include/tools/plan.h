@@ -6,8 +6,8 @@
  * plan is a creation and the fewest events that lead into this state and require only attributes
  * that the order has. A step *brings* an attribute if its request contains the attribute. Each
  * event brings the attributes that it requires. The creation brings all attributes that it accepts,
- * except immutable ones that a later event brings. The code that decides on the nodes
- * (machine/machine.h) also decides here, with the order's own values.
+ * except immutable ones that a later event brings. To find out whether a step is allowed, the
+ * planner runs the same code as the nodes (machine/machine.h), with the order's own values.
  *
  * Thread: main.
  */
@@ -38,7 +38,7 @@ attribute_set_add(struct attribute_set *set, uint32_t attribute)
 }
 
 struct plan_step {
-    int32_t event; /* Index; PLAN_CREATION for the first step. */
+    int32_t event; /* The event's index in the machine; PLAN_CREATION for the first step. */
     struct attribute_set brings;
 };
 enum { PLAN_CREATION = -1 };
@@ -49,9 +49,9 @@ struct plan {
 };
 
 /*
- * Finds a plan that leads into `state` for an order with these attributes: values by name, with the
- * types that the machine declares. If there is no plan, returns false with the reason in `why`, a
- * phrase without a full stop.
+ * Finds a plan that leads into `state` for an order with these attributes. `attributes` maps names
+ * to values, which have the types that the machine declares. If there is no plan, returns false
+ * with the reason in `why`, a phrase without a full stop.
  *
  * Before the first call, all members of `plans` except `machine` are zero. `plans` keeps each plan
  * for later orders with the same state and the same set of attributes. `*plan_out` is valid until
@@ -65,18 +65,21 @@ struct plans {
 bool plan_find(struct plans *plans, uint16_t state, json_t *attributes,
                const struct plan **plan_out, char why[PLAN_WHY_SIZE]);
 /* Checks that an order with these attributes can be placed directly in `state`. `*step_out` is then
- * a creation that brings all these attributes. Returns false with a phrase in `why` as above. */
+ * a creation that brings all these attributes. If the check fails, returns false with the reason in
+ * `why`. */
 bool plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
                 struct plan_step *step_out, char why[PLAN_WHY_SIZE]);
 /* Finds an event that leads an order with the attributes `held` from one state into another if the
- * request contains the attributes `brought`. Returns false with a phrase in `why` as above. */
+ * request contains the attributes `brought`. If there is no such event, returns false with the
+ * reason in `why`. */
 bool plan_event(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
                 json_t *brought, uint16_t *event_out, char why[PLAN_WHY_SIZE]);
 void plans_free(struct plans *plans);
 
 /* Returns the attributes for the request of a step: those that the step brings and the order has.
  * Returns NULL, with a phrase in `why`, if the protocol does not allow one of the values.
- * `since_us` is the past time at which the order entered the state after this step, or 0. */
+ * `since_us` backdates the step: it is the time at which the order entered the state that the step
+ * leads to, or 0 for the present time. */
 struct qo_attributes *plan_step_attributes(const struct machine *machine,
                                            const struct plan_step *step, json_t *attributes,
                                            int64_t since_us, char why[PLAN_WHY_SIZE]);

@@ -2,11 +2,11 @@
  * records: reads orders from a user's file, which is a table (CSV) or JSON.
  *
  * Each row or object is a record: an id, a state, attributes of one machine, and optionally the
- * times of the order. Columns are found by name; the options assign other names. An invalid record
- * is returned with its problem, so that the caller can report it and continue with the next one.
- * Successive rows of a table with the same id are one order. In JSON, and in a table with the
- * option `columns_are_fixed`, a record is invalid if an earlier valid one has the same id.
- * Resources are read in the same way: their id is their name.
+ * times of the order. Columns are found by name; `maps` in the options can assign other names. An
+ * invalid record is returned with its problem, so that the caller can report it and continue with
+ * the next one. Successive rows of a table with the same id are one order. Rows are not joined in
+ * JSON, or in a table with the option `columns_are_fixed`. There, a record is invalid if an earlier
+ * valid one has the same id. Resources are read in the same way: their id is their name.
  *
  * Thread: main. Memory: one record at a time, which belongs to the caller until record_release().
  */
@@ -24,19 +24,19 @@
 
 enum { RECORD_WHY_SIZE = 1024, RECORD_MAPS_MAX = 256 };
 /* Records that are invalid, or that the cluster refuses, can be written to a file of refused
- * records. This column or key of the file contains the reason. */
+ * records. This is the name of the column or JSON key that contains the reason in such a file. */
 #define RECORD_REFUSED_BECAUSE "refused_because"
 
 struct record_options {
-    const char *program;       /* Begins messages. */
+    const char *program;       /* The program's name, which begins each message. */
     const char *path;          /* "-" for standard input. */
-    const char *encoding;      /* NULL: detected (tools/input.h). */
+    const char *encoding;      /* NULL to detect the encoding (tools/input.h). */
     const char *const *maps;   /* COLUMN=ATTRIBUTE, as for --map of `order import`. */
-    const char *const *states; /* OLD=NEW, or STATE for records without a state. */
+    const char *const *states; /* OLD=NEW renames a state; STATE alone is the default state. */
     uint32_t maps_count, states_count;
-    char decimal_mark; /* Of a table: '.' or ','; 0 to detect it. */
-    /* The program has no options --map and --state. Every column in `maps` is required, other
-     * columns are ignored, and messages do not suggest the options. */
+    char decimal_mark; /* For numbers in a table: '.' or ','; 0 to detect it. */
+    /* Set by programs that do not have the options --map and --state. Then every column in `maps`
+     * is required, other columns are ignored, and messages do not suggest the options. */
     bool columns_are_fixed;
     bool rows_are_steps; /* Rows with the same id are not joined: each is another step of the order.
                           */
@@ -46,12 +46,12 @@ struct record_options {
 struct record {
     uint64_t line;                  /* In the file, from 1. */
     char *id;                       /* NULL if it is missing. */
-    int32_t state;                  /* Index in the machine; -1 if unknown, which is a problem. */
+    int32_t state;                  /* Index in the machine; -1 if missing or unknown. */
     int64_t created_us, entered_us; /* When the order was created and entered its state, or 0. */
     json_t *attributes;             /* By name, with the types that the machine declares. */
     json_t *source;                 /* The record as read: a list of cells, or an object. */
     json_t *rows;                   /* Further rows of the same order, or NULL. */
-    json_t *lines;                  /* If `rows` is set: the line of each row, by its text. */
+    json_t *lines;                  /* If `rows` is set, maps each row's text to its line. */
     char *problem;                  /* A phrase without a full stop; NULL if the record is valid. */
 
     struct time_day created_day, entered_day; /* The days of the two times, as written. */
@@ -63,10 +63,12 @@ bool record_reject(struct record *record, const char *format, ...)
 
 struct records;
 
-/* Opens the file. Returns NULL after printing why not. The options must outlive the records. */
+/* Opens the file. On failure, prints the reason and returns NULL. The options must outlive the
+ * records. */
 struct records *records_open(const struct record_options *options);
 void records_close(struct records *records); /* NULL is allowed. */
-/* The machine that the first record names; "" if it names none. Call before records_begin(). */
+/* Returns the machine that the first record names, or "" if it names none. Call before
+ * records_begin(). */
 const char *records_machine_name(struct records *records);
 /* Copies the id of the first record; "" if it has none. Call before records_begin(). */
 void records_first_id(const struct records *records, char out[QO_ID_MAX + 1]);
@@ -78,11 +80,12 @@ int records_begin(struct records *records, const struct machine *machine);
  * second case, records_failure() returns the reason without a full stop, otherwise NULL. */
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
-double records_share(const struct records *records); /* The part read so far, from 0 to 1. */
+/* Returns the fraction of the file that has been read, from 0 to 1. */
+double records_share(const struct records *records);
 
-/* Append the first line of a file of refused records, and one refused record with its problem. The
- * file has the form of the file that was read, so the same program can open it, and it can be
- * imported after the corrections. */
+/* These functions build a file of refused records. The first appends its header, and the second
+ * appends one record with its problem. The new file has the same format as the input, so the user
+ * can correct it in the same program and import it again. */
 void records_put_head(const struct records *records, struct buf *out);
 void records_put_refused(const struct records *records, const struct record *record,
                          struct buf *out);

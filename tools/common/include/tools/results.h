@@ -12,7 +12,7 @@
 #include "quorder.h"
 
 json_t *json_of_receipt(const struct qo_receipt *receipt);
-json_t *json_of_order(const struct qo_order *order); /* Null if it has no id. */
+json_t *json_of_order(const struct qo_order *order); /* JSON null if it has no id. */
 json_t *json_of_event(const struct qo_event *event);
 json_t *json_of_attributes(const struct qo_attribute *attributes, size_t count);
 json_t *json_of_status(const struct qo_status *status);
@@ -21,17 +21,17 @@ json_t *json_of_machine(const struct qo_machine *machine); /* Without its defini
 json_t *json_of_failure(const struct qo_failure *failure);
 
 json_t *json_of_value(const struct qo_value *value);
-/* Returns the value of a key in a result, or null. */
+/* Returns the value of a key in a result, or JSON null if the key is missing. */
 json_t *json_of_key(const struct qo_result *result, const char *key);
 /* Returns the integer of a key in a result, or 0. */
 int64_t integer_of_key(const struct qo_result *result, const char *key);
 
-/* Adds an attribute to a request. Returns false if the protocol does not allow the value. Then
- * every request with `attributes` fails. */
+/* Adds an attribute to a request. Returns false if the protocol does not allow the value. After
+ * that, every request that uses this `attributes` object fails. */
 bool json_add_attribute(struct qo_attributes *attributes, const char *name, json_t *value);
 /* Adds an attribute with several possible values, such as {"driver_id": ["d-7", "d-3"]}: the order
- * gets the first one that is free. Each value can also be a list of strings, or a map of counts.
- * Returns false if `first_of` does not have this form. */
+ * gets the first value whose resources are available. Each value can also be a list of strings, or
+ * a map of counts. Returns false if `first_of` does not have this form. */
 bool json_add_first_of(struct qo_attributes *attributes, json_t *first_of);
 
 #endif

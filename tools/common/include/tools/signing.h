@@ -16,7 +16,7 @@
 #include "common/hash.h"
 #include "tools/base64.h"
 
-/* Bytes of a key file. */
+/* The limits for the size of a key file, in bytes. */
 enum { SIGNING_KEY_MIN = 16, SIGNING_KEY_MAX = 1024 };
 
 struct signing_key {
@@ -24,18 +24,19 @@ struct signing_key {
     size_t size;
 };
 
-/* Reads the whole file. A line break at its end is a part of the key. Returns false after printing
- * the reason. */
+/* Reads the whole file. A line break at its end is a part of the key. On failure, prints the reason
+ * and returns false. */
 bool signing_key_read(const char *program, const char *path, struct signing_key *key_out);
 
 struct sha256 signing_secret(const struct signing_key *key, const char *name, uint32_t version);
 
-/* Writes the secret as receivers need it: `whsec_` and base64. */
+/* Writes the secret as receivers need it: `whsec_`, followed by the secret in base64. */
 enum { SIGNING_SECRET_SIZE = 6 + BASE64_SIZE(sizeof(struct sha256)) };
 void signing_secret_text(const struct sha256 *secret, char out[SIGNING_SECRET_SIZE]);
 
-/* Writes the header `webhook-signature`. From version 2 of the secret on, it has a second signature
- * with the previous secret, so that receivers can change their secret without losing a request. */
+/* Writes the value of the HTTP header `webhook-signature`. If `version` is 2 or more, the value
+ * includes a second signature made with the previous secret, so that receivers can change their
+ * secret without losing a request. */
 enum { SIGNATURES_SIZE = 2 * (3 + BASE64_SIZE(sizeof(struct sha256))) };
 void signing_sign(const struct signing_key *key, const char *name, uint32_t version, const char *id,
                   int64_t timestamp_s, struct bytes body, char out[SIGNATURES_SIZE]);

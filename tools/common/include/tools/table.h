@@ -35,13 +35,13 @@ void span_to_text(int64_t us, char out[SPAN_TEXT_SIZE]);
 void table_print(FILE *out, json_t *rows, const struct table_column *columns, uint32_t count);
 
 /* Prints a table page by page. Only the first page has a header. `widths` keeps the widths of the
- * columns: TABLE_COLUMNS_MAX items, which are 0 before the first page. A later page can make
- * columns wider. */
+ * columns between calls. It has TABLE_COLUMNS_MAX items, which must be 0 before the first page. A
+ * later page can make columns wider. */
 void table_print_page(FILE *out, json_t *rows, const struct table_column *columns, uint32_t count,
                       size_t *widths);
 
-/* Prints one row with two spaces between cells. For rows that are printed as they arrive, when the
- * widths of the columns are not known yet. */
+/* Prints one row with two spaces between cells. Use it for rows that are printed as they arrive,
+ * when the widths of the columns are not known yet. */
 void table_row(FILE *out, json_t *row, const struct table_column *columns, uint32_t count);
 
 /* Prints one object with a line for each column: `title  value`, the title in lower case. */

@@ -14,7 +14,7 @@
 #include "tools/endpoints.h"
 
 /* Appends the definition in the file at `path`, which is the value of --machine. If `path` is NULL,
- * appends `builtin`. Returns false after printing a message. */
+ * appends `builtin`. On failure, prints a message and returns false. */
 bool target_source(const char *path, struct bytes builtin, struct buf *out);
 
 /* Connects to the cluster and sends it the definition `source`. Returns a client. After an error,

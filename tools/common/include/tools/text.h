@@ -22,12 +22,12 @@
  * too, because they would be invisible there. */
 void text_show(struct buf *out, struct bytes text);
 
-/* The number of columns that valid UTF-8 fills on a terminal: two for each wide character, none for
- * combining characters. */
+/* Returns the number of columns that valid UTF-8 fills on a terminal: two for each wide character,
+ * none for combining characters. */
 size_t text_width(struct bytes text);
 
-/* Returns the character at `*at` and moves past it; UINT32_MAX for a byte that is not UTF-8. Sets
- * `*hidden_out` if the character must be escaped. */
+/* Returns the character at `*at` and moves past it. Returns UINT32_MAX for a byte that is not
+ * UTF-8. Sets `*hidden_out` if the character must be escaped. */
 uint32_t text_next(struct bytes text, size_t *at, bool *hidden_out);
 
 /* Appends a formatted string, cut after 1,023 bytes. */

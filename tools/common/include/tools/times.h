@@ -9,9 +9,10 @@
  *     now, 2 days ago, in 30m   `now` is the time at which the program first needed it
  *     1506941760000000          microseconds since 1970, from 1973 to 2199; seconds, milliseconds
  *                               and dates without dashes are outside this range and are rejected
- * Other strings are rejected with a suggestion: the same time in a valid form, if it is clear.
+ * Other strings are rejected. If it is clear which time was meant, the message shows that time in a
+ * valid form.
  *
- * Thread: main, because the time of `now` is kept.
+ * Thread: main, because the value of `now` is kept in a global variable.
  */
 #ifndef TOOLS_TIMES_H
 #define TOOLS_TIMES_H
@@ -55,7 +56,7 @@ void time_set_now(int64_t us);
 /* Formats a time as 2017-10-02T10:56:00.000000Z. */
 enum { TIME_TEXT_SIZE = 64 };
 void time_to_text(int64_t us, char out[TIME_TEXT_SIZE]);
-/* Omits the fraction if it is zero (2017-10-02T10:56:00Z), for sentences and files. */
+/* Omits the fraction if it is zero (2017-10-02T10:56:00Z), for messages and files. */
 void time_to_short_text(int64_t us, char out[TIME_TEXT_SIZE]);
 
 #endif

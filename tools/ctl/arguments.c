@@ -45,8 +45,8 @@ struct binding {
         BINDS_OTHER, 0, 0, 0, 0                                                                    \
     }
 
-/* Options without a row are flags, which have no value: `given` in `struct ctl` shows whether they
- * are set. */
+/* An option without a row in this table is a flag. It has no value, and only sets its bit in
+ * `ctl->given`. */
 static const struct binding bindings[KEYS_END] = {
     [KEY_REQUEST_ID] = STRING(request_id),
     [KEY_ATTRIBUTE] = LIST(attributes, ATTRIBUTES_MAX),

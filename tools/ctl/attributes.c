@@ -132,7 +132,8 @@ read_names(const char *at)
 }
 
 /* Adds --first-of, which lists possible values of an attribute: `driver_id=d-7,d-3`, or
- * `seats:=[{"a1": 1}, {"b1": 1}]`. The cluster sets the first one that is free. */
+ * `seats:=[{"a1": 1}, {"b1": 1}]`. The cluster chooses the first value whose resources are
+ * available. */
 static bool
 add_first_of(struct ctl *ctl, struct qo_attributes *attributes)
 {

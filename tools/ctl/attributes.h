@@ -17,8 +17,8 @@ bool ctl_read_attributes(struct ctl *ctl, struct qo_attributes **attributes_out)
  * declares, except with --consistency local. The first argument or --machine names this machine. */
 bool ctl_read_match(struct ctl *ctl, struct qo_attributes **match_out);
 
-/* Reads `name=value`, `name:=json` or `name@=time`. Returns false after printing a message that
- * begins with the option. */
+/* Reads `name=value`, `name:=json` or `name@=time`. If the text is invalid, prints a message that
+ * begins with `option` and returns false. */
 bool ctl_read_pair(const char *option, const char *text, size_t *name_size_out, json_t **value_out);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * calls: requests to the cluster, with the options that all commands share.
+ * calls: sends requests to the cluster, with the options that all commands share.
  *
  * Thread: main.
  */
@@ -18,8 +18,7 @@ bool ctl_open_client(struct ctl *ctl);
 struct qo_result *ctl_call(struct ctl *ctl, struct qo_request *request);
 
 /* Sends a secondary request, such as one whose result explains an error. Later messages still name
- * the order and machine of the request before it. After a failure, returns NULL without a
- * message. */
+ * the order and machine of the main request. After a failure, returns NULL without a message. */
 struct qo_result *ctl_look_up(struct ctl *ctl, struct qo_request *request);
 
 /* Stores the request's order, machine and version in `subject_id`, `subject_machine` and
@@ -30,8 +29,8 @@ void ctl_set_subject(struct ctl *ctl, const struct qo_request *request);
 /* Adds the values of --consistency and --min-seq to a request that qo_request_new() has made. */
 void ctl_set_consistency(const struct ctl *ctl, struct qo_request *request);
 
-/* Makes a request id unless the user has given one. Prints it to standard error before anything is
- * sent, after `label`, so that the user can repeat the request after an interruption. */
+/* Makes a request id unless the user has given one. Prints `label` and the new id to standard error
+ * before anything is sent, so that the user can repeat the request after an interruption. */
 void ctl_make_request_id(struct ctl *ctl, const char *label);
 
 /* Returns whether a node answers a request within PROBE_TIMEOUT_MS. A connection alone proves

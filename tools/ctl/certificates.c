@@ -1,4 +1,5 @@
-/* Creates certificates, without a server: see src/tls/include/tls/issue.h. Thread: main. */
+/* The commands `cert ca` and `cert make`, which create certificates without a server. See
+ * src/tls/include/tls/issue.h. Thread: main. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -124,9 +125,9 @@ run_cert_ca(struct ctl *ctl)
     return status;
 }
 
-/* Returns whether the name is valid, after printing a message if not. The files of the certificate
- * get this name, so `ca` is invalid: these files would replace the authority's certificate and
- * key. */
+/* Returns whether the name is valid, after printing a message if not. The certificate is written to
+ * NAME.pem and NAME.key. So the name `ca` is invalid, because its files would replace the
+ * authority's certificate and key. */
 static bool
 is_valid_name(const char *name)
 {

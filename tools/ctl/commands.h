@@ -1,10 +1,10 @@
 /*
  * commands: the table of all commands.
  *
- * A command is a row: its words, its help, the options that it accepts, and the function that runs
- * it. Help, the check of the command line and shell completion all use this table. The function
- * prints the result to standard output in the requested format, prints everything else to standard
- * error, and returns the exit status.
+ * Each row of the table has a command's name, its help, the options that it accepts, and the
+ * function that runs it. The help, the validation of the command line and shell completion all use
+ * this table. A command's function prints the result to standard output in the requested format,
+ * prints everything else to standard error, and returns the exit status.
  *
  * Thread: main.
  */

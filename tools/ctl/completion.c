@@ -1,5 +1,6 @@
 /*
- * The command completion: prints scripts for shells, made from the tables of commands and options.
+ * The command `completion`, which prints scripts for shells, made from the tables of commands and
+ * options.
  *
  * Thread: main.
  */
@@ -10,7 +11,8 @@
 #include "known.h"
 #include "option_table.h"
 
-/* Prints each noun once, in the order of the table. */
+/* A command has the form `quorderctl NOUN VERB`. Prints each noun once, in the order of the
+ * table. */
 static void
 print_nouns(void)
 {
@@ -48,8 +50,8 @@ print_options(const struct command *command)
     }
 }
 
-/* Prints the options that have a value, as a pattern for `case` in the shell. The scripts need it
- * to skip the values, which are not nouns or verbs. */
+/* Prints the options that have a value, as a pattern for `case` in the shell. The scripts use this
+ * pattern to skip the values of options, which they would otherwise take for a noun or a verb. */
 static void
 print_options_with_value(void)
 {
@@ -115,8 +117,8 @@ print_arguments(void)
 }
 
 /* Prints a loop over the words before the cursor, which finds the command and its arguments.
- * `words` is the name of the shell's variable for all words, and `count` that of its variable for
- * the index of the word at the cursor. `first` is the index of the word after `quorderctl`. */
+ * `words` is the name of the shell's variable for all words. `count` is the name of its variable
+ * for the index of the word at the cursor. `first` is the index of the word after `quorderctl`. */
 static void
 print_word_loop(const char *words, const char *count, int first)
 {

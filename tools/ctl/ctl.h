@@ -16,7 +16,8 @@
 #include "tools/endpoints.h"
 #include "tools/options.h"
 
-/* Exit statuses that only quorderctl has. tools/options.h has those of all tools. */
+/* Exit statuses that only quorderctl has. The statuses that all tools share are in
+ * tools/options.h. */
 enum { EXIT_REFUSED = 4, EXIT_UNKNOWN = 6, EXIT_DENIED = 7 };
 
 enum ctl_format { FORMAT_TABLE, FORMAT_JSON, FORMAT_JSONL, FORMAT_YAML, FORMAT_SVG };
@@ -34,7 +35,8 @@ enum ctl_key {
     KEY_TLS_LAST = KEY_TLS + OPTIONS_TLS_COUNT - 1,
     KEY_HELP,
     KEY_VERSION,
-    /* Options of some commands. `struct command` has one bit for each. */
+    /* Options that only some commands accept. OWN() returns the bit of such an option, for
+     * `ctl->given` and `command->options`. */
     KEY_OWN,
     KEY_REQUEST_ID = KEY_OWN,
     KEY_ATTRIBUTE,
@@ -110,11 +112,11 @@ struct ctl {
     uint32_t timeout_ms;
     const char *node;
     struct endpoints node_given; /* Holds the string of `node`. */
-    const char *secret_file;     /* NULL: none. */
+    const char *secret_file;     /* NULL without --secret-file. */
 
     uint64_t given; /* The options from KEY_OWN on that the user has given, as OWN() bits. */
     const char *request_id;
-    char request_id_made[33]; /* `request_id` if this program has made it, else "". */
+    char request_id_made[33]; /* Holds `request_id` if it was generated; otherwise "". */
     const char *attributes[ATTRIBUTES_MAX];
     uint32_t attributes_count;
     const char *first_of; /* "attribute=value,value" */
@@ -131,27 +133,27 @@ struct ctl {
     uint32_t states_count, machines_count, ids_count, codes_count, shards_count;
     const char *matches[ATTRIBUTES_MAX]; /* "attribute=value", as in `attributes`. */
     uint32_t matches_count;
-    /* order import */
+    /* Options of `order import`. */
     const char *maps[FILTERS_MAX]; /* "column=attribute" */
     uint32_t maps_count;
     const char *encoding, *refused_path;
     char decimal_mark; /* '.' or ','; 0 if it is not given. */
     bool dry_run;
-    const char *with;         /* member replace */
-    const char *keep, *hold;  /* backup follow */
-    uint64_t expect_capacity; /* resource put */
-    const char *kind;         /* resource put */
-    /* order take */
+    const char *with;         /* For `member replace`. */
+    const char *keep, *hold;  /* For `backup follow`. */
+    uint64_t expect_capacity; /* For `resource put`. */
+    const char *kind;         /* For `resource put`. */
+    /* Options of `order take`. */
     uint64_t wait_ms;
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */
-    /* consumer put */
+    /* Options of `consumer put`. */
     const char *events[FILTERS_MAX];
     uint32_t events_count;
     const char *retry, *url;
-    const char *key_path; /* consumer secret */
-    bool waits;           /* order take: no order was found, so further requests wait for one. */
+    const char *key_path; /* For `consumer secret`. */
+    bool waits;           /* `order take` has found no order, so further requests wait for one. */
 
-    /* access put */
+    /* Options of `access put`. */
     const char *may; /* Rights, separated by commas. */
     const char *roles[FILTERS_MAX];
     uint32_t roles_count;
@@ -162,7 +164,7 @@ struct ctl {
      * is no order 'o-1'". NULL or 0 if it had none. */
     const char *subject_id, *subject_machine;
     uint64_t subject_version;
-    const char *subject_state, *subject_event; /* order take only. */
+    const char *subject_state, *subject_event; /* Set only by `order take`. */
 };
 
 #endif

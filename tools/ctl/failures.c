@@ -32,7 +32,7 @@ ctl_exit_status(enum qo_outcome outcome, enum qo_code code)
     if (code == QO_CODE_UNAUTHORIZED || code == QO_CODE_FORBIDDEN) {
         return EXIT_DENIED;
     }
-    /* The codes that the state machine returns. */
+    /* This range contains the codes with which the state machine refuses a command. */
     bool is_refused = code >= QO_CODE_ALREADY_EXISTS && code <= QO_CODE_INVALID_MACHINE;
     return is_refused ? EXIT_REFUSED : EXIT_ERROR;
 }
@@ -284,7 +284,8 @@ ctl_report_machine(struct ctl *ctl, const char *name, uint64_t version)
     struct qo_result *result = ctl_call(ctl, &request);
     int status = ctl_check_result(ctl, result);
     qo_result_free(result);
-    /* If this request succeeds, the machine was uploaded after the request that has failed. */
+    /* This request succeeds if the machine was uploaded after the caller's own request failed. The
+     * command has still failed. */
     return status != EXIT_OK ? status : EXIT_ERROR;
 }
 

@@ -30,12 +30,13 @@ bool ctl_rejects_certificate(const struct qo_failure *failure);
  * of the key `what` in the error. */
 void ctl_describe_missing(const struct ctl *ctl, const char *what, struct buf *out);
 
-/* Reports why a version of a machine cannot be fetched, and returns the exit status. */
+/* Reports why a version of a machine cannot be fetched, by requesting it once more. Returns the
+ * exit status. */
 int ctl_report_machine(struct ctl *ctl, const char *name, uint64_t version);
 
 /* Returns EXIT_OK if a process listens at --node, or if --node is not given. Otherwise reports that
- * the node is unreachable, and returns EXIT_UNREACHABLE at once. A request would try for the whole
- * --timeout. */
+ * the node is unreachable, and returns EXIT_UNREACHABLE at once. Without this check, a request
+ * would keep retrying for the whole --timeout. */
 int ctl_check_node(const struct ctl *ctl);
 
 /* Returns advice for an unreachable cluster. If only the default address was tried, it explains how

@@ -26,7 +26,7 @@ hint_subject_machine(struct machine_cache *cache)
     const struct qo_order *order = result != NULL ? qo_result_orders(result, &count) : NULL;
     const struct machine *machine = NULL;
     if (count > 0) {
-        /* An amendment can name another version than the order has. */
+        /* `order amend` can name a machine version that differs from the order's current one. */
         uint64_t version =
             ctl->subject_version != 0 ? ctl->subject_version : order->machine_version;
         machine = machine_cache_get(cache, order->machine, version);
@@ -127,7 +127,8 @@ hint_missing_attributes(const struct machine *machine, json_t *given, struct buf
     text_format(out, "%s", done > 0 ? " are missing" : "");
 }
 
-/* Returns the value that -a gives an attribute, with its sign: "=1" or ":=5.0". May be NULL. */
+/* Returns the value that -a gives an attribute, including the operator: "=1" or ":=5.0". Returns
+ * NULL if no -a sets the attribute. */
 static const char *
 find_given_value(const struct ctl *ctl, const char *name)
 {
@@ -188,7 +189,7 @@ explain_attribute(struct ctl *ctl, const struct machine *machine, const struct q
         bounds_explain(out, machine, (uint16_t)attribute, strcmp(failure->why, "max") == 0,
                        ctl->brought);
     } else if (strcmp(failure->why, "missing") == 0 && ctl->subject_id != NULL &&
-               ctl->subject_machine != NULL) { /* Only a creation has an id and a machine. */
+               ctl->subject_machine != NULL) { /* Only a creation names both an id and a machine. */
         hint_missing_attributes(machine, ctl->brought, out);
     }
 }
@@ -211,7 +212,7 @@ explain_match(const struct machine *machine, struct buf *out)
 
 /* -- Failures -------------------------------------------------------------------------------- */
 
-/* Lists the codes that --code of order refusals accepts. */
+/* Lists the codes that `order refusals --code` accepts. */
 static void
 explain_codes(struct buf *out)
 {

@@ -1,8 +1,9 @@
 /*
- * hints: explains errors with the definition of the machine.
+ * hints: uses the definition of the machine to explain errors.
  *
- * A node reports, for example, that an attribute has the wrong type. The definition has the right
- * type. If a name is misspelled, the definition has the intended name.
+ * A node reports, for example, that an attribute has the wrong type. The hint adds the right type,
+ * from the definition. If a name is misspelled, the hint suggests the most similar name in the
+ * definition.
  *
  * Thread: main.
  */
@@ -15,19 +16,20 @@ struct machine;
 struct machine_cache;
 
 /* Appends a sentence without a full stop that says more than the node's message. Returns false if
- * there is none. */
+ * there is nothing to add. */
 bool hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf *out);
 
-/* Appends a sentence that lists the missing attributes of a creation if there are several: the node
- * names only the first. `given` has the request's attributes, by name. `machine` may be NULL. */
+/* If a creation is missing several attributes, appends a sentence that lists them all, because the
+ * node names only the first. `given` has the request's attributes, by name. `machine` may be
+ * NULL. */
 void hint_missing_attributes(const struct machine *machine, json_t *given, struct buf *out);
 
 /* Returns the machine that the command line names, or else the machine of the order that it names.
- * NULL if it cannot be fetched. */
+ * Returns NULL if the machine cannot be fetched. */
 const struct machine *hint_subject_machine(struct machine_cache *cache);
 
-/* Return whether any version of a machine has the state or event: orders can follow old versions.
- * Also true if the machine cannot be fetched. */
+/* These return whether any version of a machine has the state or event. Old versions count because
+ * existing orders may still use them. Both also return true if the machine cannot be fetched. */
 bool hint_state_exists(struct ctl *ctl, const char *machine, const char *state);
 bool hint_event_exists(struct ctl *ctl, const char *machine, const char *event);
 

@@ -74,7 +74,8 @@ flush_output(void)
     if (errno != 0) {
         return errno;
     }
-    /* An earlier write has failed, and its errno is lost. Poll shows whether the reader is gone. */
+    /* An earlier write has failed, and its errno is lost. poll() shows whether the reader has
+     * closed the pipe. */
     struct pollfd out = {.fd = STDOUT_FILENO};
     return poll(&out, 1, 0) > 0 && (out.revents & POLLERR) != 0 ? EPIPE : EIO;
 }

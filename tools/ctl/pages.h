@@ -1,8 +1,9 @@
 /*
- * pages: prints a list that comes in pages, either one page or with --all every page.
+ * pages: prints a list that the cluster returns in pages. Prints one page, or every page with
+ * --all.
  *
- * Tables and lines of JSON are printed page by page, so that a list can have any length. JSON and
- * YAML are one object, which is printed at the end.
+ * Tables and JSON Lines (-o jsonl) are printed page by page, so that a list can have any length.
+ * With -o json or yaml, the output is one object, which is printed at the end.
  *
  * Thread: main.
  */
@@ -34,8 +35,9 @@ int pages_fetch(struct pages *pages, struct qo_request *request,
 /* Changes `request` so that it returns the page after `result`. Returns false if `result` is the
  * last page. */
 bool pages_continue(struct qo_request *request, const struct qo_result *result);
-/* Ends the output: with the object of JSON or YAML, or with a line that explains how to get the
- * next page. `is_ok`: no page has failed. */
+/* Ends the output. For JSON and YAML, prints the object with all rows. For other formats, explains
+ * how to get the next page, if there is one. Prints nothing if `is_ok` is false, which means that a
+ * page has failed. */
 void pages_end(struct pages *pages, bool is_ok);
 
 #endif

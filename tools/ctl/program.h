@@ -10,8 +10,9 @@
 
 #include "common/bytes.h"
 
-/* Runs a program and waits until it ends. `in` becomes its standard input, and `out` its standard
- * output unless it is NULL. Returns 0 with the status of waitpid(), or an errno. */
+/* Runs a program and waits until it ends. `in` becomes its standard input. `out` becomes its
+ * standard output, unless `out` is NULL. Returns 0 and stores the status from waitpid(), or returns
+ * an errno. */
 int program_run(char *const words[], FILE *in, FILE *out, int *status_out);
 
 /* Like program_run() without `out`, but `messages` becomes the standard error of the program. */
@@ -21,7 +22,7 @@ int program_run_heard(char *const words[], FILE *in, FILE *messages, int *status
 int program_check(const char *program);
 
 /* Returns a temporary file with these bytes, for use as `in`. A pipe would block this process if
- * the program does not read it. Returns NULL with errno after a failure. */
+ * the program does not read it. On failure, returns NULL and sets errno. */
 FILE *program_make_input(struct bytes bytes);
 
 #endif

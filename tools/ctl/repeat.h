@@ -1,5 +1,5 @@
 /*
- * repeat: command lines that users can paste into a shell to repeat or continue a command.
+ * repeat: builds command lines that users can paste into a shell to repeat or continue a command.
  *
  * Thread: any.
  */

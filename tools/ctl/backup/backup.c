@@ -1,4 +1,4 @@
-/* The commands backup create and verify. Thread: main. */
+/* The commands `backup create` and `backup verify`. Thread: main. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -69,8 +69,8 @@ print_row(FILE *out, json_t *object)
 
 /* -- backup create ----------------------------------------------------------------------------- */
 
-/* The file of a backup. It is called `part` until it is complete, and then `path`. If `path` is a
- * directory, make_name() adds a name. */
+/* The file of a backup. It is written under the name `part`, and renamed to `path` when it is
+ * complete. If `path` is a directory, make_name() appends a file name. */
 struct target {
     char path[PATH_SIZE], part[PATH_SIZE + 8];
     int fd;
@@ -83,7 +83,7 @@ report_write_error(const char *path)
     return false;
 }
 
-/* Locks and empties the file `part`. Returns false if another process writes it. */
+/* Locks and empties the file `part`. Returns false if another process is writing it. */
 static bool
 lock_part(const struct target *target)
 {
@@ -168,8 +168,8 @@ finish_target(struct target *target, const struct manifest *manifest)
 }
 
 /* Returns whether the file may be written: it must not exist, unless --force is given. Call this
- * only with the lock of open_target(). Otherwise another process could create the file after this
- * check. */
+ * only while holding the lock that open_target() takes. Otherwise another process could create the
+ * file after this check. */
 static bool
 may_write(const struct ctl *ctl, const struct target *target)
 {
@@ -244,7 +244,8 @@ run_backup_create(struct ctl *ctl)
 
 /* -- backup verify ----------------------------------------------------------------------------- */
 
-/* Returns false after printing which part is damaged. */
+/* Verifies one backup file and adds its row. If it is damaged, prints which part and returns
+ * false. */
 static bool
 verify_archive(const char *path, json_t *rows)
 {
@@ -269,7 +270,7 @@ is_archive(const struct dirent *entry)
 }
 
 /* Verifies the log in the directory, if there is one. `backup follow` has written this log, which
- * contains the entries after the archived states. */
+ * contains the Raft entries that follow the snapshots in the .tar files. */
 static bool
 verify_log(const char *directory, json_t *rows)
 {

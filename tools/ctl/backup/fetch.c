@@ -40,7 +40,8 @@ report_waiting(const struct qo_result *result, int64_t left_ms)
             (int)(left_ms / 1000), qo_result_failure(result)->message);
 }
 
-/* Sends a request to any node. */
+/* Sends a request to any node. If there is no answer within SILENT_MS, tells the user and keeps
+ * trying until the deadline. */
 static struct qo_result *
 call_any(struct ctl *ctl, struct qo_request *request)
 {
@@ -81,9 +82,9 @@ call_node(struct ctl *ctl, struct qo_request *request)
     }
 }
 
-/* Handles a failure of the node that sends the state. Returns whether to start the backup again:
- * attempts must be left, and the node has either restarted, or does not answer and was not chosen
- * with --node. */
+/* Handles a failure of the node that sends the state. Returns whether to start the backup again. If
+ * attempts are left, there are two reasons to do so: the node has restarted, or it does not answer
+ * and was not chosen with --node. */
 static bool
 plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
 {
@@ -112,8 +113,8 @@ report_fetch_failure(struct backup_fetch *fetch, const char *node, const struct 
     return status;
 }
 
-/* Sends a request to a node, or to any node if `node` is NULL. Frees the request. Returns NULL with
- * the exit status, after printing why it failed. */
+/* Sends a request to a node, or to any node if `node` is NULL. Frees the request. On failure,
+ * prints the reason, sets the exit status and returns NULL. */
 static struct qo_result *
 send_backup_request(struct backup_fetch *fetch, struct qo_request *request, const char *node,
                     int *status_out)
@@ -279,7 +280,7 @@ begin_fetch(struct backup_fetch *fetch, int64_t index, uint32_t *files_out)
     return EXIT_OK;
 }
 
-/* Writes a piece of a file to the archive. Returns false with an errno. */
+/* Writes a piece of a file to the archive. On failure, returns false and sets errno. */
 static bool
 write_piece(struct archive *archive, const struct qo_result *result, uint64_t *offset,
             uint64_t *size_out)
@@ -346,7 +347,8 @@ fetch_files(struct backup_fetch *fetch, int fd, uint32_t files_count)
     return status;
 }
 
-/* Lets the node delete the checkpoint that it has sent. Otherwise it would do so after a minute. */
+/* Lets the node delete the checkpoint that it has sent. Without this request, the node would delete
+ * it only after a minute. */
 static void
 end_fetch(struct backup_fetch *fetch)
 {

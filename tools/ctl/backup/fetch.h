@@ -1,5 +1,6 @@
 /*
- * fetch: fetches the state of the cluster from one node, and writes it as an archive.
+ * fetch: fetches a snapshot of the cluster's data (a *state*) from one node, and writes it as an
+ * archive.
  *
  * Thread: main.
  */

@@ -1,10 +1,12 @@
 /*
- * The command backup follow: writes a state of the cluster and the log after it to a directory
- * (backup/series.h), until it is interrupted. The next run continues the log, even after a crash.
+ * The command `backup follow`. It writes a snapshot of the cluster's data (a *state*) to a
+ * directory, and then appends the log entries that follow it, until it is interrupted
+ * (backup/series.h). If the command is started again, even after a crash, it continues the same
+ * log.
  *
- * Failures are retried: a full disk, a cluster without a leader. If the cluster has deleted the
- * next entry of the log, or was restored, the backup continues with a new state. Without the right
- * to create backups, the command ends.
+ * The command retries after failures such as a full disk or a cluster without a leader. If the
+ * cluster has deleted the next entry of the log, or was itself restored from a backup, the command
+ * continues with a new state. If the user has no right to create backups, the command ends.
  *
  * Thread: main.
  */
@@ -29,7 +31,7 @@
 
 enum {
     SEGMENT_BYTES = 16 * 1024 * 1024,
-    MARK_US = 500000, /* Interval of syncs. A crash can lose slightly more than this time. */
+    MARK_US = 500000, /* Interval of syncs. A crash can lose the entries of slightly more time. */
     PAUSE_MS = 200,
     UPDATE_US = 10000000, /* Interval of checks whether a new state is due or a file is obsolete. */
     DEADLINE_MS = 5000,
@@ -38,8 +40,8 @@ enum {
 struct follow {
     struct ctl *ctl;
     const char *directory;
-    char cluster_id[QO_CLUSTER_ID_MAX + 1]; /* Of the backup in the directory; "" if it is empty. */
-    int status;             /* Not EXIT_OK: the command ends, because it can never succeed. */
+    char cluster_id[QO_CLUSTER_ID_MAX + 1]; /* From the directory; "" if it has no backup. */
+    int status;             /* Set to an error when retrying cannot help; ends the command. */
     struct segment segment; /* The last file of the log, to which new entries are appended. */
     struct keep keep;
     struct buf partial; /* The beginning of an entry whose rest has not arrived yet. */
@@ -51,7 +53,7 @@ struct follow {
      * (--hold): the cluster does not remove events after it. */
     uint64_t point_seq, held_seq;
     /* Everything acknowledged before `complete_us` is in the backup. Everything acknowledged before
-     * `durable_us` is also durable there. Both are wall clock, like `point_us`. */
+     * `durable_us` is also durable there. Both are wall-clock times, like `point_us`. */
     int64_t complete_us, durable_us;
     /* When mark_segment() last synced, and when keep_update() was last called. Monotonic. */
     int64_t marked_us, updated_us;
@@ -130,8 +132,8 @@ update_point(struct follow *follow)
     qo_result_free(result);
 }
 
-/* Moves the hold to the last event that is durable in the directory, so that the cluster removes no
- * event before the backup has it. A failure is retried with the next entries. */
+/* Moves the hold of --hold to the last event that is durable in the directory, so that the cluster
+ * removes no event before the backup has it. A failure is retried with the next entries. */
 static void
 move_hold(struct follow *follow)
 {
@@ -198,8 +200,8 @@ start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
     return true;
 }
 
-/* Appends `bytes` to the partial entry, and writes all entries that are complete now. Returns false
- * with an errno; then the entries are requested again. */
+/* Appends `bytes` to the partial entry, and writes all entries that are complete now. On failure,
+ * returns false and sets errno; the entries are then requested again. */
 static bool
 write_entries(struct follow *follow, struct bytes bytes)
 {
@@ -225,7 +227,8 @@ write_entries(struct follow *follow, struct bytes bytes)
     return true;
 }
 
-/* Makes the entries durable, at most once in MARK_US. Returns false with an errno. */
+/* Syncs the segment, and records in it the time up to which the backup is complete. Does this at
+ * most once every MARK_US. On failure, returns false and sets errno. */
 static bool
 mark_segment(struct follow *follow)
 {
@@ -268,7 +271,7 @@ follow_step(struct follow *follow)
     if (is_deleted && segment->fd >= 0) {
         buf_clear(&follow->partial);
         if (segment_end(segment)) {
-            segment->next = 0; /* So the next request only asks where the log ends now. */
+            segment->next = 0; /* The next request only asks where the log ends now. */
         }
     }
     if (result == NULL) {

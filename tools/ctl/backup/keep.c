@@ -13,9 +13,10 @@
 #include "common/assert.h"
 #include "common/clock.h"
 
-/* A new state is due when the log since the newest state is larger than both LOG_BYTES_MAX and this
- * state, or when this state is a day old and the log has grown. A restore executes the log after a
- * state, which takes seconds for LOG_BYTES_MAX. */
+/* A *state* is a snapshot of the cluster's data (keep.h). A new state is due when the log since the
+ * newest state is larger than both LOG_BYTES_MAX and that state. It is also due when the newest
+ * state is a day old and the log has grown. This limits the time for a restore, which must execute
+ * the log after a state: LOG_BYTES_MAX of log takes seconds. */
 #define LOG_BYTES_MAX (INT64_C(256) * 1024 * 1024)
 #define DAY_US (INT64_C(24) * 3600 * 1000000)
 enum { STATES_DEFAULT = 2, STATES_MAX = 10000, RETRY_US = 10000000, UNFINISHED_S = 3600 };

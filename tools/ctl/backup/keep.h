@@ -18,9 +18,9 @@
 struct keep {
     struct ctl *ctl;
     uint64_t count;  /* The number of states to keep, or 0 to use `span_us`. */
-    int64_t span_us; /* Every moment of this last period must be restorable. */
+    int64_t span_us; /* Any moment up to this long ago must be restorable. */
     pid_t creator;   /* The process that creates a state, or 0. */
-    int64_t next_us; /* Earliest next attempt after a failure. Monotonic. */
+    int64_t next_us; /* After a failure, the earliest time to try again (monotonic clock). */
 };
 
 /* Reads --keep. Returns false after printing what is wrong with it. */

@@ -1,5 +1,5 @@
-/* The commands access and audit, and --secret-file. A principal is a service or a person with
- * rights and tokens. Thread: main. */
+/* The commands `access` and `audit`, and the option --secret-file. A principal is a service or a
+ * person with rights and tokens. Thread: main. */
 #include "cluster/access.h"
 
 #include <errno.h>
@@ -102,7 +102,8 @@ fetch_principals(struct ctl *ctl, bool *enabled_out, int *status_out)
     return all;
 }
 
-/* Returns the digests of the principal's tokens, or an empty array if it does not exist. */
+/* Returns the digests of the principal's tokens, or an empty array if the principal does not
+ * exist. */
 static json_t *
 fetch_tokens(struct ctl *ctl, const char *name, bool *exists_out, int *status_out)
 {

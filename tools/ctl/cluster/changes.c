@@ -1,8 +1,9 @@
 /*
- * The commands member remove, promote, demote, replace, move and rebuild.
+ * The commands `member remove`, `promote`, `demote`, `replace`, `move` and `rebuild`.
  *
- * A change can take long, for example until a new member has caught up. The leader works on it only
- * while a client asks for it, so these commands repeat their request until the change is done.
+ * A change can take a long time, for example until a new member has caught up. The leader works on
+ * it only while a client asks for it, so these commands repeat their request until the change is
+ * done.
  *
  * Thread: main.
  */
@@ -24,8 +25,9 @@
 #include "tools/text.h"
 
 enum {
-    REPEAT_MS = 1000, /* Time limit of one request, and interval of the progress on a terminal. */
-    PROGRESS_MS = 10000, /* Interval of the progress in a log file. */
+    /* Time limit of one request, and interval of progress reports on a terminal. */
+    REPEAT_MS = 1000,
+    PROGRESS_MS = 10000, /* Interval of progress reports if stderr is not a terminal. */
     /* How long `member move` waits until the node listens at its new address, because a node that
      * was just started may not listen yet. */
     LISTEN_WAIT_MS = 2000,
@@ -33,8 +35,8 @@ enum {
 
 struct change {
     const char *action;
-    /* The message after a change is "Member 4" and `done`. If nothing had to be changed, it is
-     * "Member 4" and `was_done`. */
+    /* The end of the final message, which begins with "Member 4". `done` is used after a change,
+     * and `was_done` if nothing had to be changed. */
     const char *done, *was_done;
     int64_t id;
     const char *address; /* NULL unless the action has one. */
@@ -104,8 +106,9 @@ put_progress(const struct change *change, json_t *members, struct buf *out)
     }
 }
 
-/* Prints what the change waits for: on a terminal always in the same line, otherwise a new line
- * every PROGRESS_MS. `*logged_us` is the time of the last line, or 0. */
+/* Prints what the change waits for. On a terminal, each report overwrites the previous one.
+ * Otherwise, prints a new line every PROGRESS_MS. `*logged_us` is the time of the last line, or
+ * 0. */
 static void
 print_change_progress(const struct change *change, json_t *members, int64_t *logged_us)
 {
@@ -177,8 +180,8 @@ had_leader(const struct qo_result *result)
            qo_result_failure(result)->code == QO_CODE_TIMEOUT;
 }
 
-/* `is_repeated` means that the request was sent several times. Then the last one may report that
- * nothing has changed, because an earlier one has made the change. */
+/* Prints the result. `is_repeated` means that the request was sent several times. The last copy may
+ * then report that nothing has changed, only because an earlier copy has made the change. */
 static void
 print_done(const struct ctl *ctl, const struct change *change, const struct qo_result *result,
            bool is_repeated)
@@ -199,8 +202,8 @@ print_done(const struct ctl *ctl, const struct change *change, const struct qo_r
            change->address != NULL ? change->address : "");
 }
 
-/* Repeats the request until the change is done or refused, or until there was no leader for
- * --timeout. */
+/* Repeats the request until the change is done or refused, or until the cluster has had no leader
+ * for the duration of --timeout. */
 static int
 make_change(struct ctl *ctl, const struct change *change)
 {
@@ -324,7 +327,7 @@ await_listener(const char *address)
 }
 
 /* Returns whether a node other than member `id` answers at the address, and reports it. The leader
- * checks this too, but may not reach an address that this machine reaches. */
+ * checks this too, but may not reach an address that is reachable from this computer. */
 static bool
 is_used_by_another_node(struct ctl *ctl, const char *address, const char *id)
 {

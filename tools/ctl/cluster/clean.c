@@ -1,5 +1,5 @@
-/* The command keep clean. Erased data stays in the files of a member until the member cleans them.
- * This command makes all members do that now. Thread: main. */
+/* The command `keep clean`. Erased data stays in the files of a member until the member cleans
+ * them. This command makes all members clean their files now. Thread: main. */
 #include <stdio.h>
 #include <string.h>
 

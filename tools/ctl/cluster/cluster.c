@@ -1,4 +1,4 @@
-/* The commands cluster status, cluster upgrade and ping. Thread: main. */
+/* The commands `cluster status`, `cluster upgrade` and `ping`. Thread: main. */
 #include <stdio.h>
 
 #include "calls.h"
@@ -47,7 +47,7 @@ format_size(json_int_t bytes)
 }
 
 /* Prints the values of the cluster, such as its leader, from the newest answer. The values of a
- * node, such as its uptime, are those of the node that was asked first. */
+ * node, such as its uptime, come from the node that was asked first. */
 static void
 print_summary(const struct status *status)
 {
@@ -182,11 +182,11 @@ has_upgraded(const struct qo_result *result)
            qo_result_value(result, "changed", &changed) && changed.boolean;
 }
 
-/* Called with the leader's `result` if it has not upgraded the cluster. A leader of an earlier
- * release reports that there is nothing to upgrade, because it does not know the level of this
- * release. So this function requests the upgrade from each member. A member that runs this release
- * refuses it, and names the members that run an earlier one. Returns the first such refusal, or
- * `result` if there is none. */
+/* Looks for a better explanation if the leader's `result` shows that the cluster was not upgraded.
+ * A leader that runs an earlier release reports that there is nothing to upgrade, because it does
+ * not know the feature level of this release. So this function requests the upgrade from each
+ * member. A member that runs this release refuses it, and names the members that run an earlier
+ * one. Returns the first such refusal, or `result` if there is none. */
 static struct qo_result *
 prefer_refusal(struct ctl *ctl, struct qo_result *result)
 {

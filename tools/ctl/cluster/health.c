@@ -44,8 +44,8 @@ find_fault(json_t *member)
     return NULL;
 }
 
-/* Returns whether the member has less free disk space than its reserve. A leader without this space
- * refuses writes, and transfers leadership to a member that has it. */
+/* Returns whether the member has less free disk space than its reserve. A leader in this condition
+ * refuses writes, and transfers leadership to a member that has enough space. */
 static bool
 is_disk_low(json_t *member)
 {

@@ -1,5 +1,5 @@
 /*
- * health: the health of a cluster in one sentence.
+ * health: describes the health of a cluster in one sentence.
  *
  * Thread: any.
  */

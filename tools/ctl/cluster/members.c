@@ -1,4 +1,4 @@
-/* See members.h. Also contains the command member list. Thread: main. */
+/* See members.h. Also contains the command `member list`. Thread: main. */
 #include "cluster/members.h"
 
 #include <inttypes.h>
@@ -38,7 +38,8 @@ is_leader(const struct qo_status *status)
 /* Returns the leader's list of members, or with --node the list of that node. `first` is the answer
  * of the node that was asked first. If this node is cut off, it knows no leader, or a leader that
  * no longer answers. Then the function asks all members, and returns the most recent list.
- * `change_out` gets the pending change of a member, which only the leader knows, or NULL. */
+ * `change_out` receives the pending membership change, if there is one. Only the leader knows about
+ * it. */
 static json_t *
 find_newest_members(struct ctl *ctl, const struct qo_result *first, json_t **change_out)
 {

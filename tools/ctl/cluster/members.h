@@ -1,5 +1,5 @@
 /*
- * members: the list of members, for other commands and for people.
+ * members: fetches the list of members for other commands, and formats parts of it.
  *
  * Thread: main.
  */
@@ -20,10 +20,10 @@ void size_to_text(int64_t bytes, char out[SIZE_TEXT_SIZE]);
 json_t *members_fetch(struct ctl *ctl, bool quiet, int *status_out);
 
 /* Appends "member 4 fetches its state: 120.0 MiB of 500.0 MiB, 20.0 MiB/s, 19 s left". Returns
- * false if the member does not fetch a state. */
+ * false if the member is not fetching a snapshot from another member. */
 bool members_describe_fetch(json_t *member, struct buf *out);
 
-/* Prints the text of members_describe_fetch() for each member that fetches its state. */
+/* Prints the text of members_describe_fetch() for each member that is fetching a snapshot. */
 void members_print_fetches(json_t *members);
 
 #endif

@@ -70,7 +70,8 @@ view_newest(json_t *answers)
     return newest;
 }
 
-/* Returns the row of a member in its own answer, or NULL if it has not answered. */
+/* Returns the row in which member `id` describes itself, or NULL if that member has not
+ * answered. */
 static json_t *
 find_answer_of(json_t *answers, json_int_t id)
 {
@@ -105,7 +106,7 @@ view_merge(json_t *answers)
         json_t *own = find_answer_of(answers, view_integer(member, "id"));
         json_t *row = json_copy(member);
         json_int_t lag = committed - view_integer(own, "applied_index");
-        if (!json_is_string(json_object_get(row, "state"))) { /* Only leaders know all states. */
+        if (!json_is_string(json_object_get(row, "state"))) { /* Only a leader sends all states. */
             json_set(row, "state",
                      own != NULL ? json_incref(json_object_get(own, "state"))
                                  : json_string("unreachable"));

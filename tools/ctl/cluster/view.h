@@ -1,9 +1,9 @@
 /*
- * view: the state of the cluster, from the answers of several members.
+ * view: determines the state of the cluster from the answers of several members.
  *
  * Every member answers cluster.status with what it knows. A member that is cut off can have an old
- * view, so the answer with the highest term is used. Among several with this term, the leader's
- * answer comes first, then that of a member that knows a leader.
+ * view, so the answer with the highest term is used. If several answers have this term, the
+ * leader's is preferred, and then an answer from a member that knows a leader.
  *
  * Thread: main. Memory: functions that return json_t return a new reference, except view_newest().
  * The results of view_newest() and view_leader() belong to the answers.
@@ -20,7 +20,7 @@ json_t *view_answer(const struct qo_result *result);
 json_t *view_ask_all(struct ctl *ctl, json_t *first);
 /* Returns the answer with the most recent view of the cluster. `answers` must not be empty. */
 json_t *view_newest(json_t *answers);
-/* The address of the leader in an answer, or NULL. */
+/* Returns the address of the leader in an answer, or NULL. */
 const char *view_leader(json_t *answer);
 
 /* Returns the members of the newest answer. `applied_index` and `committed_index` are from the

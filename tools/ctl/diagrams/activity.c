@@ -4,7 +4,7 @@
 
 enum { NESTING_MAX = 16, OPEN_MAX = 64 };
 
-/* A way (an arrow, see sketch.h) whose target is not known yet. */
+/* An open way: an arrow (sketch.h) whose target is not known yet. */
 struct open_way {
     uint16_t from;
     struct bytes label;
@@ -79,8 +79,8 @@ read_step(struct reader *reader, struct bytes text)
     add_open(&reader->open, node, BYTES_NONE);
 }
 
-/* Returns the string in brackets after `word`, or an empty one: `if (paid?) then (yes)` has "yes"
- * after `then`. */
+/* Returns the text in parentheses after `word`, or an empty string. For `if (paid?) then (yes)` and
+ * the word `then`, the result is "yes". */
 static struct bytes
 brackets_after(struct bytes line, const char *word)
 {

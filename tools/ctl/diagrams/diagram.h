@@ -1,6 +1,6 @@
 /*
- * diagram: makes a definition out of a diagram, for users who already have a diagram of their
- * states.
+ * diagram: converts a diagram to the YAML definition of a machine, for users who already have a
+ * diagram of their states.
  *
  * Reads the state diagrams of Mermaid (`stateDiagram`, `stateDiagram-v2`) and PlantUML, and the
  * activity diagrams of PlantUML in the old and the new syntax. The labels in the diagram become the

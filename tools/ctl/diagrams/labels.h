@@ -1,5 +1,5 @@
 /*
- * labels: makes the names of a definition out of the labels of a diagram.
+ * labels: converts the labels of a diagram to names for the definition of a machine.
  *
  * Thread: any. Memory: results are in the arena.
  */
@@ -20,7 +20,7 @@ struct bytes label_lower_case(struct arena *arena, struct bytes name);
 
 /* The parts of the label of an arrow: `expire after 72h`, `pay [in time] / thank`. */
 struct label_parts {
-    struct bytes event; /* As a name; may be empty. */
+    struct bytes event; /* The event, converted to a name; may be empty. */
     struct bytes rest;  /* Condition and action, as written. */
     struct bytes after; /* The time of a timeout, as definitions write it ("72h"); may be empty. */
     /* The label has `(restart)`, which `machine graph` writes if the event restarts the timeout. */

@@ -1,9 +1,10 @@
 /*
  * sketch: the states and arrows of a diagram, in a form that does not depend on the diagram's
- * language. A definition is made from it (write.c). A composite state contains other states.
+ * language. write.c converts a sketch to the definition of a machine. An arrow is called a *way*. A
+ * composite state contains other states.
  *
- * Thread: any. Memory: in the arena, except `comments`. Strings point into the diagram or the
- * arena.
+ * Thread: any. Memory: everything except `comments` is in the arena. Strings point into the diagram
+ * or the arena.
  */
 #ifndef CTL_DIAGRAMS_SKETCH_H
 #define CTL_DIAGRAMS_SKETCH_H
@@ -21,8 +22,8 @@ enum sketch_kind {
     SKETCH_CHOICE, /* Not a state: every arrow to it continues with one of the arrows from it. */
 };
 
-/* SKETCH_NONE is not a node. It is the value of `inside` for nodes outside of all composite states.
- * A way is an arrow. */
+/* SKETCH_NONE is not a node. It is the value of `inside` for nodes outside of all composite
+ * states. */
 enum { SKETCH_NONE = UINT16_MAX, SKETCH_NODES_MAX = 1024, SKETCH_WAYS_MAX = 4096 };
 
 struct sketch_node {
@@ -61,7 +62,7 @@ void sketch_skip_line(struct sketch *sketch, uint32_t line, struct bytes text);
 struct sketch_lines {
     struct bytes text;
     size_t at;
-    uint32_t number; /* Of the line that was returned last. */
+    uint32_t number; /* The number of the line that was returned last. */
 };
 bool sketch_next_line(struct sketch_lines *lines, struct bytes *line_out);
 /* If `text` starts with the word, removes it and the blanks after it, and returns true. */

@@ -93,7 +93,8 @@ take_name(struct bytes *text)
     return name;
 }
 
-/* Returns the node at one end of an arrow. `source`: the arrow starts at this node. */
+/* Returns the node at one end of an arrow. `source` is true for the end at which the arrow
+ * starts. */
 static uint16_t
 node_of_arrow(struct reader *reader, struct bytes name, bool source)
 {

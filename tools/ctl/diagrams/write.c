@@ -9,7 +9,7 @@
 #include "tools/json.h"
 #include "tools/yaml.h"
 
-/* A way from one state to another, and the event that is made from it. */
+/* A step: a way from one state to another, and the event that is made from it. */
 struct step {
     uint16_t from, to;
     struct bytes label, event;
@@ -21,7 +21,7 @@ struct writer {
     struct sketch *sketch;
     struct step *steps;
     uint32_t steps_count;
-    struct bytes names[SKETCH_NODES_MAX]; /* By node. */
+    struct bytes names[SKETCH_NODES_MAX]; /* The state name of each node. */
     bool reached[SKETCH_NODES_MAX];
     uint16_t initial;
     struct bytes begins; /* The label of the way from the start to `initial`. */
@@ -96,8 +96,9 @@ has_way_to_end(const struct sketch *sketch, uint16_t node, uint16_t composite)
     return false;
 }
 
-/* Replaces a way out of a composite state by steps from the states in it. If the way has no label
- * and some of these states lead to the end of the composite state, only they get a step. */
+/* A composite state contains other states. This function replaces a way out of a composite state by
+ * a step from each inner state. If the way has no label and some inner states lead to the end of
+ * the composite state, only those states get a step. */
 static void
 leave_composite(struct writer *writer, const struct sketch_way *way)
 {
@@ -185,9 +186,10 @@ count_steps(const struct writer *writer, uint16_t state, uint32_t *on_out, uint3
     }
 }
 
-/* A state becomes final if its ways lead only to the end and have no label. From other states that
- * lead to the end, an event leads to the new final state ENDED. If all events of a state stay in
- * it, adds an event that leads from there to ENDED, since every order must be able to end. */
+/* Replaces the diagram's end points by final states. A state becomes final if its ways lead only to
+ * the end and have no label. Any other way to the end becomes an event that leads to a new final
+ * state, ENDED. A state whose events all loop back to it also gets an event to ENDED, because every
+ * order must be able to end. */
 static void
 resolve_ends(struct writer *writer)
 {

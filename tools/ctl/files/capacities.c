@@ -1,11 +1,12 @@
 /*
- * resource put FILE: sets the capacities of the resources in a user's file, such as the stock of a
- * shop.
+ * The command `resource put FILE`. It sets the capacities of the resources in a user's file, such
+ * as the stock of a shop.
  *
  * Each row has a kind, a name and a capacity. Sending the same file again has no effect. A row is
  * not sent if its resource has this capacity already (`may_inherit` below is the exception). The
- * whole file is read before anything is sent, to reject resources that are in several rows. Many
- * requests are in flight at a time; their results are reported in the order of the file.
+ * whole file is read before anything is sent, so that a resource that appears in several rows can
+ * be rejected. Many requests are in flight at a time; their results are reported in the order of
+ * the file.
  *
  * Thread: main. Memory: the file, and about 1 KiB for each row.
  */
@@ -31,14 +32,15 @@
 #include "tools/seen.h"
 
 enum {
-    ROWS_MAX = 200000,       /* Estimated: the largest shops have this many articles. */
+    ROWS_MAX = 200000,       /* An estimate of the number of articles in the largest shops. */
     IN_FLIGHT_MAX = 512,     /* Half of QO_OUTSTANDING_MAX, the limit of a connection. */
     DEADLINE_MS_MIN = 60000, /* Long enough for an election. */
     COMPARED_MAX = (int)QO_IDS_MAX - 1,
 };
 
 /* tools/records.h reads files of orders, whose columns are the attributes of a machine. To read a
- * file of resources in the same way, this machine declares its columns. */
+ * file of resources in the same way, this dummy machine declares the file's columns as its
+ * attributes. */
 static const char definition[] = "machine: resource\n"
                                  "version: 1\n"
                                  "initial: LISTED\n"
@@ -55,10 +57,11 @@ struct capacity_row {
     char kind[QO_NAME_MAX + 1];
     const char *name; /* Points into `record`. */
     int64_t capacity;
-    int64_t expected; /* The capacity that the resource must have before; -1: any. */
+    int64_t expected; /* The capacity that the resource must have now, or -1 for any. */
     bool is_equal;    /* The resource has this capacity already. */
-    /* In the cluster, the resource has the same capacity as `*`, the default of its kind. So it may
-     * have no capacity of its own, and the row is sent even if `is_equal`. */
+    /* In the cluster, the resource has the same capacity as `*`, the default of its kind. It may
+     * only inherit this default and have no capacity of its own. To give it one, the row is sent
+     * even if `is_equal` is set. */
     bool may_inherit;
     bool is_sent;
     struct pending pending;
@@ -128,7 +131,7 @@ check_row(struct capacity_row *row, const char *common_kind)
     }
 }
 
-/* Rejects all rows of a resource that has several. */
+/* If a resource appears in several rows, rejects all of them. */
 static void
 reject_repeated(struct capacity_file *file)
 {

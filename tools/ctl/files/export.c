@@ -1,10 +1,11 @@
 /*
- * The command order export: writes all orders of a machine in a form that order import reads.
+ * The command `order export`. It writes all orders of a machine in a form that `order import`
+ * reads.
  *
  * A table has a column for every attribute that any version of the machine declares. It starts with
  * the byte order mark by which spreadsheets recognise UTF-8, and contains nothing that a
- * spreadsheet would run as a formula. With -o json or jsonl, the orders have the same form as those
- * of `order list`.
+ * spreadsheet would run as a formula. With -o json or jsonl, the orders have the same form as in
+ * `order list`.
  *
  * Thread: main.
  */

@@ -17,14 +17,14 @@
 #include "wire/response.h"
 #include "wire/writer.h"
 
-/* A timeout that is due so soon after a write may fire during the real run. */
+/* A timeout that is due within this time after a write may fire during the real run. */
 #define SOON_US INT64_C(60000000)
 
 struct forecast {
     struct mirror mirror;
     struct wire_decoder decoder;
     struct arena arena; /* Memory of the decoded writes. */
-    json_t *principal;  /* The actor of writes that name none; a string or nil. */
+    json_t *principal;  /* The default actor of writes; a string or null. */
     bool has_access_control, has_due_timeout, has_unknown_holder;
 };
 

@@ -1,13 +1,13 @@
 /*
  * forecast: predicts how the cluster would answer a series of writes, for a dry run.
  *
- * The code of a node decodes and executes each write in a local copy of the cluster (mirror.h), so
- * a write sees the effects of those before it. The cluster receives only reads. Timeouts do not
- * fire, and access control does not apply. If the copy cannot be made, all further writes count as
- * accepted. forecast_print_gaps() reports each of these cases.
+ * Each write is decoded and executed by the same code as on a node, but in a local copy of the
+ * cluster's data (mirror.h). So a write sees the effects of earlier writes. The cluster receives
+ * only reads. Timeouts do not fire, and access control does not apply. If the copy cannot be made,
+ * all further writes count as accepted. forecast_print_gaps() reports each of these cases.
  *
  * A *write* is a list of operations as in order.batch, which succeed or fail together. The caller
- * must have checked that the orders that it creates do not exist in the cluster.
+ * must have checked that the orders that a write creates do not exist in the cluster.
  *
  * Thread: main.
  */
@@ -20,16 +20,17 @@
 
 struct forecast;
 
-/* Keeps the log of the local store out of standard error, unless the user has asked for the log of
- * the client. Call it before the client is opened, because that starts a thread. */
+/* Suppresses the informational log messages of the local store, unless the user has set
+ * QUORDER_LOG. Call it before the client is opened, because the log level must be set before the
+ * client's thread starts. */
 void forecast_limit_log(void);
 
-/* `level` is that of the cluster. The client must be open. */
+/* `level` is the feature level of the cluster. The client must be open. */
 struct forecast *forecast_open(struct ctl *ctl, int64_t level);
 void forecast_close(struct forecast *forecast); /* NULL is allowed. */
 
-/* Reads everything that a list of writes needs, with few round trips. This only saves time. Returns
- * an exit status. */
+/* Reads everything that a list of writes needs, with few round trips. This call is optional and
+ * only saves time. Returns an exit status. */
 int forecast_prepare(struct forecast *forecast, json_t *writes);
 
 struct prediction {
@@ -40,7 +41,7 @@ struct prediction {
 struct prediction forecast_decide(struct forecast *forecast, json_t *write);
 
 /* Returns the `id`, `machine`, `machine_version`, `state` and `attributes` that an order has after
- * the writes so far. Returns NULL if they have not touched the order. The caller owns the map. */
+ * the writes so far. Returns NULL if no write has touched the order. The caller owns the result. */
 json_t *forecast_order(struct forecast *forecast, const char *id);
 
 /* Prints a line to standard error for each thing that may make the real run differ. */

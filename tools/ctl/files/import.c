@@ -1,12 +1,14 @@
 /*
- * order import: creates the orders of a user's file in the cluster, in the states that they have
- * reached.
+ * The command `order import`. It creates the orders of a user's file in the cluster, in the states
+ * that they have reached.
  *
- * Each order is one request, which places it in its state. With --events, and in a cluster below
- * level 5, the request is an atomic batch of the events that lead to this state (tools/plan.h). The
- * request id is a hash of the order's content without its times, so the same file can be imported
- * again, for example after an interruption, without a second effect. Many requests are in flight at
- * a time; their results are reported in the order of the file's lines. A dry run gives the
+ * Each order is sent as one request, which *places* it: the order is created directly in its state.
+ * With --events, or if the cluster's feature level is below 5, the request is instead an atomic
+ * batch of a creation and the events that lead to this state (a *plan*, tools/plan.h). The request
+ * id is a hash of the order's content without its times, so the same file can be imported again,
+ * for example after an interruption, without a second effect. Many requests are in flight at a
+ * time; their results are reported in the order of the file's lines. A dry run sends no writes: it
+ * passes the same operations to a local simulation, the *forecast* (forecast.h).
  * same operations to a forecast (forecast.h) instead of the cluster.
  *
  * Thread: main.
@@ -44,7 +46,7 @@ enum {
 };
 static_assert((int)FILTERS_MAX <= (int)RECORD_MAPS_MAX, "records.h accepts as many --map as ctl.h");
 
-/* An order on its way into the cluster. */
+/* A transfer: the import of one order, from reading its record until its result is counted. */
 struct transfer {
     struct record record;
     int64_t since_us;      /* When the order entered its state, or 0 for now. */
@@ -52,8 +54,9 @@ struct transfer {
     struct pending pending;
     bool is_sent;
     json_t *write; /* In a dry run: the operations that would be sent (forecast.h). */
-    /* The cluster's order of the same id: whether it was read, exists, and is equal. In a dry
-     * run, an order is also equal if the same request has created it. */
+    /* Whether the cluster's order with the same id has been read, whether it exists, and whether it
+     * equals the record. In a dry run, it also counts as equal if an earlier import created it with
+     * the same request (replays.h). */
     bool is_compared, exists, is_equal;
 };
 
@@ -71,7 +74,7 @@ struct import {
      * n is `transfers[n % IN_FLIGHT_MAX]`. */
     uint64_t first, next;
 
-    int64_t level;      /* The level of the cluster, or 0 if it is not known yet. */
+    int64_t level;      /* The cluster's feature level, or 0 if it is not known yet. */
     bool places_orders; /* Creates orders in their states, without the events that lead there. */
     bool ignores_times; /* The message about ignored times was printed. */
     uint64_t rows, imported, existing;
@@ -109,8 +112,8 @@ make_request_id(const struct import *import, const struct record *record,
     free(attributes);
 }
 
-/* Reads the level of the cluster, which decides whether orders can be created directly in their
- * states. Returns an exit status. */
+/* Reads the feature level of the cluster, which decides whether orders can be created directly in
+ * their states. Returns an exit status. */
 static int
 read_level(struct import *import)
 {
@@ -130,7 +133,8 @@ read_level(struct import *import)
     return status;
 }
 
-/* Returns whether the cluster accepts times in the past. If not, prints that once. */
+/* Returns whether the cluster accepts times in the past. If not, prints a warning the first
+ * time. */
 static bool
 accepts_times(struct import *import)
 {
@@ -341,8 +345,9 @@ equals_order(const struct import *import, const struct record *record, const str
     return equal;
 }
 
-/* Like equals_order(), for an order that an effect has created during a dry run. Its times are
- * those of the real run, so they differ from any times in the file. */
+/* Like equals_order(), but for an order that exists only in the forecast, because a rule of another
+ * order has created it during the dry run. In the real run, such an order would get the current
+ * time. So it cannot equal a record that has times. */
 static bool
 equals_forecast(const struct import *import, const struct record *record)
 {
@@ -358,8 +363,9 @@ equals_forecast(const struct import *import, const struct record *record)
     return equal;
 }
 
-/* Reads what a dry run needs to decide transfers that were just compared. Returns an exit
- * status. */
+/* Continues compare_existing() in a dry run. For an order that exists but differs, finds out
+ * whether an earlier import sent the same request. For new orders, fetches the data that the
+ * forecast needs. Returns an exit status. */
 static int
 prepare_tried(struct import *import, struct transfer **transfers, size_t count)
 {
@@ -506,8 +512,8 @@ handle_tried(struct import *import, struct transfer *transfer)
     const struct prediction prediction = forecast_decide(import->forecast, transfer->write);
     import->status = prediction.status;
     if (prediction.code == QO_CODE_ALREADY_EXISTS) {
-        /* An effect has created the order, or an effect of this order would create an existing
-         * one. */
+        /* Either a rule of an earlier order has created this order, or a rule of this order would
+         * create an order that already exists. */
         transfer->is_equal = equals_forecast(import, &transfer->record);
         count_existing(import, transfer);
     } else if (prediction.code != QO_CODE_OK) {
@@ -584,7 +590,7 @@ import_all(struct import *import)
     }
 }
 
-/* Warns that timeouts which have expired act on their orders at once. */
+/* Warns about imported orders whose timeout has already expired, because it fires at once. */
 static void
 report_overdue(const struct import *import)
 {
@@ -603,9 +609,9 @@ report_overdue(const struct import *import)
     }
 }
 
-/* Reports orders whose time of creation is not stored. They were created without `places_orders`,
- * and are still in their first state. The cluster has one time for the creation of such an order
- * and for the entry into this state. */
+/* Reports orders whose time of creation is not stored. This affects orders that are imported with a
+ * plan and are still in their first state. Their plan has only one step, and so only one time,
+ * which serves as both `created_at` and `entered_at`. */
 static void
 report_replaced_created(const struct import *import)
 {

@@ -11,9 +11,9 @@
 #include "ctl.h"
 
 /* Sends one read for each map of parameters in the list `requests`. For each result, in the same
- * sequence, appends a map to the list `answers`. The map has the `keys`, which end with NULL.
- * Returns NULL, or the result of the first read that has failed, which the caller frees. The client
- * must be open. */
+ * order, appends a map to the list `answers`. The map contains the result's values for `keys`, a
+ * NULL-terminated array. Returns NULL if all reads succeed. Otherwise returns the result of the
+ * first failed read, which the caller frees. The client must be open. */
 struct qo_result *lookups_run(struct ctl *ctl, const char *method, json_t *requests,
                               const char *const *keys, json_t *answers);
 

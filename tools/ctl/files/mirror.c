@@ -1,8 +1,9 @@
 /*
  * See mirror.h.
  *
- * A resource is copied as a row of the store, whose `held` includes orders that are not copied. An
- * order is placed in its state by a command, which also claims its unique values. A unique value is
+ * A resource is copied by writing its row directly to the local store. The row's `held` count
+ * includes units held by orders that are not copied. An order is copied with a *placement*, a
+ * command that creates it directly in its state and reserves its unique values. A unique value is
  * copied by copying the order that has it.
  *
  * Thread: main.
@@ -70,7 +71,7 @@ read_cluster(struct mirror *mirror, const char *method, json_t *requests, const 
     return values;
 }
 
-/* Returns the next items of a list, as many as one request can name. */
+/* Returns the items of a list from index `first` on, as many as one request can name. */
 static json_t *
 slice_list(json_t *list, size_t first)
 {
@@ -109,8 +110,8 @@ mirror_skip_order(struct mirror *mirror, struct bytes id)
 void
 mirror_want_order(struct mirror *mirror, struct bytes id)
 {
-    /* An effect can name any string as an order, but the cluster rejects a read of an invalid
-     * id. */
+    /* A rule that affects another order can use any string as its id. Invalid ids are skipped,
+     * because the cluster would reject the whole read. */
     bool is_valid = id.size >= 1 && id.size <= QO_ID_MAX;
     for (size_t i = 0; i < id.size; i++) {
         is_valid = is_valid && id.data[i] >= ' ';
@@ -241,7 +242,8 @@ put_row(struct mirror *mirror, struct bytes kind_name, struct bytes name,
     buf_free(&row);
 }
 
-/* Executes a command that changes nothing, because each command commits the open batch. */
+/* Commits the rows of put_row(). Every command commits the store's open write batch, so this
+ * function executes a command that changes nothing. */
 static void
 commit_rows(struct mirror *mirror)
 {
@@ -312,11 +314,12 @@ struct arrival {
     const struct machine *machine;
     struct operation placement;
     struct machine_uses holds;
-    int64_t version; /* The version that the copy needs. */
+    int64_t version; /* The order version that the copy must have. */
 };
 
 /* Returns the row that a resource must have once an order that holds `count` units is copied. The
- * row counts these units already, unless the cluster has changed between the two reads. */
+ * row's `held` already includes these units, unless the cluster has changed between the two
+ * reads. */
 static struct resource_record
 row_with_order(struct mirror *mirror, struct bytes kind, struct bytes name, int64_t count,
                struct arena *arena)
@@ -354,8 +357,10 @@ execute_placement(struct mirror *mirror, const struct arrival *order)
     return is_placed;
 }
 
-/* The placement claims the order's resources a second time, and they may have no free capacity. So
- * they are unlimited during the placement, and get their rows back afterwards. */
+/* Places a copied order. The copied rows of its resources already count the units that it holds.
+ * The placement takes these units a second time, which could fail for lack of capacity. So this
+ * function makes the resources unlimited during the placement, and restores their rows
+ * afterwards. */
 static void
 place_copy(struct mirror *mirror, const struct arrival *order, struct arena *arena)
 {
@@ -398,8 +403,8 @@ read_attributes(json_t *map, struct arena *arena, struct bytes *list_out)
     return is_read;
 }
 
-/* Prepares the copy of an order from a result, and wants its resources. Returns false if the order
- * is nil or was copied before, or after a problem. */
+/* Prepares the copy of an order from a result, and requests its resources. Returns false if the
+ * order is nil or was copied before, or after a problem. */
 static bool
 read_arrival(struct mirror *mirror, json_t *order, struct arena *arena, struct arrival *out)
 {
@@ -420,7 +425,8 @@ read_arrival(struct mirror *mirror, json_t *order, struct arena *arena, struct a
         set_problem(mirror, json_sprintf("order '%s' cannot be copied", id));
         return false;
     }
-    /* The version matters only for the ids of orders that effects create. */
+    /* An order's version matters only if its rules can still create other orders, whose ids depend
+     * on that version. */
     bool may_create = machine_has_rules(machine) && !machine_state_final(machine, (uint16_t)state);
     *out = (struct arrival){
         .machine = machine,

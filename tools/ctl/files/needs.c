@@ -5,7 +5,7 @@ struct walk {
     struct mirror *mirror;
     struct arena *arena;
     struct reached_order *orders;
-    uint32_t effects_left; /* Of the present operation. Effects can form a cycle. */
+    uint32_t effects_left; /* Limits the effects of one operation, which can form a cycle. */
 };
 
 static struct reached_order *
@@ -41,7 +41,7 @@ find_order(struct walk *walk, struct bytes id)
                                      .attributes = arena_copy(walk->arena, record.attributes)});
 }
 
-/* Lets the order's machine decide. Returns false if it refuses the operation. */
+/* Runs the operation through the order's machine. Returns false if the machine refuses it. */
 static bool
 decide_step(struct walk *walk, const struct reached_order *order, const struct operation *operation,
             struct machine_step *step_out)
@@ -80,7 +80,8 @@ decide_step(struct walk *walk, const struct reached_order *order, const struct o
 }
 
 /* Follows one operation without its effects. Returns false if it cannot be followed or is refused.
- * The resources that the order held before were copied with the order. */
+ * Requests only the resources that the order needs afterwards. Those that it held before were
+ * copied together with the order. */
 static bool
 walk_operation(struct walk *walk, const struct operation *operation, struct machine_step *step_out)
 {

@@ -1,9 +1,10 @@
 /*
  * needs: finds the orders, unique values and resources on which a command depends.
  *
- * The machines decide the operations and their effects, without changing the mirror. An effect on
- * an order that is not copied yet cannot be followed. So the caller repeats the search until
- * mirror_fetch() adds no more orders.
+ * The search runs each operation through its machine, and follows its *effects*: the creations and
+ * events that the machine's rules cause for other orders. It changes no data in the mirror, the
+ * local copy of the cluster (mirror.h). An effect on an order that has not been copied yet cannot
+ * be followed. So the caller repeats the search until mirror_fetch() adds no more orders.
  *
  * Thread: main.
  */
@@ -22,8 +23,9 @@ struct reached_order {
     struct bytes attributes;
 };
 
-/* Names everything that the operations of the command need to the mirror (mirror_want_order() and
- * others). Returns a list of the orders that the command may change, which is in `arena`. */
+/* Requests everything that the command needs from the mirror, with mirror_want_order() and the
+ * like. Returns a list of the orders that the command may change. The list is allocated in
+ * `arena`. */
 const struct reached_order *needs_find(struct mirror *mirror, const struct command *command,
                                        struct arena *arena);
 

@@ -32,7 +32,7 @@ refused_open(struct refused_rows *rows, const struct ctl *ctl, struct records *r
     }
     struct buf head = {0};
     records_put_head(records, &head);
-    if (head.size > 0) { /* A JSON file has no head. */
+    if (head.size > 0) { /* A JSON file has no header. */
         (void)fwrite(head.data, 1, head.size, rows->file);
     }
     buf_free(&head);

@@ -26,7 +26,7 @@ bool refused_open(struct refused_rows *rows, const struct ctl *ctl, struct recor
 void refused_set_reason(struct record *record, const char *message);
 /* Counts a refused row and writes it to the file. Prints the reason only for the first rows. */
 void refused_add(struct refused_rows *rows, const struct record *record);
-/* Closes the file of --refused. If it is incomplete, prints that and returns false. */
+/* Closes the file of --refused. If a write has failed, prints a message and returns false. */
 bool refused_close(struct refused_rows *rows);
 
 #endif

@@ -1,9 +1,10 @@
 /*
  * See replays.h.
  *
- * The request id covers the id, machine, state and attributes of an order. The rest of the request
- * is compared separately: the first event shows the version of the machine and whether the order
- * was placed. The order as of this event shows the times.
+ * The request id of an import is a hash of the order's id, machine, state and attributes, so equal
+ * request ids mean that these are equal. The rest of the request is compared separately. The
+ * order's first event shows the version of the machine, and whether the order was created directly
+ * in its state. Reading the order as of the time of that event shows its imported times.
  *
  * Thread: main.
  */

@@ -14,12 +14,13 @@
 #include "ctl.h"
 
 struct replay {
-    json_t *write; /* Borrowed: the operations that create an existing order (forecast.h). */
+    json_t *write; /* Borrowed. The operations that would import the order (forecast.h). */
     char request_id[QO_REQUEST_ID_MAX + 1];
-    bool is_repeat; /* The result. */
+    bool is_repeat; /* Output: an earlier import has sent the same request. */
 };
 
-/* Sets `is_repeat` of each item. Returns an exit status. */
+/* Sets `is_repeat` of each item. The order of each item must exist in the cluster. Returns an exit
+ * status. */
 int replays_find(struct ctl *ctl, struct replay *replays, uint32_t count);
 
 #endif

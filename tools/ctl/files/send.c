@@ -1,13 +1,13 @@
 /*
- * order send: moves existing orders by the rows of a user's file, such as a carrier's list of
- * shipments.
+ * The command `order send`. It moves existing orders to the states in a user's file, such as a
+ * carrier's list of shipments.
  *
  * Each row names an order and the state that it has reached. The command sends the event that leads
  * there from the order's present state, with the attributes of the row. An order does not change if
  * it is in the state already, or has passed it and cannot return. So the same file can be sent
  * again, and a later file can repeat its rows. Up to QO_IDS_MAX orders are read and moved at a
- * time, never two rows of the same order. A dry run gives the events to a forecast (forecast.h)
- * instead of the cluster.
+ * time, never two rows of the same order. A dry run passes the events to a local simulation
+ * (forecast.h) instead of the cluster.
  *
  * Thread: main.
  */
@@ -34,7 +34,7 @@
 struct row {
     struct record record;
     char event[QO_NAME_MAX + 1];
-    struct qo_attributes *attributes; /* NULL: nothing is sent. */
+    struct qo_attributes *attributes; /* NULL if no event is sent for this row. */
 };
 
 struct sending {
@@ -62,7 +62,8 @@ step_key(const struct record *record)
     return key;
 }
 
-/* Reports whether one of the newest events of the order has led to the row's state. */
+/* Returns whether the order was in the row's state earlier. Checks only the newest QO_LIMIT_MAX
+ * events of its history. */
 static bool
 has_passed(const struct sending *sending, const struct record *record, struct bytes state)
 {

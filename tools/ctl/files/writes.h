@@ -1,5 +1,6 @@
 /*
- * writes: describes the request that imports an order as a write for a dry run (forecast.h).
+ * writes: builds the *write* for the dry run of an import: a JSON list of the operations that would
+ * import one order (forecast.h).
  *
  * The operations must have the same parameters as those that import.c sends.
  *
@@ -11,8 +12,8 @@
 #include "tools/plan.h"
 #include "tools/records.h"
 
-/* Appends a step of a plan to `*write`, which is NULL before the first step. `since_us` is the time
- * of the step, or 0 for the present time. */
+/* Appends a step of a plan (tools/plan.h) to `*write`, which is NULL before the first step.
+ * `since_us` is the time of the step, or 0 for the present time. */
 void writes_add_step(json_t **write, const struct machine *machine, const struct record *record,
                      const struct plan_step *step, int64_t since_us);
 /* Returns the write that places an order in its state. `step` is from plan_place(). */

@@ -1,5 +1,5 @@
 /*
- * cache: machines of the cluster, each fetched once.
+ * cache: fetches machines from the cluster, each version only once.
  *
  * Thread: main. Memory: machines are valid until machine_cache_free().
  */
@@ -19,14 +19,14 @@ struct machine_cache {
     uint32_t count, capacity;
 };
 
-/* Returns a version of a machine, or the latest one if `version` is 0. NULL if it does not exist,
- * or if no node answers. */
+/* Returns a version of a machine, or the latest one if `version` is 0. Returns NULL if it does not
+ * exist, or if no node answers. */
 const struct machine *machine_cache_get(struct machine_cache *cache, const char *name,
                                         uint64_t version);
 void machine_cache_free(struct machine_cache *cache);
 
-/* Replaces the timestamps of an order or event (tools/results.h) by strings that people can read:
- * those among its attributes, and its deadline. */
+/* Replaces the timestamp attributes and the deadline of an order or event by readable strings.
+ * `object` is the JSON form from tools/results.h. */
 void machine_cache_format_times(struct machine_cache *cache, json_t *object);
 
 #endif

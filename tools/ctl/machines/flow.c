@@ -63,10 +63,10 @@ static const char *const forms[] = {
     [FORM_EVENT] = "o-1 pay {payment_id: p-7} by eva -> PAID, or !! invalid_transition",
 };
 
-/* A line while it is read. A map in braces is one word. */
+/* The state of splitting a line into words. A map in braces is one word. */
 struct words {
     struct bytes rest;
-    struct bytes next; /* Empty at the end. */
+    struct bytes next; /* The next word; empty at the end of the line. */
     enum form form;    /* The presumed form of the line, for messages. */
     char *why;
 };
@@ -158,7 +158,7 @@ is_map(const struct words *words)
     return words->next.size > 0 && words->next.data[0] == '{';
 }
 
-/* Reads a word that the user chooses. `what` names it in messages. */
+/* Reads a word that is not a keyword, such as an id or a state. `what` names it in messages. */
 static bool
 read_flow_word(struct words *words, const char *what, struct bytes *word_out)
 {

@@ -40,7 +40,7 @@ enum flow_kind {
     FLOW_PUT,      /* Sets the capacity of a resource. */
     FLOW_WAIT,     /* Waits for `number` microseconds. */
     FLOW_ORDER,    /* Checks the order `params.id`. */
-    FLOW_RESOURCE, /* Checks that `number` of the resource `params.name` are free. */
+    FLOW_RESOURCE, /* Checks that `number` units of the resource `params.name` are free. */
 };
 
 struct flow_step {

@@ -74,7 +74,7 @@ struct actual {
     bool is_refused;
     json_t *word; /* NULL if the order does not exist. */
     json_t *map;
-    const struct machine *machine; /* Of the order; NULL if the step was refused. */
+    const struct machine *machine; /* The order's machine; NULL if the step was refused. */
 };
 
 static void
@@ -169,8 +169,8 @@ convert_failure(const struct wire_failure *failure)
     return value;
 }
 
-/* Decodes and executes the request in `message`. Returns false with a failure, which is valid until
- * the next step. */
+/* Decodes and executes the request in `message`. If it fails, returns false and fills
+ * `failure_out`, which is valid until the next step. */
 static bool
 decide_message(struct flow_run *run, struct wire_failure *failure_out)
 {
@@ -195,7 +195,7 @@ decide_message(struct flow_run *run, struct wire_failure *failure_out)
     return !result->failed;
 }
 
-/* Sends the request of a step. Returns false with the refusal in `actual_out`. */
+/* Sends the request of a step. If it is refused, returns false with the refusal in `actual_out`. */
 static bool
 send_step(struct flow_run *run, const struct flow_step *step, struct actual *actual_out)
 {

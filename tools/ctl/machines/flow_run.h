@@ -1,8 +1,10 @@
 /*
- * flow_run: runs the steps of a flow, and compares the results with those that the flow expects.
+ * flow_run: runs the steps of a flow (a test case, see flow.h), and compares the results with the
+ * expected ones.
  *
- * The steps run on a rehearsal (src/rehearsal), which executes commands in this process. It decodes
- * and decides each step with the code of a node, and the answer is read as a client reads it.
+ * The steps run on a rehearsal (src/rehearsal), which executes commands in this process. Each step
+ * is decoded and executed by the same code as on a node, and its result has the form that a client
+ * would receive.
  *
  * Thread: main, because flow_run_step() sets the time that the whole process uses as `now`
  * (tools/times.h). One run at a time.
@@ -18,19 +20,21 @@
 
 struct flow_run;
 
-/* Returns a run without machines, orders and resources, or NULL with errno if there is no room for
- * a temporary store. */
+/* Returns a run without machines, orders and resources, or returns NULL and sets errno if the
+ * temporary store cannot be created. */
 struct flow_run *flow_run_open(void);
 void flow_run_close(struct flow_run *run); /* NULL is allowed. */
 
-/* Adds a machine. Versions of the same machine must come in ascending order. The log accepts only
- * versions without gaps. If the user tests no files for some versions, the function adds unused
- * definitions for them. Returns false with an error if the log refuses the definition. */
+/* Adds a machine. Versions of the same machine must come in ascending order. Like a cluster, the
+ * rehearsal does not allow gaps between versions. So this function adds dummy definitions for the
+ * versions that the user has omitted. Returns false and fills `error_out` if the definition is
+ * refused. */
 bool flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct bytes source,
                           struct machine_error *error_out);
 
-/* Runs a step. If the result is not the expected one, appends both to `why`, without a full stop,
- * and returns false. Converts values in the step to the types of the machine. */
+/* Runs a step. If the result is not the expected one, appends the expected and the actual result to
+ * `why`, without a full stop, and returns false. Converts values in the step to the types of the
+ * machine. */
 bool flow_run_step(struct flow_run *run, const struct flow_step *step, struct buf *why);
 
 #endif

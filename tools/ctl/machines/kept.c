@@ -22,8 +22,8 @@ static const struct table_column hold_columns[] = {
 };
 #define COLUMNS(table) (table), sizeof(table) / sizeof(table)[0]
 
-/* Prints the machines and the holds. A plus after a number of orders means that not all were
- * counted. */
+/* Prints the machines and the holds. A plus after a number of orders means that the node stopped
+ * counting, so there may be more. */
 static void
 print_tables(json_t *machines, json_t *holds)
 {

@@ -1,4 +1,4 @@
-/* The commands machine put, list, get, graph, import. Thread: main. */
+/* The commands `machine put`, `list`, `get`, `graph` and `import`. Thread: main. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -43,7 +43,8 @@ read_upload(const char *path, const char *encoding)
     return file;
 }
 
-/* Replaces the warnings by those of the node, which knows the other machines too. */
+/* Replaces this program's warnings by the node's, because the node also knows the other
+ * machines. */
 static void
 replace_warnings(const struct qo_result *result, struct machine_findings *findings)
 {
@@ -185,8 +186,9 @@ run_machine_list(struct ctl *ctl)
     return status;
 }
 
-/* Fetches the machine on the command line. Returns EXIT_OK, or another exit status after printing
- * the problem. After EXIT_OK, the caller frees `*result_out`, which owns `*machine_out`. */
+/* Fetches the machine that the command line names. Returns EXIT_OK, or another exit status after
+ * printing the problem. After EXIT_OK, the caller frees `*result_out`, which owns
+ * `*machine_out`. */
 static int
 fetch_machine(struct ctl *ctl, struct qo_result **result_out, const struct qo_machine **machine_out)
 {

@@ -1,5 +1,5 @@
-/* The command machine test: runs the flows of definitions without a server. Flows are test cases in
- * the comments of a definition (flow.h). Thread: main. */
+/* The command `machine test`, which runs the flows of definitions without a server. Flows are test
+ * cases in the comments of a definition (flow.h). Thread: main. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,8 +92,8 @@ free_files(struct test *test)
 
 /* -- Flows ------------------------------------------------------------------------------------- */
 
-/* Opens a run (flow_run.h) for one flow, with all machines. Returns NULL with the exit status,
- * after printing the problem. */
+/* Opens a run (flow_run.h) for one flow, with all machines. On failure, prints the problem, sets
+ * the exit status and returns NULL. */
 static struct flow_run *
 open_run(const struct test *test, int *status_out)
 {
@@ -229,7 +229,7 @@ int
 run_machine_test(struct ctl *ctl)
 {
     struct test test;
-    /* Flows use a real store, which would log the same messages as on a node. */
+    /* Flows use a real store, whose routine log messages would clutter the output. */
     log_set_level(LOG_ERROR);
     int status = read_files(&test, ctl);
     for (uint32_t i = 0; i < test.count && status == EXIT_OK; i++) {

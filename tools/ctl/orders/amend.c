@@ -1,5 +1,5 @@
-/* The command order amend, for one order or for all live orders of a machine (amendments.h).
- * Thread: main. */
+/* The command `order amend`, which changes the state, attributes or machine version directly, for
+ * one order or for all live orders of a machine (amendments.h). Thread: main. */
 #include <stdio.h>
 
 #include "attributes.h"

@@ -1,5 +1,6 @@
 /*
- * amendment: the request that amends one order.
+ * amendment: builds the `order.amend` request, which directly changes the state, attributes or
+ * machine version of one order.
  *
  * Thread: main.
  */

@@ -57,7 +57,8 @@ static const struct table_column refused_columns[] = {
 
 /* -- States ---------------------------------------------------------------------------------- */
 
-/* Returns NEW of `--state OLD=NEW`, or NULL if the state keeps its name. */
+/* Returns NEW if there is a `--state OLD=NEW` for this state, or NULL if the state keeps its
+ * name. */
 static const char *
 find_new_state(const struct ctl *ctl, const char *state)
 {

@@ -1,5 +1,6 @@
 /*
- * amendments: migrates all live orders of a machine to another version.
+ * amendments: migrates all live orders of a machine to another version of that machine. An order is
+ * live until it reaches a final state.
  *
  * `order.list` returns the orders, and each one is amended separately. If an order has changed
  * since it was listed, it is read again, and the amendment is repeated. A repeated command

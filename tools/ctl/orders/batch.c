@@ -1,5 +1,6 @@
 /*
- * The command order batch: sends the operations of a JSON file, up to 1,024 with each request.
+ * The command `order batch`, which sends the operations of a JSON file, up to 1,024 with each
+ * request.
  *
  * Without --atomic the operations are independent: an invalid one gets an error as its result, and
  * the others are applied. Each operation has its own request id: the one in the file or, if the
@@ -267,7 +268,7 @@ print_rows(struct batch *batch)
     }
 }
 
-/* Sends the lines that have been read. Unless it returns EXIT_OK, the command must end. */
+/* Sends the lines that have been read. If the result is not EXIT_OK, the command must end. */
 static int
 send_batch(struct batch *batch)
 {

@@ -1,4 +1,5 @@
-/* The commands of consumers, except consumer run. Thread: main. */
+/* The `consumer` commands, except `consumer run`. A consumer is a named position in the feed, whose
+ * events the cluster shares among workers. Thread: main. */
 #include <stdio.h>
 #include <string.h>
 
@@ -37,8 +38,8 @@ make_request(const struct ctl *ctl, const char *method, enum qo_effect effect)
     return request;
 }
 
-/* Sends the request, and prints the values of `keys` in the result as an object. Without keys, the
- * object is empty, and a table is not printed. Frees the request. */
+/* Sends the request, and prints the values of `keys` in the result as an object. If `keys` is
+ * empty, prints an empty object, or nothing in table format. Frees the request. */
 static int
 call_and_print(struct ctl *ctl, struct qo_request *request, const char *const keys[])
 {
@@ -145,7 +146,8 @@ add_summary(json_t *consumer)
              json_natural(json_array_size(json_object_get(consumer, "leases"))));
 }
 
-/* Sends and frees the request. Returns the consumers in its result, or NULL with an exit status. */
+/* Sends and frees the request. Returns the consumers in its result, or NULL after a failure. Sets
+ * the exit status. */
 static json_t *
 fetch_consumers(struct ctl *ctl, struct qo_request *request, int *status_out)
 {

@@ -1,5 +1,5 @@
 /*
- * The command feed tail.
+ * The command `feed tail`.
  *
  * Thread: main watches the connection and standard output. handle_batch() prints on the client's
  * thread, which belongs to libquorder.
@@ -39,8 +39,8 @@ struct tail {
     uint64_t printed;
     /* Shared by main and the client's thread. */
     atomic_int status; /* The exit status, or STATUS_RUNNING. */
-    /* The client's thread is printing. While the output blocks this thread, pings time out,
-     * although the connection works. */
+    /* The client's thread is printing. If the output blocks that thread, it cannot receive answers,
+     * so pings time out although the connection works. */
     atomic_bool is_printing;
     _Atomic uint64_t batches; /* The number of printed batches. */
 };
@@ -281,9 +281,9 @@ follow_feed(struct tail *tail)
 
 /* -- Reading once ---------------------------------------------------------------------------- */
 
-/* Finds the leader, whose feed contains every event that has been acknowledged. If it listens but
- * does not answer, waits until it is replaced, at most for --timeout. Returns NULL if there is no
- * reachable leader. */
+/* Finds the leader, whose feed contains every event that has been acknowledged. If the leader
+ * accepts connections but does not answer, waits up to --timeout for a new leader. Returns NULL if
+ * there is no reachable leader. */
 static const char *
 find_leader(struct ctl *ctl, char out[ENDPOINT_SIZE])
 {
@@ -300,8 +300,8 @@ find_leader(struct ctl *ctl, char out[ENDPOINT_SIZE])
     return answers ? out : NULL;
 }
 
-/* Waits until a node has executed everything that was acknowledged before. After a restart, a
- * leader may still be executing its log, and its feed would end too early. */
+/* Waits until a node has executed everything that was acknowledged before this call. After a
+ * restart, a leader may still be executing its log, and its feed would end too early. */
 static int
 await_acknowledged(struct ctl *ctl, const char *node)
 {
@@ -356,7 +356,7 @@ make_feed_request(const struct ctl *ctl)
     return request;
 }
 
-/* Prints the events up to the end of the feed at the time of the first page. */
+/* Prints the events that exist when the first page is read, for --no-follow. */
 static int
 read_feed(struct tail *tail)
 {

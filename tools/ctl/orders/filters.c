@@ -12,7 +12,8 @@
 #include "tools/json.h"
 #include "tools/results.h"
 
-/* Sets --match in the form for clusters below level 4: one unique attribute. */
+/* Sets --match in the old form, for clusters below feature level 4. It allows only one attribute,
+ * which must be unique. */
 static void
 set_old_match(struct qo_request *request, const char *match)
 {

@@ -1,6 +1,6 @@
 /*
- * filters: fetches pages of orders with the filters on the command line, for order list and order
- * export.
+ * filters: fetches pages of orders with the filters on the command line, for `order list` and
+ * `order export`.
  *
  * Thread: main.
  */
@@ -11,7 +11,7 @@
 
 struct filters {
     struct ctl *ctl;
-    uint64_t limit;              /* Orders on a page; 0: the default of the node. */
+    uint64_t limit;              /* Orders per page, or 0 for the node's default. */
     struct qo_attributes *match; /* The attributes of --match, or NULL. */
     struct qo_request *request;
 };
@@ -25,8 +25,8 @@ struct qo_result *filters_fetch(struct filters *filters);
 /* Prepares the page after the one that returned this cursor. */
 void filters_continue(struct filters *filters, const char *cursor);
 
-/* Reports a --state that does not exist, for which a node returns an empty list and no error.
- * Returns EXIT_OK if the state exists. */
+/* Reports an error if the state of --state does not exist. A node does not report this, but returns
+ * an empty list. Returns EXIT_OK if the state exists. */
 int filters_check_state(struct ctl *ctl);
 /* Warns if orders may be missing from the page. */
 void filters_report_incomplete(const struct qo_result *page);

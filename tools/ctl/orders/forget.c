@@ -1,5 +1,5 @@
-/* The commands order forget, which erases a person's data from orders, and order forgotten, which
- * lists these orders. Thread: main. */
+/* The commands `order forget`, which erases a person's data from orders, and `order forgotten`,
+ * which lists these orders. Thread: main. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -53,7 +53,7 @@ is_unknown_order(const struct qo_result *result)
            qo_result_failure(result)->code == QO_CODE_NOT_FOUND;
 }
 
-/* If `skips` is set, an order that does not exist is only counted, and is no error. */
+/* If `skips` is set, an order that does not exist is only counted, and is not an error. */
 static int
 forget_id(struct ctl *ctl, const char *id, bool skips, struct sum *sum)
 {
@@ -75,7 +75,7 @@ forget_id(struct ctl *ctl, const char *id, bool skips, struct sum *sum)
     return status;
 }
 
-/* Forgets the orders on standard input, one id a line. */
+/* Forgets the orders whose ids are on standard input, one per line. */
 static int
 forget_lines(struct ctl *ctl, struct sum *sum)
 {
@@ -169,7 +169,8 @@ run_order_forget(struct ctl *ctl)
 
 /* -- order forgotten ------------------------------------------------------------------------- */
 
-/* Prints one id a line, so that `order forget -` can read them. JSON and YAML have one list. */
+/* Prints one id per line, so that `order forget -` can read them. With -o json or yaml, prints one
+ * list instead. */
 int
 run_order_forgotten(struct ctl *ctl)
 {

@@ -1,4 +1,4 @@
-/* The commands order list and order count. Thread: main. */
+/* The commands `order list` and `order count`. Thread: main. */
 #include <stdio.h>
 
 #include "attributes.h"

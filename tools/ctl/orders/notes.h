@@ -1,6 +1,6 @@
 /*
- * notes: a line about an event: its cause, the resources that it took or freed, the effects on
- * other orders that were refused, and whether it was imported.
+ * notes: builds a one-line summary of an event: its cause, the resources that it took or freed, the
+ * effects on other orders that were refused, and whether it was imported.
  *
  * Thread: any.
  */
@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 /* The request ids of `order import` have this prefix and this number of hexadecimal digits. The
- * events of an imported order have the times of the import, not those of the order. */
+ * events of an imported order have the times of the import, not the order's original times. */
 #define NOTES_IMPORTED "import-"
 enum { NOTES_IMPORTED_DIGITS = 32 };
 

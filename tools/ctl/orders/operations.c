@@ -32,7 +32,7 @@ reject_line(struct line *line, const char *format, ...)
 }
 
 /* Returns the address of the member of `operation` that stores the string with this JSON key.
- * Returns NULL if the key does not have a string. */
+ * Returns NULL if the key is not one of the string fields. */
 static const char **
 find_string_member(struct qo_operation *operation, const char *key)
 {
@@ -230,7 +230,7 @@ find_machines(struct operations *list, const struct machine *machines[QO_OPERATI
     fetch_machines(list, machines, unknown, unknown_count);
 }
 
-/* `machine` may be NULL: then values keep their types. */
+/* If `machine` is NULL, the values are not converted. */
 static void
 read_attributes(struct line *line, const struct machine *machine)
 {

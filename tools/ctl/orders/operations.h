@@ -39,9 +39,9 @@ void operations_add(struct operations *list, const struct item *item);
 void operations_convert(struct operations *list);
 void operations_clear(struct operations *list);
 
-/* `text` is the `message` or `field` of an error from a node. Returns it without the positions of
- * operations, which users do not know: `operations[3].id` becomes `id`. If the node has cut a
- * string in the middle of a character, the remaining bytes of the character become '?'. */
+/* `text` is the `message` or `field` of an error from a node. Returns it without the indexes of
+ * operations, which mean nothing to the user: `operations[3].id` becomes `id`. If the node has cut
+ * a string in the middle of a character, the remaining bytes of the character become '?'. */
 json_t *operations_shorten(const char *text);
 
 #endif

@@ -1,4 +1,5 @@
-/* The commands order create, transition, get and history; see also orders.h. Thread: main. */
+/* The commands `order create`, `transition`, `get` and `history`; see also orders.h. Thread:
+ * main. */
 #include "orders/orders.h"
 
 #include <stdio.h>

@@ -19,7 +19,7 @@ extern const struct table_column orders_columns[ORDERS_COLUMNS];
  * become strings. */
 json_t *orders_rows(struct ctl *ctl, const struct qo_result *result);
 
-/* Print the only order, or the receipt, of a successful result. */
+/* These print the single order, or the receipt, in a successful result. */
 void orders_print(struct ctl *ctl, const struct qo_result *result);
 void orders_print_receipt(struct ctl *ctl, const struct qo_result *result);
 

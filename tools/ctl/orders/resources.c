@@ -1,4 +1,4 @@
-/* The commands resource put, get and list. Thread: main. */
+/* The commands `resource put`, `get` and `list`. Thread: main. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -186,7 +186,8 @@ run_resource_get(struct ctl *ctl)
     }
     if (status == EXIT_OK && ctl->arguments_count == 1) {
         json_t *row = json_array_get(rows, 0);
-        /* A resource has no `held_by` if its kind has counts instead of names. */
+        /* A resource has no `held_by` if orders hold its kind in quantities (`counts`), not by
+         * name. */
         bool has_holder = json_object_get(row, "held_by") != NULL;
         ctl_print_object(ctl, row, columns, COLUMNS - (has_holder ? 0 : 1));
     } else if (status == EXIT_OK) {

@@ -1,5 +1,5 @@
 /*
- * The command consumer run: runs a program for each event of a consumer.
+ * The command `consumer run`, a worker that runs a program for each event of a consumer.
  *
  * The cluster leases each event to one worker for a limited time. A second thread renews the lease
  * while the program runs, so the program may take any time. If this process dies, the lease expires
@@ -31,7 +31,7 @@
 
 enum {
     /* The time for which a request waits for an event. A signal does not interrupt the request, so
-     * an idle worker ends up to this time after a signal. */
+     * an idle worker may need this long to exit after a signal. */
     WAIT_MS = 2000,
 };
 
@@ -118,8 +118,8 @@ copy_line(struct bytes line, char error_out[QO_CONSUMER_ERROR_MAX + 1])
     error_out[size] = '\0';
 }
 
-/* Copies the program's messages to standard error, and their last line that is not empty to
- * `error_out`. */
+/* Copies the program's captured error output to standard error. Also copies its last non-empty line
+ * to `error_out`. */
 static void
 copy_messages(FILE *messages, char error_out[QO_CONSUMER_ERROR_MAX + 1])
 {
@@ -170,7 +170,8 @@ run_program(const struct ctl *ctl, json_t *event, char error_out[QO_CONSUMER_ERR
     return error == 0;
 }
 
-/* Ends the lease. `error`: the reason of the failure, or empty. */
+/* Ends the lease and reports the result. `error` is the reason for the failure, or "" after
+ * success. */
 static int
 end_lease(struct ctl *ctl, const char *lease, json_t *event, const char *error)
 {
@@ -308,7 +309,7 @@ process_result(struct consuming *consuming, const struct qo_result *result)
 }
 
 /* Reports whether the worker takes another event. It ends after a signal, after --limit events, and
- * after --wait without an event. */
+ * when no event has arrived for the duration of --wait. */
 static bool
 continues(const struct consuming *consuming)
 {

@@ -1,5 +1,5 @@
 /*
- * job: runs a worker's program once, with one order.
+ * job: runs the program of `order take --exec` for one order.
  *
  * Thread: main.
  */
@@ -10,13 +10,14 @@
 
 struct job {
     bool has_run; /* False if the program could not be started. */
-    /* Such as "ended with status 3: unknown postcode"; "" if the program succeeded. */
+    /* Why the program failed, such as "ended with status 3: unknown postcode", or "" if the program
+     * succeeded. */
     char failure[QO_REASON_MAX + 1];
     struct qo_attributes *attributes; /* The printed result, for the event of --done, or NULL. */
 };
 
-/* Runs the program of --exec. Prints the program's output without the result (printed.h), and
- * reports problems. */
+/* Runs the program of --exec. The program's *result* is the last JSON object in its output
+ * (printed.h). Prints the rest of the output, and reports problems. */
 void job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out);
 void job_free(struct job *job);
 

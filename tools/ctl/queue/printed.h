@@ -1,5 +1,5 @@
 /*
- * printed: finds the result of a worker's program in its output.
+ * printed: finds the result in the output of a program that `order take --exec` has run.
  *
  * The result is the last JSON object whose lines contain nothing else.
  *
@@ -13,8 +13,9 @@
 #include "common/bytes.h"
 
 struct printed {
-    json_t *result;             /* A new reference, or NULL if there is no result. */
-    struct bytes before, after; /* The output around the result. No result: all is in `before`. */
+    json_t *result; /* A new reference, or NULL if there is no result. */
+    /* The output before and after the result. If there is no result, all output is in `before`. */
+    struct bytes before, after;
     /* The syntax error if a line begins with `{` but has no valid object, and no result follows.
      * Otherwise "". */
     char error[JSON_ERROR_TEXT_LENGTH];

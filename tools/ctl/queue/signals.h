@@ -1,7 +1,7 @@
 /*
  * signals: lets SIGINT and SIGTERM end a worker only between two orders or events. If a signal
- * interrupted a request, the cluster might have given the worker an order that the worker does not
- * know.
+ * interrupted a request, the cluster might have given the worker an order without the worker ever
+ * learning of it.
  *
  * Thread: main.
  */
@@ -11,8 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Blocks both signals until the process ends. Every thread must block them: threads that are
- * created later inherit this, and those of libquorder always block all signals. */
+/* Blocks both signals until the process ends. This works only if every thread blocks them. Threads
+ * that are created later inherit the signal mask, and libquorder's threads always block all
+ * signals. */
 void signals_block(void);
 /* Returns whether a signal has arrived. */
 bool signals_arrived(void);

@@ -1,8 +1,8 @@
 /*
  * skipped: explains why `quorderctl order take` has left orders in their state.
  *
- * The cluster skips orders that refuse the event, without an error. Without an explanation, a user
- * with a mistake in the command would wait forever.
+ * If an order refuses the event, the cluster skips it and reports no error. Without an explanation,
+ * a user with a mistake in the command would wait forever.
  *
  * Thread: main.
  */

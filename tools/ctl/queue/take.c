@@ -1,5 +1,7 @@
 /*
- * The command order take: takes orders once, or with --exec works on one order after the other.
+ * The command `order take`. It *takes* the oldest orders in a state by sending them an event, so
+ * that no other client gets them. With --exec it is a *worker*, which takes one order after another
+ * and runs a program for each.
  *
  * Thread: main.
  */
@@ -20,10 +22,11 @@
 
 enum {
     WAIT_MS = 30000, /* The time for which a request waits for an order. */
-    /* The same for a worker (--exec). A signal does not interrupt the request, because its answer
-     * can contain an order. So an idle worker ends up to this time after a signal. */
+    /* Replaces WAIT_MS for a worker (--exec). A signal does not interrupt the request, because its
+     * answer can contain an order. So an idle worker may need this long to exit after a signal. */
     WORKER_WAIT_MS = 2000,
-    PAUSE_MS_MIN = 1000, /* After two failures in sequence. Each further one doubles the pause. */
+    /* The pause after two consecutive failures. Each further failure doubles it. */
+    PAUSE_MS_MIN = 1000,
     PAUSE_MS_MAX = 60000,
     PAUSE_MS_REPORTED = 2000, /* Shorter pauses are not reported. */
 };
@@ -110,9 +113,10 @@ take_once(struct ctl *ctl, struct qo_request *request)
 
 struct worker {
     struct ctl *ctl;
-    uint64_t taken, unsettled; /* Orders in total, and those that did not receive an event. */
-    uint32_t failures;         /* In sequence. */
-    int status;                /* The exit status: EXIT_OK unless something has failed. */
+    /* The number of orders taken, and how many of them did not receive their final event. */
+    uint64_t taken, unsettled;
+    uint32_t failures; /* The number of consecutive failures. */
+    int status;        /* The exit status: EXIT_OK unless something has failed. */
 };
 
 /* Returns whether a repeated event would be refused too. A version conflict does not count: another
@@ -149,8 +153,8 @@ send_event(struct worker *worker, const struct qo_order *order, const char *even
     return result;
 }
 
-/* Sends the event of --done. Sends that of --failed instead if the program has failed, or if the
- * cluster refuses the event of --done. Returns whether the order is done. */
+/* Sends the event of --done. Sends the event of --failed instead if the program has failed, or if
+ * the cluster refuses the event of --done. Returns whether the order is done. */
 static bool
 settle_order(struct worker *worker, const struct qo_order *order, const struct job *job)
 {
@@ -219,8 +223,8 @@ check_options(struct ctl *ctl)
     return error == 0 ? EXIT_OK : EXIT_ERROR;
 }
 
-/* Pauses longer after each failure in sequence. The next order would probably fail too, and every
- * failure adds events that cannot be deleted. */
+/* Pauses longer after each consecutive failure. The next order would probably fail too, and every
+ * failure adds events to an order's history. */
 static void
 pause_after_failures(const struct worker *worker)
 {

@@ -14,7 +14,7 @@ enum { REQUEST_ID_SIZE = 96, SECOND_US = 1000000 };
 
 /* A request in flight. */
 struct call {
-    struct pending pending; /* The first field: next_result() casts its address to the call. */
+    struct pending pending; /* Must be first: next_result() casts its address to the call. */
     uint32_t number;        /* The number of a step, or of a row while orders are read. */
     struct call *next_free;
 };
@@ -46,7 +46,7 @@ make_id(const struct replay *replay, uint32_t row, char out[QO_ID_MAX + 1])
 }
 
 /* The request id is the same in each run, so that a repeated replay has no second effect. It need
- * not contain the order's id, because a request id is valid only for its order. */
+ * not contain the order's id, because the cluster compares request ids only within one order. */
 static void
 make_request_id(const struct replay *replay, const struct step *step, char out[REQUEST_ID_SIZE])
 {
@@ -91,8 +91,8 @@ next_result(struct replay *replay, int64_t until_us, uint32_t *number_out)
     return call->pending.result;
 }
 
-/* Gives up after more failures in sequence than there are workers. Each of these requests was
- * repeated for the whole --timeout, so further requests would fail too. */
+/* Gives up after more consecutive failures than --workers, the number of requests in flight. Each
+ * of these requests was repeated for the whole --timeout, so further requests would fail too. */
 static void
 count_failures(struct replay *replay, bool is_decided, const struct qo_failure *failure)
 {
@@ -269,7 +269,7 @@ print_replay_progress(struct replay *replay)
     }
 }
 
-/* Returns the time from which --rate allows the next step. 0: there is no limit. */
+/* Returns the time from which --rate allows the next step, or 0 if there is no limit. */
 static int64_t
 next_step_us(const struct replay *replay)
 {

@@ -22,18 +22,18 @@
 
 enum { WORKERS_MAX = 1024 };
 
-/* The order of one row, as far as it is known. */
+/* Everything that is known about the order of one row. */
 struct order_state {
     bool is_busy;          /* A step is in flight. */
-    uint32_t first, last;  /* First and last step that wait for the one in flight, or STEP_NONE. */
-    uint64_t version, seq; /* Of the last acknowledgement, or 0. */
+    uint32_t first, last;  /* The queue of steps that wait for the one in flight, or STEP_NONE. */
+    uint64_t version, seq; /* From the last receipt, or 0. */
     char state[QO_NAME_MAX + 1];
     /* The order existed before the first receipt: an earlier run has created it, or libquorder has
      * repeated the request. */
     bool existed;
-    bool is_wrong; /* An answer contradicts another one; `why` describes both. */
-    bool is_read;  /* The final order.get has found the order, or that it does not exist. */
-    uint64_t final_version; /* As read; 0 if the order does not exist. */
+    bool is_wrong;          /* An answer contradicts another one; `why` describes both. */
+    bool is_read;           /* The final order.get has returned the order or `not_found`. */
+    uint64_t final_version; /* From the final order.get; 0 if the order does not exist. */
     char final_state[QO_NAME_MAX + 1];
     char why[2 * STEP_WHY_SIZE];
 };

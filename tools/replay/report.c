@@ -9,8 +9,8 @@
 #include "tools/json.h"
 #include "tools/times.h"
 
-/* The outcome of a row. It is also "open" if an event was not sent, or if the order could not be
- * read at the end. */
+/* The outcome of a row, which is one order of the input (rows.h). It is also "open" if an event was
+ * not sent, or if the order could not be read at the end. */
 #define ENDING_MAP(X)                                                                              \
     X(ENDING_SMOOTH, "smooth")         /* Every event accepted; the order has the row's status. */ \
     X(ENDING_REFUSED, "refused")       /* An event was refused. */                                 \
@@ -48,7 +48,8 @@ struct totals {
     uint32_t replayed;
 };
 
-/* The steps of each row. `struct steps` is sorted by time, not by row. */
+/* Finds the steps (events) of a row. This needs an index because `struct steps` is sorted by time,
+ * not by row. */
 struct index {
     uint32_t (*of_row)[STEPS_OF_A_ROW_MAX]; /* Indexes of steps, sorted by time. */
     uint8_t *counts;
@@ -76,7 +77,7 @@ index_free(struct index *index)
     mem_free(index->counts);
 }
 
-/* The status of a row: the name of its state. */
+/* Returns the status of a row: the name of the state in which its order should end. */
 static struct bytes
 row_status(const struct report *report, uint32_t number)
 {
@@ -168,7 +169,8 @@ find_wrong_order(const struct record *row, enum row_time *earlier_out, enum row_
     return false;
 }
 
-/* Finds the cause of a refusal in the row itself; "" if the row does not explain it. */
+/* Looks for the cause of a refusal in the row's own data. Writes "" if the row does not explain
+ * it. */
 static void
 explain_refusal(const struct report *report, const struct step *step, char *out, size_t size)
 {

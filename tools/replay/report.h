@@ -1,5 +1,5 @@
 /*
- * report: the outcome of a replay, for each row and in total.
+ * report: prints the outcome of a replay, for each row (one order of the input) and in total.
  *
  * Thread: main.
  */
@@ -17,19 +17,20 @@ struct report {
     const struct replay_options *options;
     const struct rows *rows;
     const struct steps *steps;
-    const struct order_state *states; /* By row. */
+    const struct order_state *states; /* One for each row. */
     const char *source;               /* The file, or how the rows were made. */
     double seconds;
 };
 
-/* Print each row that had a problem, with its refusals and the cause in the data, then the totals.
- */
+/* Both print each row that had a problem, and then the totals. A row is shown with its refused
+ * events, and with the inconsistency in the row that explains them, if there is one. */
 void report_table(FILE *out, const struct report *report);
 void report_json(FILE *out, const struct report *report);
 
 /* Returns whether every row was replayed, every event was accepted or refused, and no answer
- * contradicts another one. An order may end without the status of its row: the report then names
- * the refused event, or says that the times lead beyond the status. */
+ * contradicts another one. A clean report may still have orders whose final state differs from the
+ * status in their row. For these, the report names the refused event, or says that the row's times
+ * imply a later state. */
 bool report_is_clean(const struct report *report);
 
 #endif

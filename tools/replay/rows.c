@@ -38,7 +38,7 @@ add_row(struct rows *rows)
 /* -- Reading --------------------------------------------------------------------------------- */
 
 /* Rejects a row if a required attribute or the time of purchase is missing, or if its id is too
- * long. The time of purchase is that of the creation. */
+ * long. The time of purchase is needed because it is the time of the order's creation. */
 static void
 check_row(const struct machine *machine, struct record *row)
 {
@@ -85,8 +85,8 @@ bool
 rows_read(struct rows *rows_out, const struct machine *machine, const char *path,
           const char *encoding)
 {
-    /* The last three columns are ignored: all orders have the same machine, and the time of every
-     * event is that of the replay. */
+    /* The last three columns are ignored: all orders have the same machine, and every event gets
+     * the time at which it is replayed. */
     static const char *const maps[] = {"order_id=id",
                                        "customer_id=customer_id",
                                        "status=state",

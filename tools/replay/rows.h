@@ -18,11 +18,11 @@
 #include "tools/records.h"
 
 enum row_time { TIME_PURCHASED, TIME_APPROVED, TIME_CARRIER, TIME_DELIVERED, TIME_ESTIMATED };
-enum { ROW_TIMES = 5, ROW_STEPS = 4 /* The estimate is not a step. */ };
+enum { ROW_TIMES = 5, ROW_STEPS = 4 /* The estimated delivery is not a step. */ };
 /* Returns the name of the attribute with that time. */
 const char *row_time_name(enum row_time time);
 
-/* Ids leave room for --prefix. */
+/* ROW_ID_MAX leaves room in an order id for --prefix. */
 enum { ROW_ID_MAX = 95, ROW_PREFIX_MAX = (int)QO_ID_MAX - ROW_ID_MAX - 1, ROWS_MAX = 10000000 };
 
 struct rows {
@@ -45,7 +45,7 @@ bool rows_read(struct rows *rows_out, const struct machine *machine, const char 
 void rows_make(struct rows *rows_out, const struct machine *machine, uint32_t count, uint64_t seed);
 void rows_free(struct rows *rows);
 
-/* A time of a row, or ROW_NEVER. */
+/* row_time() returns a time of a row, or ROW_NEVER if the row does not have it. */
 #define ROW_NEVER INT64_MIN
 int64_t row_time(const struct record *row, enum row_time time);
 

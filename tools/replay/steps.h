@@ -34,8 +34,10 @@ struct step {
     uint32_t next; /* The next step of the same row that waits to be sent, or STEP_NONE. */
     int64_t at_us;
     struct plan_step plan; /* The event with its attributes. */
-    uint8_t rank;          /* The row_time that implies the step; ROW_STEPS if the status does. */
-    uint8_t outcome;       /* enum step_outcome */
+    /* The `enum row_time` that implies this step, or ROW_STEPS for the extra event that leads to
+     * the row's status. */
+    uint8_t rank;
+    uint8_t outcome; /* enum step_outcome */
     bool replayed;
     enum qo_code code;
     char why[STEP_WHY_SIZE]; /* The error message, unless the step was acknowledged. */
@@ -50,7 +52,7 @@ struct steps {
 void steps_make(struct steps *steps_out, const struct rows *rows);
 void steps_free(struct steps *steps);
 
-/* The name of the step's event: "create" for a creation. */
+/* Returns the name of the step's event, or "create" for a creation. */
 struct bytes step_event(const struct machine *machine, const struct step *step);
 
 #endif

@@ -54,7 +54,8 @@ append_order(struct buf *out, const struct outcome *outcome, struct arena *arena
 }
 
 /* order.take: appends the orders in their new states. Orders that do not fit in the message are
- * omitted. The worker does not learn that it has taken them, as if the answer had been lost. */
+ * omitted. The worker has still taken those orders but does not learn of it, just as if the answer
+ * had been lost. */
 static void
 append_taken(struct buf *out, const struct command_result *result, struct arena *arena)
 {

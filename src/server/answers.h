@@ -1,6 +1,6 @@
 /*
- * answers: answers requests with the results of the log. An answered request still belongs to its
- * owner, which releases it (request.h).
+ * answers: answers requests with the results of their commands, once the log entry has been
+ * executed. An answered request still belongs to its owner, which releases it (request.h).
  *
  * Thread: loop.
  */

@@ -15,7 +15,7 @@
 enum { CLEAN_QUESTION = 0, CLEAN_ANSWER = 1 };
 
 enum step {
-    STEP_FIND, /* Finds out whether files still have data that was erased before the start. */
+    STEP_FIND, /* Checks whether files still have data erased before this process started. */
     STEP_IDLE,
     STEP_STORE, /* The store rewrites its files. */
     STEP_LOG,   /* The log deletes its segments, after new entries and a checkpoint. */
@@ -26,7 +26,7 @@ struct waiter {
     struct request *request;
     /* The number of the first question that is sent to the leader after the request arrived. */
     uint64_t asked;
-    uint64_t index; /* The log's last index, from the leader's answer; 0 before that. */
+    uint64_t index; /* The log's last index, from the leader's answer; 0 until it arrives. */
     uint64_t run;   /* The run at whose end the request is answered; 0 before it is known. */
 };
 
@@ -36,10 +36,12 @@ struct cleans {
     bool working; /* `work` is in progress. */
     bool done;    /* Whether `work` has succeeded. */
     struct host_work work;
-    int64_t next_us;     /* When to try the step again. */
-    uint64_t run;        /* The number of the current run, or of the last one. */
-    uint64_t questions;  /* Number of questions to the leader so far. */
-    int64_t asked_us;    /* The time of the last question, or of new entries in STEP_LOG. */
+    int64_t next_us;    /* When to try the step again. */
+    uint64_t run;       /* The number of the current run, or of the last one. */
+    uint64_t questions; /* Number of questions to the leader so far. */
+    /* When the leader was last asked. In STEP_LOG, this is also set when new entries are executed,
+     * because they make a question unnecessary. */
+    int64_t asked_us;
     uint64_t seen_index; /* The applied index at `asked_us`. */
     uint32_t count;
     struct waiter waiters[QO_CLEANS_WAITING_MAX];
@@ -71,8 +73,8 @@ last_index(struct node *node)
     return status.last_index;
 }
 
-/* Handles the answer to a question. It is valid for all requests that arrived before the question
- * was asked. */
+/* Stores the last index of the leader's log, from the answer to question `number`. The index is
+ * valid for all requests that arrived before the question was asked. */
 static void
 set_index(struct cleans *cleans, uint64_t number, uint64_t index)
 {
@@ -155,7 +157,8 @@ answer_clean(struct node *node, struct request *request)
     request_answer_end(node, request);
 }
 
-/* Chooses the run at whose end the request is answered. Returns false if nothing has to be cleaned.
+/* Chooses the cleaning run (cleans.h) at whose end the request is answered. Returns false if
+ * nothing has to be cleaned.
  */
 static bool
 choose_run(const struct cleans *cleans, struct waiter *waiter)
@@ -169,7 +172,7 @@ choose_run(const struct cleans *cleans, struct waiter *waiter)
     return true;
 }
 
-/* Answers and releases requests that are done. Returns whether any needs another run. */
+/* Answers and releases requests that are done. Returns whether any request needs another run. */
 static bool
 review_waiters(struct cleans *cleans)
 {

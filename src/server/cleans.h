@@ -1,16 +1,17 @@
 /*
  * cleans: rewrites the files of this node until they no longer contain data that was erased or
- * removed (store/clean.h). A run starts when a client calls keep.clean, or QO_CLEAN_AFTER_MS after
- * an erasure.
+ * removed (store/clean.h). One such cleaning is called a run. A run starts when a client calls
+ * keep.clean, or QO_CLEAN_AFTER_MS after an erasure.
  *
- * A run first rewrites the files of the store. Then the log deletes all segments that it has at
- * that time. It can do this only after some new entries and a checkpoint. So in a cluster without
- * writes, this node asks the leader for entries that change nothing.
+ * A run first rewrites the files of the store. Then the Raft log deletes all segments that exist at
+ * that time. The log can do this only after some new entries and a checkpoint. So in a cluster
+ * without writes, this node asks the leader for entries that change nothing.
  *
- * A keep.clean covers everything that was erased before it, even if this node has not executed the
- * erasure yet. So the node asks the leader for the last index of the log, and first executes the
- * log up to there. If nothing was erased since the current run began, the request waits for the end
- * of this run, otherwise for the next one. If the request times out, the run continues.
+ * A keep.clean request covers everything that was erased before it arrived, even if this node has
+ * not executed the erasure yet. So the node asks the leader for the last index of the log, and
+ * first executes the log up to there. If nothing was erased since the current run began, the
+ * request is answered at the end of this run. Otherwise it is answered at the end of the next run.
+ * If the request times out, the run continues.
  *
  * Messages between members (PARCEL_CLEAN in consensus/parcels.h; integers are little-endian)
  *   question  0:u8 number:u64            propose an entry, and return the last index
@@ -27,7 +28,7 @@
 struct cleans;
 
 struct cleans *cleans_open(struct node *node);
-/* Handles a keep.clean. Owns the request. */
+/* Handles a keep.clean. Takes ownership of the request. */
 void cleans_request(struct node *node, struct request *request);
 /* Handles a message PARCEL_CLEAN from the member `from`. */
 void cleans_parcel(struct node *node, uint32_t from, struct bytes body);

@@ -80,8 +80,9 @@ count_live(void *context, struct bytes name)
 
 /* -- Orders that a shorter `keep` removes ------------------------------------------------------ */
 
-/* Adds a warning if the new definition keeps ended orders for a shorter time than the version
- * before it, and some ended orders are already older than this time. */
+/* `keep` in a definition is the period after which ended orders are removed. Adds a warning if the
+ * new definition has a shorter period than the previous version, and some ended orders are already
+ * older than the new period. */
 static void
 warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_findings *found)
 {

@@ -1,6 +1,7 @@
 /*
- * definitions: machine.put on a leader. A reader thread checks and compiles the definition, then
- * the log decides whether the cluster accepts it. Thread: loop.
+ * definitions: handles machine.put on the leader. A reader thread checks and compiles the
+ * definition. The leader then proposes it, and executing the log entry decides whether the cluster
+ * accepts it. Thread: loop.
  */
 #ifndef SERVER_DEFINITIONS_H
 #define SERVER_DEFINITIONS_H

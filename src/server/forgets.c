@@ -13,7 +13,8 @@ struct forgetting {
     struct arena arena;   /* Memory of the strings. */
     struct bytes *orders; /* The ids of the orders that must still be forgotten. */
     uint32_t orders_count;
-    /* The request has no `id`, but selects orders: those that have disappeared are skipped. */
+    /* The request selects orders with `match` instead of naming an `id`. Selected orders that no
+     * longer exist are skipped. */
     bool several;
     struct bytes actor, reason, cursor;
     uint32_t forgotten, waiting;
@@ -74,7 +75,7 @@ answer_result(struct node *node, struct request *request)
     request_answer_end(node, request);
 }
 
-/* A reader has found the orders: copies their ids to the request. */
+/* Copies the ids of the orders that a reader thread has found to the request. */
 static void
 take_found_orders(struct request *request, const struct read_job *job)
 {
@@ -159,8 +160,8 @@ count_results(struct forgetting *forgetting, const struct command_result *result
             continue;
         }
         if (result == NULL || result->failed || result->outcomes[0].forget == FORGET_CONTINUES) {
-            /* A failed order is proposed again. Once it is the first order of an entry, its error
-             * becomes the answer. */
+            /* A failed order is proposed again. If it fails again as the first order of an entry,
+             * the client receives its error (forgets_decided()). */
             forgetting->orders[kept++] = forgetting->orders[i];
         } else {
             forgetting->forgotten += result->outcomes[0].forget == FORGET_DONE;

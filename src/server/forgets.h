@@ -1,9 +1,10 @@
 /*
  * forgets: handles order.forget, which erases the data of orders, on the leader.
  *
- * One request may forget many orders, and one log entry erases only QO_FORGET_EVENTS_MAX events. So
- * the leader proposes the orders of a request in several entries, and answers when all are done. If
- * it stops leading in between, the client can safely repeat the request.
+ * One request may forget many orders, and one log entry erases the data of at most
+ * QO_FORGET_EVENTS_MAX events. So the leader proposes the orders of a request in several entries,
+ * and answers when all are done. If it stops leading in between, the client can safely repeat the
+ * request.
  *
  * Thread: loop.
  */
@@ -16,13 +17,13 @@
 /* The progress of a request. */
 struct forgetting;
 
-/* Handles an order.forget. Owns the request. */
+/* Handles an order.forget. Takes ownership of the request. */
 void forgets_order(struct node *node, struct request *request, struct bytes message,
                    const struct wire_request *wire);
-/* Called with the results of an entry that has commands of the request. Proposes the next orders,
- * or answers. Returns false if the caller must answer: for other methods, and if the first command
- * has failed. If the request has no `id`, but selects orders, those that no longer exist do not
- * count as failures. */
+/* Called with the results of a request's commands, once their entry was executed. Proposes the next
+ * orders, or answers the request. Returns false if the caller must answer instead, because the
+ * method is not order.forget or the first command has failed. If the request selects orders with
+ * `match` instead of naming an `id`, an order that no longer exists does not count as a failure. */
 bool forgets_decided(struct node *node, struct request *request,
                      const struct command_result *results, uint32_t count);
 void forgetting_free(struct forgetting *forgetting);

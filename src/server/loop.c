@@ -182,7 +182,7 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
     case PARCEL_CLEAN:
         cleans_parcel(&node, from, body);
         break;
-    default: /* A kind of a later release. */
+    default: /* Ignores kinds of messages that a later release has added. */
         break;
     }
 }
@@ -229,8 +229,8 @@ log_start(const char *address)
 }
 
 /* Opens the port once this node has executed everything that it knew to be committed before it was
- * restarted. Otherwise, clients could read an order before the restart and get `not_found` after
- * it. */
+ * restarted. Otherwise, clients could read an order before the restart, and get `not_found` for the
+ * same order after the restart. */
 static void
 listen_when_ready(void)
 {
@@ -241,8 +241,9 @@ listen_when_ready(void)
     }
 }
 
-/* Proposes, reads and sends everything that has gathered in this loop iteration, in as few entries,
- * reads and writes as possible. */
+/* Handles the writes, reads and answers that have accumulated in this loop iteration. Doing this
+ * once per iteration combines them into as few log entries, read rounds and socket writes as
+ * possible. */
 static void
 end_iteration(void)
 {
@@ -342,9 +343,9 @@ check_disk(uv_timer_t *timer)
     engine_set_disk_low(node.engine, low);
 }
 
-/* Deletes stale rows from the lists of orders, fills new indexes, counts resources and the events
- * of consumers for /metrics, and deletes removed events from the store's files. Runs on a thread of
- * libuv's pool. */
+/* Does the periodic background work on the store. It deletes stale rows from the lists of orders,
+ * fills new indexes, computes the metrics of resources and consumers, and deletes removed events
+ * from the store's files. Runs on a thread of libuv's pool. */
 static void
 sweep_store(uv_work_t *work)
 {

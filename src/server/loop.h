@@ -2,8 +2,9 @@
  * loop: starts a node, connects its parts, and runs the loop.
  *
  * In each iteration, sockets are read and requests dispatched first. Then waiting writes are
- * proposed, reads get a read point, readers are woken, and each session sends its answers with one
- * write. So batches grow with the load.
+ * proposed, linearizable reads get a read point (the log index that they must see), reader threads
+ * are woken, and each session sends its answers with one write. Everything that arrived in one
+ * iteration is thus handled together, so batches grow with the load.
  */
 #ifndef SERVER_LOOP_H
 #define SERVER_LOOP_H

@@ -22,7 +22,7 @@
 #include "process/restart.h"
 #include "sessions/address.h"
 
-/* Prints the reason without the format of the log, because no node runs yet. */
+/* Prints the reason as a plain message instead of a log line, because no node runs yet. */
 static _Noreturn void
 exit_with_reason(enum fatal_reason reason, const char *why)
 {
@@ -120,8 +120,9 @@ check_new_member(const struct node_options *node)
     check_parent(node->directory);
 }
 
-/* Adds this member to the cluster, unless it has joined before: the process also restarts with the
- * same arguments, for example after it has fetched its state. */
+/* Adds this member to the cluster, unless it has already joined. That case is normal: the process
+ * restarts with the same arguments, for example after it has fetched its state from another
+ * member. */
 static void
 prepare_join(struct arguments *arguments)
 {
@@ -285,9 +286,9 @@ check_dev_address(const char *address)
     }
 }
 
-/* Ends the process if an earlier --dev created the directory for another address than --listen, or
- * if the node cannot listen on its address. If the directory does not belong to a node, opening it
- * later reports that. */
+/* Ends the process if an earlier --dev created the directory for an address that differs from
+ * --listen, or if the node cannot listen on its address. A directory that does not belong to a node
+ * is not rejected here, but later, when the node opens it. */
 static void
 check_dev_directory(const struct config *config)
 {

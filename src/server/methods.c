@@ -32,8 +32,8 @@
 
 /* -- cluster.upgrade --------------------------------------------------------------------------- */
 
-/* Lists the members that do not support the newest level yet: "1, 2 and 3". Returns their
- * number. */
+/* Writes the ids of the members that do not support the newest cluster level yet to `out`, in the
+ * form "1, 2 and 3". Returns their number. */
 static uint32_t
 list_old_members(struct node *node, char *out, size_t size)
 {
@@ -55,7 +55,7 @@ list_old_members(struct node *node, char *out, size_t size)
 }
 
 /* If a member does not support the newest level yet, rejects the request and returns true. Every
- * node can check this, also if its leader still runs the previous release. */
+ * node can check this, even if its leader still runs the previous release. */
 static bool
 reject_early_upgrade(struct node *node, struct request *request)
 {
@@ -163,7 +163,8 @@ answer_as_leader(struct node *node, struct request *request, struct bytes messag
     }
 }
 
-/* Forwards a request, with the data about its client that the leader needs. */
+/* Forwards a request to the leader. Adds the client's identity if it has one and, for
+ * member.change, the client's address and name. */
 static void
 forward_to_leader(struct node *node, struct request *request, struct bytes message,
                   const struct wire_request *wire)
@@ -187,8 +188,8 @@ forward_to_leader(struct node *node, struct request *request, struct bytes messa
     buf_free(&more);
 }
 
-/* Answers if this node leads. Otherwise forwards the request to the leader, or rejects it if none
- * is known. */
+/* Answers if this node leads. Otherwise forwards the request to the leader, or rejects it if no
+ * leader is known. */
 static void
 answer_by_leader(struct node *node, struct request *request, struct bytes message,
                  const struct wire_request *wire)
@@ -248,7 +249,7 @@ answered_here(struct node *node, struct request *request, struct bytes message,
 }
 
 /* Answers the methods that every node answers itself, except those that start_read() handles.
- * Returns false for all others. */
+ * Returns false if the request has another method. */
 static bool
 answer_by_itself(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -365,8 +366,9 @@ method_dispatch_forwarded(struct node *node, struct request *request, int64_t de
         route(node, request, message, &wire);
         return;
     }
-    /* Members forward only valid writes and linearizable reads. So this message is valid only at a
-     * higher level than this node has seen, or the sender is not a member. */
+    /* The message is invalid, or is neither a write nor a linearizable read. Members never forward
+     * such a message. So either it is valid only at a higher cluster level than this node has seen,
+     * or the sender is not a member. */
     const struct wire_failure failure = {.error = QO_BAD_REQUEST, .field = bytes_text("method")};
     request->msgid = decoded ? wire.msgid : refusal.msgid;
     request_fail(node, request, decoded ? &failure : &refusal.failure);

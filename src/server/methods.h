@@ -12,13 +12,14 @@
  * `arrival->message` only need to be valid during the call. */
 void method_dispatch(struct node *node, const struct arrival *arrival,
                      const struct wire_request *wire);
-/* Handles a request that another member has forwarded because only a leader answers it. Owns
- * `request`. It expires at `deadline_us`, but at most QO_TIMEOUT_MS_MAX from now. */
+/* Handles a request that another member has forwarded because only a leader answers it. Takes
+ * ownership of `request`. The request expires at `deadline_us`, but at most QO_TIMEOUT_MS_MAX from
+ * now. */
 void method_dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_us,
                                struct bytes message);
 
-/* Handles the order.take or consumer.take of a waiting worker as if it had just arrived. Owns
- * `request`; the client's message is borrowed. */
+/* Handles the order.take or consumer.take of a waiting worker as if it had just arrived. Takes
+ * ownership of `request`. The client's message is borrowed. */
 void method_repeat(struct node *node, struct request *request, struct bytes message);
 
 /* -- Errors for requests that have no `struct request` ----------------------------------------- */
@@ -26,7 +27,8 @@ void method_repeat(struct node *node, struct request *request, struct bytes mess
 /* Appends an error directly to the output of the session. */
 void method_refuse(struct node *node, const struct arrival *arrival, uint32_t msgid,
                    const struct wire_failure *failure);
-/* The same with the error `overloaded`, because QO_REQUESTS_MAX requests are in progress. */
+/* Like method_refuse(), with the error `overloaded`. Used when QO_REQUESTS_MAX requests are in
+ * progress. */
 void method_refuse_full(struct node *node, const struct arrival *arrival, uint32_t msgid);
 
 #endif

@@ -25,20 +25,22 @@
 
 struct node_options {
     const char *directory;
-    const char *listen;      /* NULL: the member's own address. */
+    const char *listen;      /* If NULL, the node listens on the member's own address. */
     struct bytes secret;     /* The cluster's secret; BYTES_NONE if it has none. */
     struct bytes old_secret; /* Also accepted from members, while the secret is being replaced. */
     bool has_old_secret;     /* If set and `old_secret` is BYTES_NONE, members without a secret are
                               * accepted. */
     struct tls_files tls;    /* `ca` verifies the certificates of clients. */
     bool tls_required;
-    uint64_t disk_reserve;              /* Bytes; UINT64_MAX: 5 % of the disk, at most 1 GiB. */
+    /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default: 5 %
+     * of the disk, at most 1 GiB. */
+    uint64_t disk_reserve;
     uint64_t log_bytes_max;             /* 0: default */
     uint64_t cache_bytes;               /* 0: default */
     uint64_t block_cache_bytes;         /* 0: default */
     uint64_t memtable_bytes;            /* 0: default */
     uint64_t compaction_bytes_per_s;    /* 0: default */
-    uint64_t transfer_bytes_per_s;      /* Of sent backups and fetched states; 0: default */
+    uint64_t transfer_bytes_per_s;      /* For backups and rebuilds; 0: default */
     uint32_t heartbeat_ms, election_ms; /* 0: default */
 };
 
@@ -70,10 +72,10 @@ struct node {
     struct resource_sums *resource_sums;
     struct consumer_gauges *consumer_gauges;
 
-    /* `polled_last_us`: when the loop began its last wait for input. `polled_us`: when it began the
-     * wait before that one. All input that the loop reads now has arrived after `polled_us`, but
-     * not always after `polled_last_us`: if the process is suspended during a wait, the wait can
-     * return without looking for input. */
+    /* `polled_last_us` is the time at which the loop began its last wait for input, and `polled_us`
+     * the time at which it began the wait before that one. All input that the loop reads now has
+     * arrived after `polled_us`, but not always after `polled_last_us`: if the process is suspended
+     * during a wait, the wait can return without looking for input. */
     int64_t polled_us, polled_last_us;
     struct consensus_status status; /* Valid if `status_fresh`, which each loop iteration clears. */
     bool status_fresh;
@@ -90,18 +92,19 @@ struct node {
     struct buf scratch;
 };
 
-/* The loop's clock in microseconds. It advances at the start of each loop iteration, and with each
- * message for libraft. */
+/* Returns the loop's cached monotonic time in microseconds. The time is updated at the start of
+ * each loop iteration, and whenever a message is passed to libraft. */
 int64_t node_now_us(const struct node *node);
 /* Returns whether the process was suspended in this loop iteration or the last one (SIGSTOP, a
  * machine that hangs). The input of this iteration may then be as old as node->polled_us, and come
  * from connections that have ended since. */
 bool node_was_halted(const struct node *node);
-/* Returns whether this node misses entries that the leader's log no longer has. It cannot follow
- * until it is rebuilt. */
+/* Returns whether this node is missing entries that the leader's log no longer has. Such a node
+ * cannot follow the leader until it is rebuilt from another member's state. */
 bool node_is_lost(struct node *node);
-/* The current leader as far as this node knows: its id, or 0, and its client address, or
- * BYTES_NONE. The address is valid in this loop iteration. */
+/* Return the id and the address of the current leader, as far as this node knows. If no leader is
+ * known, they return 0 and BYTES_NONE. The address is valid until the end of this loop
+ * iteration. */
 uint32_t node_leader_id(struct node *node);
 struct bytes node_leader_address(struct node *node);
 

@@ -19,9 +19,10 @@
 struct requests {
     struct request *slots; /* QO_REQUESTS_MAX of them. */
     struct request *free;
-    /* The answer between request_answer_begin() and request_answer_end(): */
+    /* The following fields describe the answer that is being built, between request_answer_begin()
+     * and request_answer_end(). */
     bool answering;
-    bool has_listener;   /* A client or member waits for it. */
+    bool has_listener;   /* A client or member waits for the answer. */
     struct buf *out;     /* The session's output, or `response`. */
     size_t answer_at;    /* The position of the answer in `out`. */
     struct buf response; /* An answer for another node, or one that is not sent. */
@@ -76,7 +77,7 @@ request_renew(struct node *node, struct request *request)
     if (again == NULL) {
         return NULL;
     }
-    struct engine_request core = again->core; /* Contains the links of the engine's list. */
+    struct engine_request core = again->core; /* Has the copy's links in the engine's list. */
     *again = *request;
     again->core = core;
     again->core.origin = request->core.origin;
@@ -175,8 +176,8 @@ reply_to_member(struct node *node, const struct request *request)
     }
 }
 
-/* Answers a member of the first release. It expects the client's response inside the response to
- * its peer.forward (sessions/old_peers.h). */
+/* Answers a member that runs the first release. Such a member expects the client's response inside
+ * the response to its peer.forward (sessions/old_peers.h). */
 static void
 reply_to_old_peer(struct node *node, const struct request *request)
 {
@@ -189,8 +190,8 @@ reply_to_old_peer(struct node *node, const struct request *request)
     session_request_answered(node, request->session, request->old_peer_msgid);
 }
 
-/* Passes the answer to records.c, which sends it once the audit record is written. Returns false if
- * that is not possible. */
+/* Passes the answer to access/records.c, which sends it once the audit record is written. Returns
+ * false if the node is too overloaded to keep the answer. */
 static bool
 defer_answer(struct node *node, struct request *request)
 {

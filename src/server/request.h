@@ -1,9 +1,9 @@
 /*
  * request: one request of a client while this node works on it.
  *
- * A request belongs to exactly one part of the node at a time, and that part releases it. When its
- * time runs out, the engine answers it and marks it as answered. The owner releases it when it
- * finds the mark. The client's session may have ended by then.
+ * A request belongs to exactly one part of the node at a time, and that part releases it. When the
+ * request times out, the engine answers it and sets `core.answered`. The owner still has to release
+ * the request, which it does when it sees this flag. The client's session may have ended by then.
  *
  * Thread: loop. Memory: a pool of at most QO_REQUESTS_MAX.
  */
@@ -27,21 +27,22 @@ struct request {
     struct engine_request core; /* Must be the first field: see request_of(). */
     /* Unused if another member has forwarded the request (`core.origin`). */
     struct session_ref session;
-    uint32_t msgid; /* Of the client's message. */
+    uint32_t msgid; /* The id of the client's message. */
     bool peer;      /* Forwarded by another node; must not be forwarded again. */
     /* The msgid of the peer.forward that contained the request (old_peers.h). */
     uint32_t old_peer_msgid;
     enum wire_method method;
-    enum qo_error error;           /* The error of the answer. */
+    enum qo_error error;           /* The error that was answered, or QO_OK. */
     int64_t started_us;            /* When this node began to work on it. */
     bool in_use;                   /* Not in the pool. */
     bool atomic;                   /* order.batch */
-    struct buf warnings;           /* machine.put: encoded for the answer. */
+    struct buf warnings;           /* machine.put: the encoded warnings for the answer. */
     struct forgetting *forgetting; /* order.forget (forgets.h) */
     struct taker *taker;       /* order.take: set if the worker may wait (reads/take_queue.h). */
     struct leasing *leasing;   /* consumer.take (consumers/lease_queue.h). */
-    struct identity *identity; /* The principal of the client; NULL: none. */
-    /* The object of the request, such as an order, if the method leaves an audit record. */
+    struct identity *identity; /* The authenticated client (access/identity.h), or NULL. */
+    /* The name of the object on which the request acts, such as an order's id. Set only if the
+     * method leaves an audit record. */
     struct buf target;
     /* The audit record is written, or will be when the command is executed. */
     bool recorded;
@@ -62,7 +63,7 @@ struct requests *requests_open(void);
 
 /* Returns a new request of a session, or NULL if QO_REQUESTS_MAX are in progress. */
 struct request *request_new(struct node *node, struct session_ref session);
-/* The same for a request that another member has forwarded. */
+/* Like request_new(), for a request that another member has forwarded. */
 struct request *request_new_forwarded(struct node *node, const struct engine_origin *origin);
 /* Returns a copy of a request and marks the original as answered. The client receives its answer
  * through the copy. An owner uses this to keep a request that the engine is about to release.
@@ -82,11 +83,12 @@ void request_release(struct node *node, struct request *request);
  * answered and still belongs to its owner.
  */
 struct buf *request_answer_begin(struct node *node, const struct request *request);
-/* The same, and appends the head of a result. */
+/* Like request_answer_begin(), but also appends the start of a successful response. The caller
+ * appends only the result. */
 struct buf *request_result_begin(struct node *node, const struct request *request);
 void request_answer_end(struct node *node, struct request *request);
-/* Sends a whole response. A large response of a read is rejected if the client does not read its
- * answers (session_is_stalled()). */
+/* Sends a whole response. If the client does not read its answers (session_is_stalled()), a large
+ * response to a read is replaced by the error `overloaded`. */
 void request_answer(struct node *node, struct request *request, struct bytes response);
 void request_fail(struct node *node, struct request *request, const struct wire_failure *failure);
 /* Sends an error with `retry_after_ms`. */

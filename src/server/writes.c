@@ -17,8 +17,8 @@ content_of(const struct wire_content *wire)
     return content;
 }
 
-/* Adds the client's principal and the data of the audit record to the commands, if their log entry
- * needs them. */
+/* Returns a copy of the commands that includes the client's principal and the data of the audit
+ * record (access/guard.h). If the log entry needs neither, returns `commands` itself. */
 static const struct command *
 name_caller(struct node *node, struct request *request, const struct command *commands,
             uint32_t count)

@@ -8,8 +8,8 @@
 #include "common/right.h"
 #include "writes.h"
 
-/* Encodes a list for the log: each item after its size. The result for an empty list is not
- * BYTES_NONE, which stands for an omitted list. */
+/* Encodes a list for the log: each item is preceded by its size. The result for an empty list is
+ * not BYTES_NONE, which stands for an omitted list. */
 static struct bytes
 encode_list(struct arena *arena, const struct wire_texts *items)
 {

@@ -6,7 +6,7 @@
 #include "request.h"
 #include "wire/request.h"
 
-/* Proposes the change, or rejects it. Owns the request. */
+/* Proposes the change, or rejects it. Takes ownership of the request. */
 void access_write(struct node *node, struct request *request, const struct wire_request *wire);
 
 #endif

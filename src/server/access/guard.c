@@ -51,19 +51,20 @@ is_checked(struct node *node, enum right right)
 
 /* The reason for a rejection. */
 struct denial {
-    enum qo_error error; /* QO_OK: the request is allowed. */
+    enum qo_error error; /* QO_OK if the request is allowed. */
     const char *needs;
 };
 
-/* A consumer gets events of all machines, so a principal that is limited to some machines cannot
- * use it. */
+/* A consumer gets events of all machines, so a principal that is limited to some machines must not
+ * read a consumer's events. */
 static bool
 uses_all_machines(enum wire_method method)
 {
     return method == WIRE_CONSUMER_TAKE || method == WIRE_CONSUMER_PARKED;
 }
 
-/* `impersonates`: the request names an actor that is not the principal. */
+/* Checks whether the identity may call the method. `impersonates` means that the request names an
+ * `actor` other than the principal itself. */
 static struct denial
 check_identity(struct node *node, const struct identity *identity, enum wire_method method,
                bool impersonates)
@@ -152,7 +153,7 @@ guard_admits_take(struct node *node, struct request *request, const struct take 
     const struct command_result result = {
         .kind = COMMAND_TAKE, .failed = true, .outcomes_count = 1, .outcomes = &outcome};
     bool allowed =
-        principal == NULL || /* Without a principal, the log rejects the command. */
+        principal == NULL || /* The command is then rejected when it is executed. */
         take_allowed(store_registry(node->store), REGISTRY_PUBLISHED, principal, take, &outcome);
     principal_release(principal);
     if (!allowed) {

@@ -1,12 +1,13 @@
 /*
- * guard: decides whether a request is allowed, with the principals that this node knows. A
+ * guard: decides whether a request is allowed, based on the principals in this node's store. A
  * *principal* is a named client with its rights and tokens (store/principals.h). An *identity* is
  * the principal of a connection, with the credential that has proved it (identity.h).
  *
  * A leader knows every acknowledged change of a principal, so it rejects requests before they reach
- * the log. The log checks writes again (apply/access.c). Linearizable reads are checked once the
- * store has reached their read point. Local reads are checked with the principals that the
- * answering node knows, which may be old.
+ * the log. Writes are checked again when their entry is executed (apply/access.c). A linearizable
+ * read is checked once the store has reached its read point, the log index that the read must see.
+ * A local read is checked against the principals that the answering node knows, which may be
+ * outdated.
  *
  * Thread: loop.
  */
@@ -25,25 +26,27 @@ struct read_job;
 /* Returns the principal of the identity, or NULL if it is no longer valid. The caller releases it
  * with principal_release(). `identity` may be NULL. */
 const struct principal *guard_find_principal(struct node *node, const struct identity *identity);
-/* Returns whether the identity still belongs to a principal with this credential. */
+/* Returns whether the identity's principal still exists and, if the client has authenticated with a
+ * token, still has that token. */
 bool guard_is_valid(struct node *node, const struct identity *identity);
 /* Returns whether the identity may still have subscriptions. */
 bool guard_may_subscribe(struct node *node, const struct identity *identity);
 
 /* Returns true if the request is allowed. Otherwise answers and releases the request. */
 bool guard_admits(struct node *node, struct request *request, const struct wire_request *wire);
-/* The same for a read that can start: if it is linearizable, the store has reached its read point.
- * Limits the read to the machines of the principal. If the read is not allowed, also drops the job.
+/* Like guard_admits(), for a read that is ready to start. For a linearizable read, the store must
+ * have reached the read point. Also limits the read to the machines of the principal. If the read
+ * is not allowed, frees the job too.
  */
 bool guard_admits_read(struct node *node, struct read_job *job);
 
-/* The same for order.take, called before the worker waits for orders. The principal must also be
- * allowed to send the event with which the worker takes them. */
+/* Like guard_admits(), for order.take. Called before the worker waits for orders. The principal
+ * must also be allowed to send the event with which the worker takes them. */
 bool guard_admits_take(struct node *node, struct request *request, const struct take *take);
 
 /* Returns the `struct caller` that the log entry must have for a command of the request: the
- * principal, and the data of the audit record. NULL if the command needs neither. The result is in
- * `storage`. */
+ * principal, and the data of the audit record. Returns NULL if the command needs neither. The
+ * result is in `storage`. */
 const struct caller *guard_caller(struct node *node, struct request *request,
                                   const struct command *command, struct caller *storage);
 

@@ -21,14 +21,15 @@
 struct waiting_hello {
     struct waiting_hello *next;
     struct request *request;
-    struct wire_request wire; /* Without strings, except the client's name. */
+    struct wire_request wire; /* A copy of the request without its strings; see `client`. */
     struct sha256 token;
     int64_t until_us;
     char client[QO_NAME_MAX + 1];
 };
 
 static struct waiting_hello *waiting;
-static int64_t on_since_us; /* When this node noticed that access control is on; 0: it is off. */
+/* When this node noticed that access control is on; 0 while it is off. */
+static int64_t on_since_us;
 
 /* -- Tokens ------------------------------------------------------------------------------------ */
 
@@ -148,9 +149,9 @@ offer_token(struct node *node, struct session_ref session, const struct sha256 *
     session_offer_token(node, session, &offered);
 }
 
-/* Answers a hello whose token cannot identify the client: it has no token, or the cluster's level
- * is too low, or this node has not executed the upgrade yet. The client's certificate may still
- * identify it. */
+/* Answers a hello without checking a token. Either the hello has no token, or the cluster level
+ * that this node has seen is too low for access control. The client's certificate may still
+ * identify the client. A token is stored for later, when the level may have risen. */
 static void
 answer_without_token(struct node *node, struct request *request, const struct wire_request *wire)
 {

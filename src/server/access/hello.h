@@ -3,12 +3,12 @@
  * client with its rights (store/principals.h).
  *
  * A client may send a token before this node has executed the entry that adds the token. So an
- * unknown token is looked up again for QO_TOKEN_WAIT_MS before it counts as wrong. Until the
- * answer, the node does not read further requests of the connection, since they depend on the
- * principal. While access control is off, an unknown token is accepted, but the connection has no
- * principal. If the token is added later, the connection gets the principal with its next request,
- * even if the `hello` was rejected. This is necessary because clients send their token only once,
- * and may have been started before it was added.
+ * unknown token is looked up again for QO_TOKEN_WAIT_MS before it counts as wrong. Until it has
+ * answered the `hello`, the node does not read further requests of the connection, since they
+ * depend on the principal. While access control is off, an unknown token is accepted, but the
+ * connection has no principal. If the token is added later, the connection gets the principal with
+ * its next request, even if the `hello` was rejected. This is necessary because clients send their
+ * token only once, and may have been started before it was added.
  *
  * Limits: QO_WRONG_TOKENS_MAX wrong tokens for each connection, QO_ROOT_TOKEN_S for the age of a
  * root token, QO_STRANGER_MS for a connection without a principal. Thread: loop.
@@ -27,16 +27,17 @@ struct offered_token;
 
 /* Answers hello and releases the request, now or later. */
 void hello_answer(struct node *node, struct request *request, const struct wire_request *wire);
-/* Returns the identity of the principal that has the token. If there is none, returns that of the
- * principal called `name`, the common name of the client's certificate. NULL: neither exists. */
+/* Returns the identity of the principal that has the token. If no principal has it, returns the
+ * identity of the principal called `name`, which is the common name in the client's certificate.
+ * Returns NULL if neither exists. */
 struct identity *hello_identify(struct node *node, const char *name, struct offered_token *token);
 /* Returns whether the token belongs to a principal or proves that the client is `root`. */
 bool hello_knows_bearer(struct node *node, struct bytes token);
-/* Ends the process if access control is on but this node has no secret. Without one, it could not
- * check the tokens of root. */
+/* Ends the process if access control is on but this node has no secret. The tokens of `root` are
+ * made with the cluster's secret, so the node could not check them. */
 void hello_check_secret(const struct node *node);
-/* Called on every tick: looks up unknown tokens again, and closes connections whose principal may
- * not use them any more. */
+/* Called on every tick: looks up unknown tokens again, and closes connections that are no longer
+ * allowed, for example because their token was revoked. */
 void hello_tick(struct node *node, int64_t now_us);
 
 #endif

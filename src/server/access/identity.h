@@ -26,8 +26,8 @@ struct identity {
 };
 
 /* The token of a `hello` that this node could not accept yet, because it had not executed a
- * necessary entry: the one that adds the token, or the one that raises the cluster's level to 5,
- * which has access control. */
+ * necessary log entry. That entry either adds the token, or raises the cluster's level to 5, the
+ * first level with access control. */
 struct offered_token {
     bool exists;
     bool is_root; /* The client has proved that it knows the cluster's secret. */

@@ -60,8 +60,8 @@ records_note_target(struct request *request, const struct wire_request *wire)
     }
 }
 
-/* Appends the id in the response to the target: for member.join the new member, for leader.transfer
- * the new leader. */
+/* Appends the member id from the response to request->target. This is the id of the new member for
+ * member.join, and of the new leader for leader.transfer.transfer the new leader. */
 static void
 note_returned_id(struct request *request, struct bytes response)
 {

@@ -1,12 +1,13 @@
 /*
  * records: audit records of requests that are not commands of the log, such as member.change.
  *
- * The table in wire/methods.h defines which methods leave a record when they succeed. If the
- * request had no command that wrote the record, its response waits here until the leader has
- * written one. If another member leads, this node sends it the record.
+ * The table in wire/methods.h defines which methods leave a record when they succeed. Many commands
+ * write their record when they are executed. For all other requests, the response waits in this
+ * module until the leader has written the record in a separate log entry. If another member leads,
+ * this node sends the record to that member.
  *
- * Limit: QO_RECORD_MS for each record. If there is no leader for so long, the response is sent
- * without a record. Thread: loop.
+ * Limit: a response waits at most QO_RECORD_MS. If no leader has written the record by then, the
+ * response is sent without a record. Thread: loop.
  */
 #ifndef SERVER_ACCESS_RECORDS_H
 #define SERVER_ACCESS_RECORDS_H
@@ -19,15 +20,16 @@
 
 struct pending_record;
 
-/* Stores the object of the request, such as an order or a member, for its record. */
+/* Stores the name of the object on which the request acts, such as an order or a member, for the
+ * request's record. */
 void records_note_target(struct request *request, const struct wire_request *wire);
 
 /* Returns whether the request has succeeded and needs a record before it is answered. */
 bool records_are_due(const struct node *node, const struct request *request);
-/* Keeps the response of such a request until its record is written. Returns false if the node is
- * overloaded. */
+/* Keeps the response of a request that needs a record, until the record is written. Returns false
+ * if the node is overloaded. */
 bool records_take(struct node *node, struct request *request, struct bytes response);
-/* The record was written: sends the response. */
+/* Sends the response. Called once the record has been written. */
 void records_written(struct node *node, struct request *request);
 /* Handles the answer of the leader to which the record was sent. It may be an error. */
 void records_relayed(struct node *node, struct request *request, struct bytes answer);

@@ -123,7 +123,8 @@ begin_backup(struct backups *backups, struct request *request, const struct wire
         request_refuse(backups->node, request, &failure);
         return;
     }
-    /* Ends an earlier request: clients repeat it after a timeout, or on a new connection. */
+    /* An earlier backup.begin may still be pending, because clients repeat the request after a
+     * timeout or on a new connection. The new request replaces it. */
     refuse_begin(backups);
     backups->begin = request;
     backups->session = request->session;
@@ -214,8 +215,8 @@ end_backup(struct backups *backups, struct request *request, const struct wire_r
 
 /* -- backup.log -------------------------------------------------------------------------------- */
 
-/* Appends entries from `index` on, without the first `offset` bytes, until PIECE_BYTES are full or
- * the log ends. Returns false if the log begins after `index`. */
+/* Appends log entries, starting `offset` bytes into the entry at `index`, until `out` has
+ * PIECE_BYTES or the log ends. Returns false if the log begins after `index`. */
 static bool
 put_entries(const struct consensus *consensus, uint64_t index, uint64_t offset, struct buf *out)
 {
@@ -236,7 +237,8 @@ put_entries(const struct consensus *consensus, uint64_t index, uint64_t offset, 
     return next > index || index > consensus_delivered(consensus);
 }
 
-/* Only a node that knows a leader answers: any other may be far behind the cluster for a long time.
+/* Handles backup.log. A node that knows no leader rejects the request, because it may stay far
+ * behind the cluster for a long time.
  */
 static void
 read_log(struct backups *backups, struct request *request, const struct wire_request *wire)
@@ -299,7 +301,8 @@ backups_tick(struct backups *backups)
         return;
     }
     if (!request_awaited(backups->node, backups->begin)) {
-        /* A checkpoint that is being made stays: the client may ask for the same backup again. */
+        /* A checkpoint that is being created is kept, because the client may ask for the same
+         * backup again. */
         refuse_begin(backups);
     } else if (!outgoing_is_used(outgoing) && backups->node->view->index >= backups->least) {
         outgoing_request(outgoing);

@@ -2,9 +2,9 @@
  * backups: the node's side of `quorderctl backup`.
  *
  * `backup.begin` makes a checkpoint, `backup.read` returns pieces of its files, and `backup.end`
- * removes it (rebuild/outgoing.h). Only one client at a time can create a backup. By default, it
- * gets at most one piece every PIECE_MS (backups.c), so that the disk also serves the node's own
- * work. `backup.log` returns the log entries that follow a backup.
+ * removes it (rebuild/outgoing.h). Only one client at a time can create a backup. By default, the
+ * client gets at most one piece every PIECE_MS (backups.c), so that the backup leaves disk
+ * bandwidth for the node's own work. `backup.log` returns the log entries that follow a backup.
  *
  * Thread: loop.
  */

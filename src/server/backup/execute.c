@@ -13,11 +13,12 @@
 #include "common/assert.h"
 
 /* If the requested event may be among the next NEAR_EVENTS events, an entry is executed command by
- * command. No entry has so many events. */
+ * command. No entry has this many events, so an entry that is executed as a whole cannot pass the
+ * requested event. */
 enum { NEAR_EVENTS = 100000 };
 
 /* In --until, a number below this one is an event. Any other number is a time in microseconds since
- * 1970; this one is in 1973. */
+ * 1970; as a time, TIMES_BEGIN is in 1973. */
 #define TIMES_BEGIN UINT64_C(100000000000000)
 
 bool
@@ -151,8 +152,8 @@ check_reached(const struct execution *execution, const struct series *series, ch
     return false;
 }
 
-/* Appends the --until with which everything before the damage or the gap in the log can be
- * restored. */
+/* Adds a hint to the error message: the value of --until that restores everything before the damage
+ * or the gap in the log. */
 static void
 append_last_event(const struct execution *execution, char *why_out)
 {

@@ -1,5 +1,6 @@
 /*
- * execute: executes the log after a restored state, up to an event, a log entry or a time.
+ * execute: during a restore, executes the log entries that follow the backup's state, up to an
+ * event, a log entry or a time.
  *
  * Entries are executed as they were the first time. Near the requested event, each command of an
  * entry is executed on its own, so that the restored state can end between two commands. This is
@@ -12,7 +13,7 @@
 #include "backup/series.h"
 #include "store/store.h"
 
-/* The last event, log entry or time to restore. Zeros: everything. */
+/* The last event, log entry or time to restore. If all fields are 0, everything is restored. */
 struct restore_until {
     uint64_t seq, index;
     int64_t time;
@@ -23,8 +24,8 @@ struct restore_until {
  * event. Returns false if the text is invalid. */
 bool restore_until_read(const char *text, struct restore_until *until_out);
 
-/* Executes the entries of the series that follow the state of `store`. On failure returns false and
- * writes a sentence to `why_out` (ARCHIVE_WHY_MAX bytes). */
+/* Executes the entries of the backup directory (backup/series.h) that follow the state of `store`.
+ * On failure returns false and writes the reason to `why_out` (ARCHIVE_WHY_MAX bytes). */
 bool execute_log(struct store *store, const struct series *series, struct restore_until until,
                  char *why_out);
 

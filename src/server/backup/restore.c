@@ -18,16 +18,18 @@
 struct restore {
     const struct restore_options *options;
     struct restore_until until;
-    /* The backup is a directory. It may get more entries while members are restored from it. */
+    /* The backup is a directory. `quorderctl backup follow` may add log entries to it while members
+     * are restored from it. */
     bool is_directory;
-    bool continues; /* `until` is the last entry of members restored before (together.h). */
-    struct consensus_identity identity; /* Of the new member. */
+    /* `until` was set to the last entry of the members that were restored earlier (together.h). */
+    bool continues;
+    struct consensus_identity identity; /* The identity of the new member. */
     struct series series;               /* Zeros if the backup is a single archive. */
     /* The archive with the state on which the log is executed. Its manifest describes the state. */
     char archive[SERIES_PATH_MAX];
     struct manifest manifest;
     char store[QO_PATH_MAX + 16];       /* The new store. */
-    char database[QO_PATH_MAX + 32];    /* Its files. */
+    char database[QO_PATH_MAX + 32];    /* The directory with the store's database files. */
     char name[STORE_FILE_NAME_MAX + 1]; /* The file that is being written. */
     uint64_t offset;
     struct applied_point point; /* The restored state. */
@@ -131,8 +133,9 @@ restore_state(struct restore *restore)
 
 /* -- The member -------------------------------------------------------------------------------- */
 
-/* Returns a value that depends on the restored state. Only members with the same value can connect
- * to each other. */
+/* Returns the origin of the new cluster (see consensus_origin()), a hash that includes the restored
+ * state. Only members with the same origin can connect to each other, so members with different
+ * states never form a cluster. */
 static uint64_t
 origin_of(const struct restore *restore)
 {
@@ -282,7 +285,7 @@ print_newer_entries(const struct restore *restore)
     char why[ARCHIVE_WHY_MAX];
     uint64_t last = 0;
     const struct applied_point *point = &restore->point;
-    /* Damage after the restored state does not concern this member. */
+    /* Errors are ignored: damage in later entries does not affect the restored member. */
     (void)series_walk(&restore->series, point->epoch, point->index + 1, note_command, &last, why);
     if (last > point->index) {
         (void)printf("The backup has newer entries, up to @%" PRIu64

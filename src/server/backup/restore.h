@@ -12,12 +12,13 @@ struct restore_options {
     struct restore_until until;
     bool drop_tokens;      /* Removes the tokens of all principals. */
     const char *directory; /* The new node directory. */
-    /* As for consensus_init_directory(), but an empty `cluster_id` stands for the backup's, and
-     * `shards` must be 0 or the backup's number. */
+    /* The identity of the new member, as consensus_init_directory() expects it. An empty
+     * `cluster_id` selects the backup's cluster id. `shards` must be 0 or equal to the backup's
+     * number of shards. */
     struct consensus_identity identity;
 };
 
-/* Restores the member and prints a summary. On failure returns false, writes a sentence to
+/* Restores the member and prints a summary. On failure returns false, writes the reason to
  * `why_out` (RESTORE_WHY_MAX bytes), and leaves no files. */
 #define RESTORE_WHY_MAX 1024u
 bool restore_member(const struct restore_options *options, char *why_out);

@@ -1,7 +1,7 @@
 /*
- * together: gives all members that are restored from one directory the same state, although `backup
- * follow` may extend the directory meanwhile. Members with different states would reject each
- * other.
+ * together: gives all members that are restored from one directory the same state, although
+ * `quorderctl backup follow` may add log entries to the directory between the restores. Members
+ * with different states would reject each other.
  *
  * The first restore records its last log entry in a hidden file of the directory, and the restores
  * of the other members stop at this entry. The record is for one cluster id and one list of

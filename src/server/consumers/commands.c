@@ -64,7 +64,8 @@ encode_filters(struct node *node, const struct wire_request *wire)
     return arena_copy(&node->arena, buf_bytes(&node->scratch));
 }
 
-/* Sets the default delays before each retry. A receiver of webhooks may need days to recover. */
+/* Sets the default delays before each retry. A consumer with a `url` gets longer delays, because a
+ * receiver of webhooks may need days to recover. */
 static void
 set_default_delays(struct consumer_definition *definition)
 {

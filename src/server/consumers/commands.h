@@ -10,14 +10,14 @@
 #include "node.h"
 #include "request.h"
 
-/* Proposes commands of a consumer. `wire` is the client's request: its trace is added to all
- * commands, and the operations of consumer.done to the first one. It is NULL for consumer.take,
- * whose commands have neither. */
+/* Proposes commands that change a consumer. `wire` is the client's request. Its `trace` is added to
+ * all commands. If it is a consumer.done with operations on orders, these are added to the first
+ * command. `wire` is NULL for consumer.take, whose commands have neither a trace nor operations. */
 void consumer_write(struct node *node, struct request *request,
                     const struct consumer_command *commands, uint32_t count,
                     const struct wire_request *wire);
 
-/* Handles a request on a leader. Owns it. */
+/* Handles a request on a leader. Takes ownership of the request. */
 void consumer_command(struct node *node, struct request *request, const struct wire_request *wire);
 /* Answers with the result of the executed command. */
 void consumer_answer(struct node *node, struct request *request,

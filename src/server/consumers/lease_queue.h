@@ -1,6 +1,7 @@
 /*
- * lease_queue: requests of workers (consumer.take) for a lease, by consumer. A lease gives a worker
- * events of one shard, which is a fixed part of all orders, for some time (store/consumer.h).
+ * lease_queue: queues the consumer.take requests with which workers ask for a lease. Each consumer
+ * has its own queue. A lease gives one worker the events of one shard for a limited time. A shard
+ * is a fixed subset of all orders (store/consumer.h).
  *
  * On the leader, a reader thread chooses events for one request of a consumer at a time, so that
  * two workers do not get the same shard. Requests for which there are no events wait.
@@ -36,13 +37,13 @@ struct leasing {
     char request_id[QO_REQUEST_ID_MAX + 1], actor[QO_ACTOR_MAX + 1];
     uint32_t limit;
     int64_t until_us; /* When the worker stops waiting. */
-    bool choosing;    /* A reader looks for events. */
+    bool choosing;    /* A reader thread is choosing events for this request. */
     bool reserves;    /* `shard` is in queue->reserved. */
     bool leases;      /* The first proposed command leases `shard` (consumers/choose.h). */
     uint8_t shard;
-    struct buf events; /* Of the proposed lease, encoded one after the other. */
+    struct buf events; /* The events of the proposed lease, encoded one after the other. */
     uint32_t events_count;
-    /* The rest is set while this struct is in a list, and NULL otherwise. */
+    /* The following fields are set while this struct is in a list, and are NULL otherwise. */
     struct leasing_list *list;
     struct request *request;
     struct leasing *next, *previous;
@@ -56,11 +57,11 @@ struct lease_queue {
     struct leasing_list arrived; /* On the leader: requests that need a lease. */
     struct leasing_list waiting; /* Requests that wait for events. */
     bool choosing;               /* A reader looks for events for a request of `arrived`. */
-    bool looking;                /* A reader looks whether there are events for `waiting`. */
+    bool looking;                /* A reader checks whether there are events for `waiting`. */
     struct shard_set reserved;   /* Shards that a request of this queue is about to lease. */
     uint64_t seen_index;         /* The log index at the last search that found nothing. */
-    /* If no log entry follows the last search, the next one starts at this time, because the retry
-     * of a failed event may be due then. 0: none. */
+    /* The time at which the next search starts even if no new log entry was executed, because the
+     * retry of a failed event may be due then. 0 if no such search is planned. */
     int64_t due_us;
     int64_t look_us; /* No search for `waiting` before this time. */
     struct lease_queue *next, *previous;
@@ -72,7 +73,7 @@ struct lease_queues {
 
 struct leasing *leasing_new(struct lease_queues *queues, struct bytes name);
 void leasing_free(struct leasing *leasing);
-/* Frees a queue that is not used any more. */
+/* Frees the queue if no request and no reader thread uses it any more. */
 void lease_queue_release(struct lease_queue *queue);
 
 void leasing_join(struct leasing *leasing, struct leasing_list *list, struct request *request);

@@ -135,8 +135,8 @@ new_choosing(struct node *node, struct read_job *job, const struct lease_queue *
     return choosing;
 }
 
-/* Lets the request wait for events. Returns false if its time to wait is over, or if it does not
- * wait on this node. */
+/* Lets the request wait for events. Returns false if its waiting time is over. Also returns false
+ * for a forwarded request, which waits on the worker's node instead. */
 static bool
 wait_for_events(struct node *node, struct request *request)
 {
@@ -367,8 +367,9 @@ leases_progress(struct node *node)
     struct lease_queue *next;
     for (struct lease_queue *queue = node->leases->queues.first; queue != NULL; queue = next) {
         int64_t now_us = node_now_us(node);
-        /* Commands of workers and operators also make events due. So this compares log entries, not
-         * events. */
+        /* Not only new events give a worker something to do. Commands of workers and operators,
+         * such as consumer.retry, can also make events available. So this checks for new log
+         * entries instead of new events. */
         bool news = node->view->index > queue->seen_index ||
                     (queue->due_us != 0 && now_us >= queue->due_us);
         next = queue->next;

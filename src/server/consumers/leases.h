@@ -1,9 +1,10 @@
 /*
  * leases: handles consumer.take, with which a worker leases the next events of a consumer.
  *
- * On a leader, a reader thread chooses events of one shard, which is a fixed part of all orders, on
- * a snapshot (consumers/choose.h). The loop then proposes their lease. If the log rejects the lease
- * because the shard has changed since the snapshot, the reader thread chooses again.
+ * On the leader, a reader thread chooses events from a snapshot of the store (consumers/choose.h).
+ * All of them belong to one shard, a fixed subset of all orders. The loop then proposes a command
+ * that leases these events. If the command is rejected because the shard has changed since the
+ * snapshot, the reader thread chooses again.
  *
  * A request that waits for events stays on the node to which the worker is connected. So this node
  * notices when the worker disconnects, and an election does not end the wait. The node looks for
@@ -21,28 +22,31 @@
 struct leases;
 
 /* `ask_leader` handles a request as if it had just arrived: if this node does not lead, it forwards
- * the request to the leader. It owns `request` and borrows `message`, the client's message. */
+ * the request to the leader. It takes ownership of `request` and borrows `message`, the client's
+ * message. */
 struct leases *leases_open(void (*ask_leader)(struct node *node, struct request *request,
                                               struct bytes message));
 
 /* Called for a new request, before it is handled here or forwarded to the leader. */
 void leases_prepare(struct node *node, struct request *request, struct bytes message,
                     const struct wire_request *wire);
-/* Handles consumer.take on a leader. Owns the request. */
+/* Handles consumer.take on a leader. Takes ownership of the request. */
 void leases_take(struct node *node, struct request *request);
 
-/* Called with the result of the log. */
+/* Called with the result of a consumer.take's first command, once its entry was executed. Answers
+ * the request, or queues it again if it has got no lease. */
 void leases_decided(struct node *node, struct request *request,
                     const struct command_result *result);
-/* Called with the leader's response. Returns true if it has no events and the worker continues to
- * wait. In this case, the caller must neither answer nor use `request`, which may be released. */
+/* Called with the leader's response. Returns true if the response has no events and the worker
+ * continues to wait. In this case, the caller must neither answer nor use `request`, which may be
+ * released. */
 bool leases_wait_after_response(struct node *node, struct request *request, struct bytes response);
 
 /* Returns whether this node has requests of consumer.take that are not answered yet. */
 bool leases_wait(const struct node *node);
 /* Called at the end of each loop iteration, before entries are proposed. */
 void leases_progress(struct node *node);
-/* Answers the requests whose time is over. Called on every tick. */
+/* Answers the requests that have waited for their whole `wait_ms`. Called on every tick. */
 void leases_expire(struct node *node, int64_t now_us);
 
 #endif

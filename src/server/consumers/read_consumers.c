@@ -12,7 +12,8 @@ filter_of(const struct consumer_names *names)
     return (struct wire_filter){names->present, {names->names, names->count}};
 }
 
-/* Lists the leases, including expired ones whose shard no other worker has got yet. */
+/* Lists the leases, including expired ones whose shard has not been leased to another worker
+ * yet. */
 static void
 add_leases(const struct consumer_state *state, struct wire_consumer *consumer)
 {
@@ -106,8 +107,8 @@ read_consumers(struct reading *reading)
 
 /* -- consumer.parked --------------------------------------------------------------------------- */
 
-/* Appends a failed event. If the request is only for dead letters, which are not retried, skips the
- * others. Returns false if the message is full. */
+/* Appends a failed event. If the request asks only for dead letters (failed events that will not be
+ * retried), skips an event that will be retried. Returns false if the message is full. */
 static bool
 append_parked(struct reading *reading, uint64_t seq, struct bytes value, struct wire_list *list)
 {

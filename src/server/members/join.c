@@ -31,8 +31,8 @@ describe_failure(const struct qo_result *result, const char *from, char *why_out
     return true;
 }
 
-/* Reads the cluster's id, shards and members into `identity`. `deadline_ms`: 0 for the client's
- * default. */
+/* Reads the cluster's id, shards and members into `identity`. A `deadline_ms` of 0 selects the
+ * client's default. */
 static bool
 read_members(struct qo_client *client, const char *from, uint32_t deadline_ms,
              struct consensus_identity *identity, char *why_out)
@@ -55,8 +55,8 @@ read_members(struct qo_client *client, const char *from, uint32_t deadline_ms,
     return !failed;
 }
 
-/* Reads the members. If the first try fails, prints the reason before it waits longer: the address
- * may be wrong. */
+/* Reads the cluster's members. If a short first attempt fails, prints the reason before it tries
+ * again for longer, so that the operator soon notices a wrong address. */
 static bool
 find_cluster(struct qo_client *client, const char *from, struct consensus_identity *identity,
              char *why_out)
@@ -145,7 +145,7 @@ remove_new_member(struct qo_client *client, uint32_t id)
 }
 
 /* Adds this member to the list of members. If an earlier attempt to join has left a member at the
- * same address, this one replaces it. */
+ * same address, the new member replaces the old one in the list. */
 static void
 add_own_member(struct consensus_identity *identity, const char *address)
 {

@@ -1,5 +1,6 @@
 /*
- * join: `quorderd join`: asks a cluster to add a new member, and makes its node directory.
+ * join: implements `quorderd join`, which asks a cluster to add a new member and creates the
+ * member's node directory.
  *
  * Thread: main, before a node runs.
  */
@@ -23,8 +24,8 @@ struct join_options {
  */
 bool join_cluster(const struct join_options *options, char *why_out);
 
-/* Returns false if a different cluster than `cluster_id` answers at `from`; its id is in
- * `other_out` (QO_CLUSTER_ID_MAX + 1 bytes). */
+/* Returns false if a cluster other than `cluster_id` answers at `from`. The id of that cluster is
+ * then in `other_out` (QO_CLUSTER_ID_MAX + 1 bytes). */
 bool join_finds_cluster(const char *from, const char *cluster_id, char *other_out);
 
 #endif

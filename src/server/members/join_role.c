@@ -31,7 +31,8 @@ join_role_write(const char *directory, enum join_role role)
     written = file != NULL && fclose(file) == 0 && written;
     if (!written) {
         int reason = errno;
-        /* This may fail: an empty file means the same as a missing one. */
+        /* A failure of unlink() is harmless, because an empty file means the same as a missing
+         * one. */
         (void)unlink(path);
         errno = reason;
     }

@@ -1,10 +1,10 @@
 /*
- * join_role: the role that a member still has to get after it joined, in the file `joins` of its
- * node directory.
+ * join_role: stores the role that a new member should get once it has joined the cluster. The role
+ * is kept in the file `joins` of the node directory.
  *
  * `quorderd join` writes the file. Once the member has its role, the file contains `done`. So if
- * operators change the role later, the member does not ask for the first one again. Without a file,
- * the role is voter.
+ * operators change the role later, the member does not ask for its original role again. Without a
+ * file, the role is voter.
  *
  * Thread: any; blocks on disk.
  */

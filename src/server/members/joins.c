@@ -38,8 +38,8 @@ is_proof_valid(const struct node *node, const struct wire_request *wire)
     return bytes_equal(wire->proof, bytes_text(proof));
 }
 
-/* Returns the reason why the node may not join, or NULL if it may. `room` has QO_ERROR_MESSAGE_MAX
- * + 1 bytes for a reason that has to be composed. */
+/* Returns the reason why the node may not join, or NULL if it may. If the reason has to be
+ * formatted, it is written to `room` (QO_ERROR_MESSAGE_MAX + 1 bytes). */
 static const char *
 find_join_fault(const struct node *node, const struct wire_request *wire, const char *address,
                 char *room)
@@ -58,7 +58,8 @@ find_join_fault(const struct node *node, const struct wire_request *wire, const 
     return consensus_address_valid(address) ? NULL : "`address` must be host:port.";
 }
 
-/* Marks a result that may be ignored: a step that could not begin is tried again at the next tick.
+/* Does nothing. It shows that a result is ignored on purpose: a step that could not begin is tried
+ * again at the next tick.
  */
 static void
 retry_if_false(bool begun)
@@ -92,10 +93,10 @@ answer_join(struct joins *joins, uint32_t id)
     joins->request = NULL;
 }
 
-/* Does the next step of the current member.join. If a spare (joins.h) already has the address, it
- * is left from an earlier `quorderd join`: the answer did not arrive there, or the new node's
- * directory was not made or was deleted. The spare has never had a vote, so it is removed first.
- * Its id is not used again. */
+/* Does the next step of the current member.join. A spare (a member without a vote or entries, see
+ * joins.h) may already have the address. It is left over from an earlier `quorderd join` that did
+ * not receive its answer, or whose node directory was never created or was deleted. Such a spare
+ * has never had a vote, so it can safely be removed first. Its id is not used again. */
 static void
 continue_join(struct joins *joins)
 {
@@ -162,8 +163,9 @@ joins_add_member(struct node *node, struct request *request, const struct wire_r
 
 /* -- The role of a new member ------------------------------------------------------------------ */
 
-/* On the leader: a member that has fetched its state asks for a role. Changes the member's role by
- * one step (joins.h). The member asks again until it has the role. */
+/* On the leader, handles the message with which a new member asks for its role. Raises the role by
+ * one step: from spare to standby, or from standby to voter (joins.h). The member asks again until
+ * it has the role. */
 void
 joins_parcel(struct node *node, uint32_t from, struct bytes body)
 {
@@ -184,7 +186,7 @@ joins_parcel(struct node *node, uint32_t from, struct bytes body)
     }
 }
 
-/* On the new member: asks the leader for the role, or notes that this member has it. */
+/* On the new member: asks the leader for the role, or records that this member has got the role. */
 static void
 request_role(struct joins *joins)
 {
@@ -201,7 +203,7 @@ request_role(struct joins *joins)
     if (role == CONSENSUS_VOTER ||
         (role == CONSENSUS_STANDBY && joins->role_wanted == JOIN_ROLE_STANDBY)) {
         joins->role_wanted = JOIN_ROLE_REACHED;
-        /* If this fails, the next start finds out again that there is nothing to do. */
+        /* A failure is harmless: after a restart, the member sees again that it has its role. */
         (void)join_role_write(node->options.directory, JOIN_ROLE_REACHED);
         log_line(LOG_INFO, "joined", "role=%s", role == CONSENSUS_VOTER ? "voter" : "standby");
         return;

@@ -3,9 +3,10 @@
  *
  *   1. `quorderd join` sends member.join (join.h). The leader adds the member as a spare, which has
  *      no vote and receives no entries.
- *   2. The member fetches a state (rebuild/rebuild.h) and starts with it.
+ *   2. The member copies the state of another member (rebuild/rebuild.h) and restarts with it.
  *   3. The member sends PARCEL_JOIN with the role that it should get (join_role.h, one byte) until
- *      it has that role. The leader makes it a standby first, then a voter.
+ *      it has that role. The leader makes it a standby first, which replicates without a vote.
+ *      Then, if requested, the leader makes it a voter.
  *
  * Thread: loop.
  */

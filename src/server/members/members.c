@@ -53,9 +53,10 @@ struct members {
     struct goal goal;
     struct request *askers[QO_MEMBERS_ASKERS_MAX]; /* The requests that wait for the goal. */
     uint32_t askers_count;
-    int64_t goal_until_us;              /* When the goal is dropped; 0: no change is in progress. */
+    /* When the goal is dropped; 0 if no change is in progress. */
+    int64_t goal_until_us;
     bool changed;                       /* A step has changed something. */
-    bool stepping;                      /* Consensus has a step in progress. */
+    bool stepping;                      /* A configuration change is in progress in Raft. */
     char why[QO_ERROR_MESSAGE_MAX + 1]; /* The reason of PROGRESS_REJECTED. */
     int64_t next_us;                    /* The time of the next step. */
     /* The member whose rebuild was started last. Until `rebuilt_until_us`, this node assumes that
@@ -123,8 +124,9 @@ can_vote_now(struct members *members, const struct consensus_member_status *memb
 }
 
 /*
- * Returns whether the other voters can elect a leader without member `id`. `stays`: the member
- * keeps its vote but abstains, so it still counts for the majority.
+ * Returns whether the other voters can elect a leader without member `id`. `stays` means that the
+ * member remains a voter but abstains, so it still counts towards the number of voters. If the
+ * result is false, `members->why` has the reason.
  */
 static bool
 has_majority_without(struct members *members, const struct consensus_status *status, uint32_t id,
@@ -167,8 +169,8 @@ on_step_done(void *context, enum qo_error status)
     members->changed = members->changed || status == QO_OK;
 }
 
-/* Translates the result of a call to consensus: the step has begun, is tried again later, or is
- * impossible. */
+/* Translates the result of starting a configuration change. Returns PROGRESS_WAITS if the step has
+ * begun or will be tried again later, and PROGRESS_REJECTED if it is impossible. */
 static enum progress
 step_begun(struct members *members, enum qo_error error)
 {
@@ -190,8 +192,8 @@ ignore_transfer_result(void *context, uint32_t leader_id, const char *why)
     (void)why;
 }
 
-/* If member `id` is this node, which leads, transfers leadership and returns true: the next leader
- * does the step. */
+/* If member `id` is this node (the leader), starts to transfer leadership, so that the next leader
+ * does the step. Returns true if a transfer is in progress. */
 static bool
 transfers_leadership(struct members *members, uint32_t id)
 {
@@ -293,7 +295,8 @@ replace_member(struct members *members, const struct consensus_status *status)
         return reject_change(members, "%s is the address of member %u itself.",
                              members->goal.address, successor->id);
     }
-    /* Ids increase, so the successor joined before the member that it would replace. */
+    /* Ids increase, so a lower id means that the member at this address joined before the member
+     * that it would replace. It cannot be the intended successor. */
     if (successor->id < members->goal.id) {
         return reject_change(members,
                              "%.100s is member %u, which is older: give the address where "
@@ -349,8 +352,9 @@ move_member(struct members *members, const struct consensus_status *status,
     return PROGRESS_WAITS;
 }
 
-/* A voter is only rebuilt if the others have a majority, because it abstains until the rebuild has
- * finished. `force` skips this check. */
+/* Tells a member to replace its state with a copy of another member's. A voter abstains from voting
+ * until its rebuild has finished, so it is rebuilt only if the other voters form a majority.
+ * `force` skips this check. */
 static enum progress
 rebuild_member(struct members *members, const struct consensus_status *status,
                const struct consensus_member_status *member)
@@ -496,8 +500,8 @@ members_reject_below_level(struct node *node, struct request *request)
 }
 
 /* Returns whether the pending change is dropped for the new `goal`. A change may wait forever for a
- * member that never starts. It must not block the removal of another member, nor another change of
- * the same member. */
+ * member that never starts. Such a change must not block the removal of another member, nor another
+ * change of the same member. */
 static bool
 gives_way(const struct goal *pending, const struct goal *goal)
 {
@@ -528,7 +532,8 @@ describe_client(struct node *node, const struct request *request)
     return described;
 }
 
-/* Returns the client that sent the request, here or to the member that has forwarded it. */
+/* Describes the client that sent the request, either directly to this node or to the member that
+ * has forwarded it. */
 static struct client_label
 find_client(struct node *node, const struct request *request, const struct wire_request *wire)
 {
@@ -538,7 +543,7 @@ find_client(struct node *node, const struct request *request, const struct wire_
     }
     if (wire->client.size > 0) {
         (void)snprintf(label.text, sizeof label.text, "%.*s", BYTES_FORMAT(wire->client));
-    } else { /* Below cluster level 5. */
+    } else { /* Below cluster level 5, members do not add the client to a forwarded request. */
         (void)snprintf(label.text, sizeof label.text, "a client of member %u",
                        request->core.origin.member);
     }

@@ -5,11 +5,12 @@
  * the members and does the next step. So a client may repeat its request, to this leader or the
  * next one, and the result is the same.
  *
- * One change is in progress at a time. It gives way to the removal of another member, and to
- * another change of the same member; other changes are rejected until it ends. It lasts as long as
- * a client waits for it, and for another QO_MEMBERS_KEEP_MS in which the client may repeat its
- * request. Up to QO_MEMBERS_ASKERS_MAX requests may wait for the same change; each of them is
- * answered. A node can join (joins.h) while a change is in progress.
+ * One change is in progress at a time. It is cancelled by a different change of the same member.
+ * Unless the pending change is a removal, it is also cancelled by the removal of another member.
+ * All other changes are rejected until it ends. A change lasts as long as a client waits for it,
+ * and for another QO_MEMBERS_KEEP_MS in which the client may repeat its request. Up to
+ * QO_MEMBERS_ASKERS_MAX requests may wait for the same change; each of them is answered. A node can
+ * join (joins.h) while a change is in progress.
  *
  * Thread: loop.
  */
@@ -45,12 +46,13 @@ const struct consensus_member_status *members_find(const struct consensus_status
 const struct consensus_member_status *members_find_at(const struct consensus_status *status,
                                                       const char *address);
 /* Returns whether the store has recorded that this id was used, so that no other member gets it. If
- * not, proposes a command that records it; call again later. Must be true before a member is
- * removed. */
+ * not, proposes a command that records it; call again later. A member may be removed only after
+ * this function has returned true for its id. */
 bool members_id_is_stored(struct node *node, uint32_t id);
-/* Returns false while the member abstains because of a rebuild. It must not get a vote then: to
- * stop abstaining, a voter needs the answers of a majority without itself. If two of four voters
- * abstained, neither would ever get them. */
+/* Returns false while the member abstains. A member that is being rebuilt abstains from voting
+ * until it has caught up (consensus/members/abstention.h). It must not become a voter during that
+ * time, because a voter can stop abstaining only when a majority, not counting itself, has answered
+ * it. If two of four voters abstained, neither would ever get these answers. */
 bool members_may_vote(struct node *node, uint32_t id);
 /* If the cluster's level is too low for changes of members, rejects the request and returns true.
  */

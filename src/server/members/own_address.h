@@ -4,7 +4,7 @@
  * `quorderctl member move` changes the address permanently. The new address is in an entry of the
  * log, which a node may not have executed yet when it starts to listen. So the node reads its
  * address from the file `members` in its directory. This file is written before any client learns
- * that the move was executed here.
+ * that this node has executed the move.
  *
  * Thread: loop.
  */

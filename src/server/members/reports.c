@@ -26,9 +26,9 @@ struct reports {
         uint32_t id;
         struct reports_view view;
     } views[QO_MEMBERS_MAX];
-    /* When each member gets its next report, in the sequence of consensus_status.members. */
+    /* When each member gets its next report, in the same order as consensus_status.members. */
     int64_t next_us[QO_MEMBERS_MAX];
-    int64_t next_progress_us; /* Next log line about a rebuild. */
+    int64_t next_progress_us; /* When the progress of a rebuild is logged next. */
     bool reported_abstaining;
 };
 
@@ -157,9 +157,10 @@ append_report(struct node *node, const struct consensus_status *status, struct b
     node->reports->reported_abstaining = own.abstains;
 }
 
-/* Sends a report to each member that is due, or to all. Without a link to the member, the report
- * stays due and is sent at the first tick with a link. Until then, the member shows the last report
- * that it has received, which may be from before a restart of this node. */
+/* Sends a report to each member whose report is due, or to every member if `all` is set. If a
+ * member is not connected, its report stays due and is sent at the first tick after it connects.
+ * Until then, that member shows the last report that it has received, which may be from before a
+ * restart of this node. */
 static void
 send_reports(struct node *node, int64_t now_us, bool all)
 {

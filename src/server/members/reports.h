@@ -3,8 +3,9 @@
  * member reports its own status; the leader also reports how it sees the other members.
  *
  * A member sends a message of the kind PARCEL_REPORT (consensus/parcels.h) to each other member
- * every QO_REPORT_MS, and at once when it begins to abstain. If a regular message is due while
- * there is no link, it is sent as soon as there is one. The format:
+ * every QO_REPORT_MS, and at once when it begins to abstain from voting
+ * (consensus/members/abstention.h). If a regular message is due while the other member is not
+ * connected, it is sent as soon as that member connects. The format:
  *
  *   version:bytes8 disk_free:le64 disk_reserve:le64 fetched:le64 fetching:le64 rate:le64
  *   count:u8, and for each member (0 unless the sender leads):
@@ -31,12 +32,13 @@ enum reports_state {
 
 /* The status that a member reports of itself. */
 struct report {
-    int64_t received_us; /* 0: never. */
+    int64_t received_us; /* 0 if no report was received. */
     char version[32];
     uint64_t disk_free, disk_reserve;
-    /* Progress of a rebuild, in bytes; `fetching` is the total, 0 if there is no rebuild. */
+    /* The progress of a rebuild: the bytes copied so far, the total bytes, and the bytes per
+     * second. `fetching` is 0 if no rebuild is in progress. */
     uint64_t fetched, fetching, fetch_rate;
-    bool abstains; /* It votes for no candidate now. */
+    bool abstains; /* The member votes for no candidate now. */
 };
 
 struct reports_view {
@@ -53,11 +55,12 @@ void reports_tick(struct node *node, int64_t now_us);
 
 /* Returns the id of the leader; 0 if none is known. */
 uint32_t reports_leader(struct node *node, const struct consensus_status *status);
-/* Returns the last report of a member, or the current status of this node. NULL if there is no
- * recent report. */
+/* Returns the last report of a member, or the current status of this node. Returns NULL if there is
+ * no recent report. */
 const struct report *reports_of(struct node *node, uint32_t id);
 /* Returns the state of a member. A node knows its own state. The state of another member is the one
- * that the leader sees: if this node does not lead, it is in the leader's last report. */
+ * that the leader sees. If this node does not lead, it takes that state from the leader's last
+ * report. */
 struct reports_view reports_view(struct node *node, const struct consensus_status *status,
                                  const struct consensus_member_status *member);
 

@@ -11,7 +11,7 @@
 static struct {
     struct node *node;
     struct request *request;
-    uint64_t to; /* The member that should lead; 0: any. */
+    uint64_t to; /* The member that should lead; 0 if any member will do. */
 } pending;
 
 static void
@@ -27,7 +27,7 @@ answer_transfer(struct node *node, struct request *request, uint32_t leader_id)
     request_release(node, request);
 }
 
-/* `why` continues a sentence whose subject is the member. */
+/* `why` is the part of the message after the colon, such as "it does not exist". */
 static void
 reject_transfer(struct node *node, struct request *request, uint64_t to, const char *why)
 {

@@ -7,7 +7,8 @@
 #include "node.h"
 #include "request.h"
 
-/* Owns the request, and answers it once another member leads or the transfer has failed. */
+/* Takes ownership of the request, and answers it once another member leads or the transfer has
+ * failed. */
 void transfer_lead(struct node *node, struct request *request, const struct wire_request *wire);
 
 #endif

@@ -111,7 +111,7 @@ static const struct option options[] = {
     {"look", no_argument, NULL, 'l'},
     {"until", required_argument, NULL, 'u'},
     {"drop-tokens", no_argument, NULL, 'k'},
-    /* Settings have the same names as in the file, with dashes. */
+    /* Settings have the same names as in the configuration file, with dashes for underscores. */
     {"data", required_argument, NULL, 'S'},
     {"listen", required_argument, NULL, 'S'},
     {"secret-file", required_argument, NULL, 'S'},

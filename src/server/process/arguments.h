@@ -1,7 +1,7 @@
 /*
  * arguments: the command line of `quorderd`.
  *
- * A mistake ends the process with EXIT_USAGE and a message on stderr.
+ * An invalid command line ends the process with EXIT_USAGE and a message on stderr.
  *
  * Thread: main, before anything runs.
  */
@@ -25,16 +25,18 @@ struct arguments {
     bool look;                  /* recover */
     struct restore_until until; /* restore */
     bool drop_tokens;           /* restore */
-    const char *setting;        /* The last setting other than --data, or NULL. */
+    /* The name of the last flag that gave a setting (config.h) other than --data, or NULL. Commands
+     * that accept no settings use it in their error message. */
+    const char *setting;
     struct consensus_identity identity;
 };
 
 void arguments_parse(struct arguments *arguments, int count, char **values);
-/* Applies one more setting, like --FLAG VALUE. */
+/* Applies a setting as if the command line contained --FLAG VALUE. */
 void arguments_set(struct config *config, const char *flag, const char *value);
 
 void arguments_print_help(void);
-/* Prints `message`, followed by `argument` if it is not NULL. */
+/* Prints `message`, followed by `argument` if it is not NULL, and exits with EXIT_USAGE. */
 _Noreturn void arguments_reject(const char *message, const char *argument);
 
 #endif

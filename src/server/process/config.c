@@ -20,7 +20,7 @@ struct number_setting {
     const char *name;
     uint64_t min, max;
     size_t offset;
-    size_t size; /* Of the field: 4 or 8. */
+    size_t size; /* The size of the field: 4 or 8 bytes. */
 };
 
 #define NUMBER(name, field, min, max)                                                              \
@@ -201,7 +201,7 @@ config_set(struct config *config, const char *name, const char *value, char *why
 
 enum { FILE_SIZE_MAX = 1024 * 1024 };
 
-/* A file while it is read. */
+/* A configuration file that is being read. */
 struct config_file {
     struct config *config;
     const char *path;

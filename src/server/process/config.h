@@ -11,12 +11,12 @@
  *   tls_required: false         true: refuses plain connections
  *   log_level: info             debug, info, warn, error
  *   disk_reserve: 1073741824    bytes; writes are rejected when less disk is free
- *   log_bytes: 268435456        log between two snapshots
+ *   log_bytes: 268435456        bytes of log between two snapshots
  *   cache_bytes: 2147483648     cache of recently used orders
  *   block_cache_bytes: 268435456  cache of the store's files
- *   memtable_bytes: 67108864    rows that are not in files yet
+ *   memtable_bytes: 67108864    memory for rows that are not in files yet
  *   compaction_bytes_per_s: 134217728  limit for writing the store's files
- *   transfer_bytes_per_s: 52428800     limit for backups and for fetching a state
+ *   transfer_bytes_per_s: 52428800     limit for backups and for copying another member's state
  *   heartbeat_ms: 50
  *   election_ms: 500
  *
@@ -37,7 +37,8 @@
 
 struct config {
     /* The strings `directory`, `listen` and those in `tls` point into the arrays below, or are
-     * NULL. After config_read_files(), `secret` and `old_secret` point into the secrets below. */
+     * NULL. After config_read_files(), `secret` and `old_secret` point into the fields of the same
+     * names below. */
     struct node_options node;
     enum log_level log_level;
     char data[CONFIG_TEXT_MAX], listen[CONFIG_TEXT_MAX], secret_path[CONFIG_TEXT_MAX],
@@ -66,8 +67,8 @@ bool config_read(struct config *config, const char *path, char *why_out);
 /* Checks that the settings are complete and fit together. */
 bool config_check(const struct config *config, char *why_out);
 
-/* Reads the files with secrets, and checks those for TLS. Call this after all flags are applied,
- * because a flag may name another file than the configuration file does. */
+/* Reads the files with secrets, and checks the certificate and key files. Call this after all flags
+ * are applied, because a flag may override a path from the configuration file. */
 bool config_read_files(struct config *config, char *why_out);
 
 #endif

@@ -10,8 +10,8 @@
 
 #include "common/limits.h"
 
-/* Reads the limit of a control group, version 2: a number or "max". Returns UINT64_MAX if there is
- * none. */
+/* Reads the memory limit from a cgroup v2 file, which contains a number or "max". Returns
+ * UINT64_MAX if there is no limit. */
 static uint64_t
 read_limit(const char *path)
 {
@@ -68,10 +68,10 @@ memory_default_cache(void)
     return share > QO_CACHE_BYTES_MIN ? share : QO_CACHE_BYTES_MIN;
 }
 
-/* By default, glibc gives nearly every thread an arena, whose free memory the others cannot use.
- * Caches and memtables are freed by other threads than those that fill them, so the process would
- * grow with every order that passes through them, although the number of allocated bytes stays the
- * same. */
+/* By default, glibc gives nearly every thread its own malloc arena, whose free memory other threads
+ * cannot use. Caches and memtables are filled by one thread and freed by another. With so many
+ * arenas, the process would keep growing as orders pass through the caches, although the number of
+ * allocated bytes stays the same. */
 void
 memory_share_arenas(void)
 {

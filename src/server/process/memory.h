@@ -12,7 +12,8 @@ uint64_t memory_limit(void);
 /* Returns the default of `cache_bytes`: an eighth of memory_limit(), but at least 256 MiB. */
 uint64_t memory_default_cache(void);
 
-/* Lets the threads of the process share the allocator's memory. Call this before they start. */
+/* Limits the number of malloc arenas, so that threads reuse memory that other threads have freed.
+ * Call this before any thread starts. */
 void memory_share_arenas(void);
 
 #endif

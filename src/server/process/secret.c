@@ -25,10 +25,11 @@ is_in_group(gid_t group)
     return found;
 }
 
-/* Returns the bits of the mode that the file must not have. Kubernetes (fsGroup) provides secrets
- * as files of root that the node reads through its group. Files of systemd (LoadCredential=) belong
- * to the group of root and have an access control list with the node's user. Because of that list,
- * their mode shows that the group can read. */
+/* Returns the permission bits that the file must not have. Its group may read it in two cases.
+ * Kubernetes (fsGroup) provides secrets as files owned by root, which the node reads as a member of
+ * the file's group. systemd (LoadCredential=) provides files that belong to root's group, with an
+ * access control list that lets the node's user read them. Because of that list, their mode appears
+ * to let the group read. */
 static mode_t
 forbidden_mode(const struct stat *found)
 {
@@ -37,8 +38,8 @@ forbidden_mode(const struct stat *found)
     return (is_provided ? S_IWGRP | S_IXGRP : S_IRWXG) | S_IRWXO;
 }
 
-/* Returns the reason why the file must not be used, or NULL. `text` has room for a reason that has
- * to be composed. */
+/* Returns the reason why the file must not be used, or NULL. If the reason has to be formatted, it
+ * is written to `text`. */
 static const char *
 find_file_fault(const struct stat *found, char *text, size_t text_size)
 {

@@ -3,8 +3,8 @@
  *
  * The file must be a regular one that only its owner (and root) may read or write. If root owns the
  * file and the node runs as another user, the group of the file may read it too, provided that this
- * is root's group or one of the node's. The secret is the content of the file, without the newline
- * that editors add at the end.
+ * group is root's, or that the node's process is a member of it. The secret is the content of the
+ * file, without the newline that editors add at the end.
  *
  * Thread: main, before anything runs; blocks on disk. secret_prove_join(): any.
  */
@@ -21,7 +21,7 @@
 
 struct secret {
     uint8_t data[QO_SECRET_BYTES_MAX];
-    uint32_t size; /* 0: there is no secret. */
+    uint32_t size; /* 0 if there is no secret. */
 };
 
 static inline struct bytes
@@ -33,8 +33,8 @@ secret_bytes(const struct secret *secret)
 /* Reads the secret from a file. On failure, `why_out` (SECRET_WHY_MAX bytes) describes the problem
  * and the remedy; it never contains the file's content. */
 bool secret_read(const char *path, struct secret *secret_out, char *why_out);
-/* The same for the old secret, which is also accepted from members while the secret is being
- * replaced. If the file is empty, members without a secret are accepted. */
+/* Like secret_read(), but reads the old secret, which is also accepted from members while the
+ * secret is being replaced. If the file is empty, members without a secret are accepted. */
 bool secret_read_old(const char *path, struct secret *secret_out, char *why_out);
 
 /* Writes a proof that the node that wants to join at `address` knows the secret: an HMAC in

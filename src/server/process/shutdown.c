@@ -24,7 +24,8 @@ exit_process(struct node *node)
     _exit(0); /* Everything that was acknowledged is durable, so there is nothing to close. */
 }
 
-/* If the transfer failed, the next loop iteration tries again. */
+/* The result can be ignored: if the leadership transfer failed, the next loop iteration tries
+ * again. */
 static void
 ignore_transfer_result(void *context, uint32_t leader_id, const char *why)
 {
@@ -33,7 +34,7 @@ ignore_transfer_result(void *context, uint32_t leader_id, const char *why)
     (void)why;
 }
 
-/* Thread: of libuv's pool. */
+/* Runs on a thread of libuv's pool. */
 static void
 flush_store(uv_work_t *flush)
 {
@@ -41,7 +42,7 @@ flush_store(uv_work_t *flush)
     store_flush(node->store);
 }
 
-/* The end of this loop iteration calls shutdown_continue(). */
+/* Only clears the flag: shutdown_continue() is called at the end of this loop iteration anyway. */
 static void
 store_flushed(uv_work_t *flush, int status)
 {
@@ -80,7 +81,7 @@ shutdown_begin(struct node *node, int signal)
     if (repeated) {
         exit_process(node);
     }
-    if (!node->disk_low) { /* A full disk would make the flush fail, and with it the node. */
+    if (!node->disk_low) { /* On a full disk, the flush would fail with a fatal error. */
         ending.flushing = true;
         ending.flush_until_us = node_now_us(node) + (int64_t)QO_ENDING_FLUSH_MS * 1000;
         ending.flush.data = node;

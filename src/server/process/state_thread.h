@@ -14,8 +14,8 @@
 /* Returns the `worker` option for engine_make(). The engine may use it only after
  * state_thread_start(). */
 struct engine_worker state_thread_worker(void);
-/* Starts the thread. `executed` is called on the loop when results of executed entries wait for the
- * engine. */
+/* Starts the thread. `executed` is called on the loop when the thread has executed entries and
+ * their results are ready for engine_take_executed(). */
 void state_thread_start(uv_loop_t *loop, struct engine *engine, void (*executed)(void));
 
 #endif

@@ -39,7 +39,8 @@ feeds_open(void)
 
 /* -- Filters ----------------------------------------------------------------------------------- */
 
-/* An empty list is copied too: it is a filter that no event passes. */
+/* Copies a filter. An empty list stays distinct from an absent one, because no event passes an
+ * empty filter. */
 static struct wire_names
 copy_names(struct arena *arena, const struct wire_names *names)
 {
@@ -96,7 +97,7 @@ copy_filter(struct node *node, struct arena *arena, const struct wire_request *w
 /* Rejects a request whose position this node cannot serve, and returns true.
  *   - The node needs a rebuild, so it will not receive new events. The client must try another
  *     node.
- *   - The cluster is new. Its epoch is unknown until the first entry.
+ *   - The cluster is new. Its epoch (include/PROTOCOL.md) is unknown until the first entry.
  *   - The position is from another epoch, or events after it were removed. */
 static bool
 reject_position(struct node *node, struct request *request, const struct wire_request *wire)
@@ -260,7 +261,7 @@ send_more(struct node *node, struct subscription *subscription, bool heartbeat)
     if (subscription->reading || subscription->ended || (!news && !heartbeat)) {
         return;
     }
-    if (!news) { /* An empty feed.events shows that the feed is alive, and its position. */
+    if (!news) { /* An empty feed.events shows that the feed is alive, and reports its position. */
         struct buf *out = session_output(node, subscription->session);
         if (out != NULL) {
             struct wire_list list = wire_begin_feed_events(out, subscription->id);

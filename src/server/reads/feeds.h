@@ -1,11 +1,12 @@
 /*
  * feeds: feed.read, feed.subscribe, feed.credit and feed.unsubscribe.
  *
- * Readers read the events up to this node's watermark (feed/feed.h). A feed.read that finds nothing
- * waits for the watermark to move, for up to `wait_ms`. A subscription sends events while the
- * client reads them and the subscription has credit: the number of further events that the client
- * has allowed. After a client has received a `next_seq`, no new events with a lower seq appear.
- * Each node answers for itself; these requests are not forwarded.
+ * Reader threads read events up to this node's watermark, the last event that reads on this node
+ * can see (feed/feed.h). A feed.read that finds nothing waits for the watermark to move, for up to
+ * `wait_ms`. A subscription sends events while the client reads them and the subscription has
+ * credit: the number of further events that the client has allowed. After a client has received a
+ * `next_seq`, no new events with a lower seq appear. Each node answers for itself; these requests
+ * are not forwarded.
  *
  * Limits: QO_SUBSCRIPTIONS_MAX subscriptions per session, QO_READS_BYTES_MAX bytes for the filters
  * of all subscriptions. Waiting reads count as pending requests.
@@ -23,14 +24,15 @@ struct subscription;
 
 struct feeds *feeds_open(void);
 
-/* Handles feed.read. Owns `request`. */
+/* Handles feed.read. Takes ownership of `request`. */
 void feeds_read(struct node *node, struct request *request, const struct wire_request *wire);
 
 /* feeds_subscribe(), feeds_unsubscribe() and feeds_credit() answer at once. The caller releases the
  * request. */
 void feeds_subscribe(struct node *node, struct request *request, const struct wire_request *wire);
 void feeds_unsubscribe(struct node *node, struct request *request, const struct wire_request *wire);
-/* `request` is NULL for a notification. Then an unknown subscription is ignored. */
+/* `request` is NULL if the client has sent feed.credit as a notification, which gets no answer. In
+ * that case an unknown subscription is ignored. */
 void feeds_credit(struct node *node, struct session_ref session, struct request *request,
                   const struct wire_request *wire);
 

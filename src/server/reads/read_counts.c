@@ -3,8 +3,9 @@
 #include "machine/machine.h"
 #include "read_matching.h"
 
-/* Counts the matching orders in each state, by the state's number. Sets `*complete_out` if all of
- * them were counted. Returns false if the response is an error. */
+/* Counts the matching orders in each state. `counts` is indexed by the state's number. Sets
+ * `*complete_out` if all of them were counted. On failure, writes an error response and returns
+ * false. */
 static bool
 count_matches(struct reading *reading, uint16_t machine, int64_t *counts, bool *complete_out)
 {
@@ -26,7 +27,8 @@ count_matches(struct reading *reading, uint16_t machine, int64_t *counts, bool *
     return true;
 }
 
-/* Returns the states that have orders, in the sequence in which definitions introduced them. */
+/* Returns the states that have orders, with their names and counts. They are listed in the order in
+ * which definitions introduced them. */
 static struct wire_counts
 name_states(const struct reading *reading, uint16_t machine, const int64_t *counts,
             uint32_t states_count)

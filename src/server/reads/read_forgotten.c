@@ -30,7 +30,8 @@ is_covered(const struct reading *reading, const struct order_record *record)
 }
 
 /* Returns whether the forgotten order still exists and the client may see it. If the order was
- * removed, another order may have the same id by now. */
+ * removed, another order may have the same id by now. To detect this, the function checks that the
+ * order's event at the recorded version has the recorded seq. */
 static bool
 is_listed(struct reading *reading, struct bytes id)
 {
@@ -99,8 +100,8 @@ append_ids(struct reading *reading, struct matching *matching, char cursor[QO_CU
     return !matching_cursor_write(matching, cursor);
 }
 
-/* An order.forget must not miss any order, but an index that is being filled does not contain all
- * of them yet. */
+/* Rejects the request because an index is still being filled. Such an index does not contain all
+ * orders yet, and order.forget must not miss any. */
 static void
 fail_incomplete(struct reading *reading)
 {

@@ -167,8 +167,8 @@ read_machine_get(struct reading *reading)
     wire_put_machine(reading->out, &machine);
 }
 
-/* Appends a machine with its versions in rising order: definitions are numbered in the order of
- * their acceptance. */
+/* Appends a machine with its versions in ascending order. No sorting is needed, because definitions
+ * are numbered in the order in which the cluster accepted them. */
 static void
 append_machine(struct reading *reading, uint32_t definitions_count, uint16_t machine)
 {
@@ -270,8 +270,8 @@ read_job_method(struct read_job *job, struct store *store, struct store_view *vi
     reading_end(&reading);
 }
 
-/* Reduces the machines of the filter to those that the client may see. Returns false if it may see
- * all of them. */
+/* Reduces the machines of the filter to those that the client may see. Returns false and changes
+ * nothing if the client may see every machine. */
 static bool
 limit_machines(struct reading *reading, struct wire_texts *machines)
 {

@@ -1,5 +1,6 @@
 /*
- * read_jobs: answers read requests on a reader thread, each from one view of the store.
+ * read_jobs: answers read requests on a reader thread, each from one view (a snapshot) of the
+ * store.
  *
  * Thread: reader. Each function can be the `run` function of a read_job (readers.h), and uses only
  * the job, the store and the view.

@@ -1,7 +1,7 @@
 /* keep.status, see reading.h. Thread: reader.
  *
- * `keep` in a definition is the time after which the machine's ended orders are removed. With a
- * hold, an operator keeps data longer. */
+ * `keep` in a definition is the time after which the machine's ended orders are removed. An
+ * operator can place a hold (keep.hold), which prevents the removal until it is released. */
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/limits.h"
@@ -24,8 +24,9 @@ latest_definition(const struct reading *reading, uint16_t machine)
     assert_failed("precondition", "the machine exists", __FILE__, __LINE__);
 }
 
-/* Appends a machine with the number of ended orders that are old enough to be removed. `dry_run_us`
- * is a period to try instead of the machine's `keep`, or 0. */
+/* Appends the status of one machine, including the number of its ended orders that are old enough
+ * to be removed. If `dry_run_us` is not 0, the count uses this period instead of the machine's
+ * `keep`. */
 static void
 append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us)
 {

@@ -1,9 +1,10 @@
 /* order.list, see reading.h. Thread: reader.
  *
  * The store lists the orders of each state by the seq of the event with which they entered it. Time
- * never goes back in the log, so a time of entry corresponds to a position in the list. Orders that
- * were imported are the exception: their time of entry was given by the importer and may be
- * earlier. With `match`, orders are sorted by time of creation instead (read_matching.h). */
+ * never goes back in the log, so the list is also sorted by the time at which the orders entered
+ * the state. Imported orders are the exception: their time was supplied by the importer, and may be
+ * earlier than their position suggests. With `match`, orders are sorted by time of creation instead
+ * (read_matching.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -46,8 +47,8 @@ static_assert(1 + 16 + 1 + QO_ID_MAX <= QO_CURSOR_MAX, "a place fits in a cursor
 
 /* -- By state ---------------------------------------------------------------------------------- */
 
-/* Sets the numbers of the requested states. Returns false and makes the response an error if
- * `states` contains an unknown one. */
+/* Stores the numbers of the requested states in `listing`. Returns false and makes the response an
+ * error if `states` contains an unknown one. */
 static bool
 find_states(struct reading *reading, struct store_listing *listing)
 {
@@ -103,8 +104,7 @@ find_last_event(struct reading *reading, int64_t time, bool including)
 
 /* Returns the seq at which a list without a cursor begins: the list has the orders after this seq,
  * or those before it if the list is descending. `taken_over` is the seq of the last imported order.
- * Up to there, the list may contain orders whose time of entry does not correspond to their
- * position. */
+ * Up to that seq, the list may not be sorted by time (see the top of this file). */
 static uint64_t
 find_first_position(struct reading *reading, uint64_t taken_over)
 {
@@ -153,7 +153,8 @@ append_page(struct reading *reading, struct store_list *rows, uint64_t taken_ove
             return true;
         }
         if (entered_in_range(reading->wire, &record)) {
-            /* Only an order beyond a full page shows that the page is not the last one. */
+            /* A full page may still be the last one. So the function reports that more orders
+             * follow only when it has found an order that does not fit. */
             if (list->count == reading->wire->limit || !reading_put_order(reading, id, &record)) {
                 return false;
             }
@@ -199,7 +200,8 @@ match_passes(const struct reading *reading, const struct order_record *record)
            reading_name_passes(&wire->states, state) && entered_in_range(wire, record);
 }
 
-/* Lists the live order that has the requested value of a unique attribute, if there is one. */
+/* Lists the live (not yet ended) order that has the requested value of a unique attribute, if there
+ * is one. */
 static void
 list_by_value(struct reading *reading, uint16_t machine)
 {
@@ -228,7 +230,7 @@ list_by_value(struct reading *reading, uint16_t machine)
     buf_free(&id);
 }
 
-/* Appends a page of matching orders and sets the cursor. Returns true at the last page. */
+/* Appends a page of matching orders and sets the cursor. Returns true if this is the last page. */
 static bool
 append_matches(struct reading *reading, struct matching *matching, struct wire_list *list,
                char cursor[QO_CURSOR_MAX + 1])

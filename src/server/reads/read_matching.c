@@ -4,8 +4,8 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 
-/* Candidates that are counted in each index, to find the attribute with the fewest. The number is
- * an estimate: counting so many should take a millisecond. */
+/* To find the attribute with the fewest candidates, at most this many are counted in each index.
+ * The limit is an estimate of how many can be counted in a millisecond. */
 enum { CANDIDATES_MAX = 256 };
 
 /* -- The attribute that selects the candidates ------------------------------------------------- */

@@ -4,7 +4,8 @@
  *
  * One of the attributes selects the candidates: the orders that have the requested value of this
  * attribute. Then each candidate's record is compared with the whole `match`. A unique attribute
- * selects at most one live order; any other attribute selects the orders in its index.
+ * selects at most one order, which is live (not in a final state); any other attribute selects the
+ * orders in its index.
  *
  * Thread: reader.
  */
@@ -17,7 +18,7 @@
 /* The position of an order in the result. */
 struct matching_place {
     int64_t created_at;
-    struct bytes id; /* BYTES_NONE: before the first order. */
+    struct bytes id; /* BYTES_NONE for the position before the first order. */
 };
 
 struct matching {
@@ -27,7 +28,7 @@ struct matching {
     struct store_matches *rows;
     struct buf id;  /* The id of the order that has the unique value. */
     uint32_t looks; /* Candidates that may still be read; QO_LIST_LOOK_MAX at the start. */
-    bool complete;  /* The index contains all orders. */
+    bool complete;  /* False while the index is still being filled and may miss orders. */
 };
 
 /* Starts after the position `from`, whose id is borrowed until matching_end(). Returns false and
@@ -39,7 +40,7 @@ bool matching_begin(struct matching *matching, struct reading *reading, uint16_t
 bool matching_next(struct matching *matching, struct bytes *id_out,
                    struct order_record *record_out);
 /* Returns the position of the last candidate, which may not have matched, so that the client can
- * continue there. Returns false if there are no further candidates. */
+ * continue after it. Returns false if there are no further candidates. */
 bool matching_place(const struct matching *matching, struct matching_place *place_out);
 void matching_end(struct matching *matching);
 

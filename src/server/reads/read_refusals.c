@@ -20,8 +20,9 @@ is_error_code(struct bytes name)
     return false;
 }
 
-/* Returns the machine, if the request names one, and the cursor's position. Returns false if the
- * response is an error. */
+/* Checks the parameters. Sets `*machine_out` to the requested machine or ANY_MACHINE, and
+ * `*before_out` to the cursor's position. If a parameter is invalid, writes an error response and
+ * returns false. */
 static bool
 read_parameters(struct reading *reading, int32_t *machine_out, uint64_t *before_out)
 {
@@ -67,7 +68,7 @@ is_covered(const struct reading *reading, const struct refusal *refusal)
     return reading_covers(reading, machine);
 }
 
-/* Returns whether the order was forgotten after this refusal. */
+/* Returns whether order.forget has erased the order's data after this refusal was recorded. */
 static bool
 is_erased(const struct reading *reading, const struct refusal *refusal, uint64_t number)
 {

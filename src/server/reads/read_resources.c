@@ -11,12 +11,14 @@ static_assert((QO_LIMIT_MAX + 1) * (QO_RESOURCE_NAME_MAX + QO_ID_MAX + 128) < QO
 struct kind {
     uint16_t number;
     struct resource_kind of;
-    /* An operator has set the capacity of all resources of this kind that have none of their own.
-     * The responses show it as a resource with the name `*` (WIRE_EACH_RESOURCE). */
+    /* An operator has set a default capacity, which applies to the resources of this kind that have
+     * no capacity of their own. Responses show this default as a resource with the name `*`
+     * (WIRE_EACH_RESOURCE). */
     bool has_row;
 };
 
-/* Returns BYTES_NONE if the resource has no row. Valid until the next call. */
+/* Returns the resource's row in the store, or BYTES_NONE if it has none. The result is valid until
+ * the next call. */
 static struct bytes
 read_row(struct reading *reading, uint16_t kind, struct bytes name)
 {
@@ -92,7 +94,7 @@ read_resources_list(struct reading *reading)
     struct kind kind;
     struct bytes name, encoded, last = BYTES_NONE;
     bool more = false;
-    uint32_t limit = reading->wire->limit; /* The resource `*` is not counted. */
+    uint32_t limit = reading->wire->limit; /* The resource `*` does not count towards the limit. */
     if (!find_kind(reading, &kind)) {
         return;
     }

@@ -27,7 +27,7 @@ struct readers {
     uv_async_t wake_loop;
     pthread_t threads[QO_READERS];
 
-    pthread_mutex_t lock; /* Protects this part: */
+    pthread_mutex_t lock; /* Protects the fields from here to `finished_bytes`. */
     pthread_cond_t work;
     struct job_queue queues[QUEUES];
     enum queue_kind last_served; /* The queue of the last chunk. */
@@ -103,8 +103,8 @@ loop_is_behind(const struct readers *readers)
     return readers->finished_bytes >= QO_READ_ANSWERS_BYTES_MAX;
 }
 
-/* Waits for jobs and moves a part of the next queue to `chunk`, so that the other readers have work
- * too. Returns the kind of the queue. */
+/* Waits for jobs, then moves some from the next queue to `chunk`. It takes only its share of the
+ * queue, so that the other readers have work too. Returns the kind of the queue. */
 static enum queue_kind
 wait_for_chunk(struct readers *readers, struct job_queue *chunk)
 {
@@ -349,7 +349,8 @@ queue_of_job(struct node *node, const struct read_job *job)
     if (request->peer) {
         return QUEUE_FORWARDED;
     }
-    /* The number of requests of a closed session is unknown. */
+    /* A closed session reports no pending requests, however many it had. So its jobs go to
+     * QUEUE_MANY. */
     bool few = request_awaited(node, job->request) &&
                session_outstanding(node, request->session) <= QO_READS_FEW;
     return few ? QUEUE_FEW : QUEUE_MANY;
@@ -385,8 +386,8 @@ readers_flush(struct node *node)
     pthread_mutex_unlock(&readers->lock);
 }
 
-/* Removes the jobs whose client no longer waits. Leaves a queue that is shorter than a chunk as it
- * is, because it is soon empty. */
+/* Removes the jobs whose client no longer waits. Skips a queue that is no longer than a chunk,
+ * because the readers will soon have emptied it. */
 static void
 drop_unwanted_jobs(struct node *node, struct job_queue *queue)
 {

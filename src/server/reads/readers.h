@@ -3,9 +3,9 @@
  * entries.
  *
  * A job is one read: a function that runs on a reader thread, and a function that the loop calls
- * afterwards. Readers work on chunks of at most QO_READ_CHUNK_MAX jobs. Each chunk uses one view of
- * the store. The view begins after the jobs of the chunk were submitted, so it contains all entries
- * that were applied before.
+ * afterwards. Readers work on chunks of at most QO_READ_CHUNK_MAX jobs. Each chunk uses one view (a
+ * snapshot) of the store. The view begins after the jobs of the chunk were submitted, so it
+ * contains all entries that were applied before they were submitted.
  *
  * There are three queues: sessions with up to QO_READS_FEW pending requests, sessions with more,
  * and requests that other nodes forwarded, whose clients are unknown. Readers serve the queues in
@@ -43,10 +43,12 @@ struct read_job {
     /* Called on the loop after `run`. Owns the job until it calls readers_free_job(). */
     void (*done)(struct node *node, struct read_job *job);
 
-    struct request *request;           /* The request to answer, or NULL. Not used on the reader. */
-    const struct principal *principal; /* Limits the read to its machines. NULL: no limit. */
-    bool may_lack_entries;             /* Data that is not found may exist on other nodes. */
-    void *context;                     /* Belongs to the function that submitted the job. */
+    struct request *request; /* The request to answer, or NULL. Not used on the reader. */
+    /* The read may see only the machines of this principal (access/guard.h). If NULL, it may see
+     * all machines. */
+    const struct principal *principal;
+    bool may_lack_entries; /* Data that is not found may exist on other nodes. */
+    void *context;         /* Belongs to the function that submitted the job. */
     struct wire_request wire;
     struct arena arena; /* Holds the strings of `wire`. */
     struct buf message; /* A copy of the client's message. */
@@ -61,7 +63,7 @@ struct read_job {
     bool failed;
     struct bytes cursor; /* The position of the next page, in the arena; BYTES_NONE at the end. */
     /* machine.put */
-    uint32_t level; /* The cluster's level. */
+    uint32_t level; /* The cluster's level (include/PROTOCOL.md). */
     bool compiled;
     struct buf warnings; /* Encoded for the answer; empty if there were no warnings. */
 
@@ -84,7 +86,8 @@ void readers_free_job(struct node *node, struct read_job *job);
 /* Frees the job and releases its request, which may have been answered or not. */
 void readers_drop_job(struct node *node, struct read_job *job);
 
-/* Limits the job to the machines that the principal of `identity` may read. NULL: no limit. */
+/* Limits the job to the machines that the principal of `identity` may read. If `identity` is NULL,
+ * the job is not limited. */
 void readers_limit_job(struct node *node, struct read_job *job, const struct identity *identity);
 
 /* Queues a job. It starts after the next readers_flush(). */

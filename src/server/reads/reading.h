@@ -10,7 +10,8 @@
 #include "readers.h"
 #include "wire/response.h"
 
-/* Bytes that each list leaves free in a message: the longest end of a list, with a cursor. */
+/* Bytes that each list leaves free in a message, for the fields that follow its items. These fields
+ * include a cursor. */
 enum { READING_END_ROOM = WIRE_LIST_END_MAX + QO_CURSOR_MAX };
 
 struct reading {
@@ -28,12 +29,13 @@ struct reading reading_begin(struct read_job *job, struct store *store, struct s
 void reading_end(struct reading *reading);
 
 /* These functions replace the response by an error. `not_found` becomes `unavailable` if this node
- * may lack entries. */
+ * may be missing log entries, because the object may then exist on other nodes. */
 void reading_fail(struct reading *reading, const struct wire_failure *failure);
 void reading_fail_not_found(struct reading *reading, const char *what);
 void reading_fail_field(struct reading *reading, const char *field, const char *message);
-/* Fails with a message about an attribute: the machine has no attribute of this name, or it cannot
- * be used because of `why`, which continues a sentence that begins with the name. */
+/* Replaces the response by an error about an attribute. If the machine has no attribute of this
+ * name, the message says so. Otherwise the message is the name followed by `why`, such as "is not
+ * indexed". */
 void reading_fail_attribute(struct reading *reading, const struct wire_failure *failure,
                             uint16_t machine, struct bytes attribute, const char *why);
 
@@ -57,14 +59,15 @@ struct wire_order reading_render_order(const struct reading *reading, struct byt
 /* Appends an order to a list. Returns false and appends nothing if the message is full. */
 bool reading_put_order(struct reading *reading, struct bytes id, const struct order_record *record);
 
-/* Returns whether the message still has room for its end. If not, removes everything that was
- * appended since `before`. */
+/* Returns whether the message still has READING_END_ROOM bytes free. If not, removes everything
+ * that was appended since `before`. */
 bool reading_fits(struct reading *reading, size_t before);
 
 /* Returns whether a filter accepts this name. An absent filter accepts all names. */
 bool reading_name_passes(const struct wire_names *filter, struct bytes name);
 
-/* Cursors: a number as an opaque string, from which a client continues a list. */
+/* Encodes a number as a cursor: an opaque string with which a client requests the next page of a
+ * list. */
 void cursor_write(uint64_t number, char out[QO_CURSOR_MAX + 1]);
 /* Returns false if the string was not made by cursor_write(). */
 bool cursor_read(struct bytes cursor, uint64_t *number_out);

@@ -1,8 +1,8 @@
 /*
  * take_queue: requests of workers (order.take) that wait until orders enter a state. Each of these
  * requests has a `taker`. There is one queue for each state for which a worker has ever waited, and
- * one for all states that this node does not know yet: the leader may have executed a definition
- * that this node has not.
+ * one queue for all states that this node does not know yet. Such a state may still exist, because
+ * the leader may have executed a definition that this node has not.
  *
  * Limit: the messages of all takers together have at most QO_READS_BYTES_MAX bytes.
  *
@@ -21,12 +21,14 @@ struct request;
 /* The part of a request that only a waiting order.take needs. Belongs to the request, and is freed
  * with it. */
 struct taker {
-    struct buf message; /* As the client sent it, so that the leader can be asked again. */
+    struct buf message; /* The client's message, to send it to the leader again. */
     int64_t until_us;   /* When the worker stops waiting. */
     uint64_t seen;      /* How many orders had entered the state when the leader was last asked. */
     bool last_look;     /* The leader was asked once more after `until_us`. */
     struct take_queue *queue;
-    struct buf names; /* Of machine and state, while `queue` is the one for unknown states. */
+    /* The names of the machine and the state. Used only while the taker belongs to the queue for
+     * unknown states. */
+    struct buf names;
     /* Set while the taker is in the queue, otherwise NULL: */
     struct request *request;
     struct taker *next, *previous;
@@ -43,8 +45,8 @@ struct take_queue {
     uint64_t seen;
     /* The state may have orders that the waiting workers could not take, for example because of a
      * condition. If something has changed in the cluster, their requests are sent to the leader
-     * again. These fields have the time of the last attempt, and the number of changes until
-     * then. */
+     * again. `retried_us` is the time of the last check for changes. `retried_changes` is the
+     * number of events and capacity changes at the last retry. */
     int64_t retried_us;
     uint64_t retried_changes;
     struct taker *first, *last;
@@ -54,14 +56,16 @@ struct take_queue {
 struct take_queues {
     struct take_queue *first;
     uint32_t waiting; /* Takers in all queues. */
-    uint64_t bytes;   /* Of the messages of all takers, waiting or not. */
+    uint64_t bytes;   /* Total size of the messages of all takers, waiting or not. */
 };
 
-/* Returns the queue of a state. `entered`: the number of orders that have entered it so far. */
+/* Returns the queue of a state, and creates the queue if necessary. `entered` is the number of
+ * orders that have entered the state so far. */
 struct take_queue *take_queue_get(struct take_queues *queues, uint16_t machine, uint16_t state,
                                   uint64_t entered);
 
-/* Returns a taker that is not in the queue yet, or NULL if the limit is reached. */
+/* Returns a taker that is not in the queue yet, or NULL if its message would exceed
+ * QO_READS_BYTES_MAX. */
 struct taker *taker_new(struct take_queue *queue, struct bytes message, int64_t until_us,
                         uint64_t entered);
 /* Store and return the names of the machine and the state, for the queue of unknown states. */

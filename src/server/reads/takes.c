@@ -155,8 +155,8 @@ wait_again(struct node *node, struct request *request)
     if (is_unknown(taker->queue) && taker->seen != count_entered(node, taker->queue)) {
         identify_states(node, taker->queue);
     } else if (!state_is_empty(node, taker->queue)) {
-        /* The state has orders. They did not suit this worker, or entered the state after the
-         * leader was asked, so another worker may get them. */
+        /* The state has orders. Either they did not suit this worker, or they entered the state
+         * after the leader was asked. In both cases, another attempt may take them. */
         wake_takers(node, taker->queue, 1);
     }
     return true;
@@ -191,7 +191,8 @@ takes_wait_after_response(struct node *node, struct request *request, struct byt
 
 /* -- order.take on a leader -------------------------------------------------------------------- */
 
-/* The job only exists to get a read point. Thread: reader. */
+/* Does nothing: the job exists only to wait until the store is recent enough for a linearizable
+ * read. Thread: reader. */
 static void
 read_nothing(struct read_job *job, struct store *store, struct store_view *view)
 {
@@ -215,8 +216,9 @@ state_was_read(struct node *node, struct read_job *job)
     }
 }
 
-/* If the state is empty here, checks that with a linearizable read and returns true. If the read
- * confirms it, the request waits and no entry is written. */
+/* If the state is empty in this node's store, starts a linearizable read to confirm this, and
+ * returns true. If the state is still empty after the read, the request waits and no entry is
+ * written. */
 static bool
 confirm_empty_state(struct node *node, struct request *request, const struct take *take,
                     uint64_t min_seq)
@@ -299,8 +301,9 @@ conditions_use_time(const struct node *node, const struct take_queue *queue)
     return false;
 }
 
-/* The state has orders, but the waiting workers could not take them. If the reason may be gone,
- * tries the requests again that have waited longest since their last attempt. */
+/* Handles a state that has orders which the waiting workers could not take. If a change in the
+ * cluster or the passing of time may have removed the obstacle, sends the requests that have waited
+ * longest to the leader again. */
 static void
 retry_refused(struct node *node, struct take_queue *queue, int64_t now_us)
 {

@@ -1,9 +1,10 @@
 /*
- * takes: order.take, and workers that wait until there are orders to take.
+ * takes: handles order.take, with which a worker takes orders from a state by sending them an
+ * event. If there are no orders to take, the request can wait for some.
  *
  * A request waits on the node that its worker is connected to. So this node notices when the worker
- * disconnects, and an election does not end the wait. A leader reads whether the state is empty
- * before it proposes anything, so idle workers cause no log entries.
+ * disconnects, and an election does not end the wait. The leader checks with a read whether the
+ * state is empty before it proposes anything, so idle workers cause no log entries.
  *
  * When orders enter the state, as many waiting requests are sent to the leader again as there are
  * new orders. If the new orders do not suit a request, because they reject its event or do not have
@@ -11,9 +12,9 @@
  * sent.
  *
  * Orders that no waiting worker could take remain in the state. Then, every QO_TAKE_RETRY_MS, some
- * requests are sent again if the cluster has a new event or a changed capacity, because a resource
- * may be free now. If a condition of the machine uses the time, they are also sent without such a
- * change.
+ * requests are sent again if the cluster has a new event or a resource has a new capacity. Either
+ * change may have freed a resource that the orders need. If a condition of the machine uses the
+ * time, they are also sent without such a change.
  *
  * Limit: see take_queue.h.
  *
@@ -28,15 +29,16 @@
 struct takes;
 
 /* `ask_leader` handles a request like one that has just arrived: here if this node leads, otherwise
- * through the leader. Owns the request; the client's message is borrowed. */
+ * through the leader. It takes ownership of the request; the client's message is borrowed. */
 struct takes *takes_open(void (*ask_leader)(struct node *node, struct request *request,
                                             struct bytes message));
 
 /* Called before the leader is asked: stores the message if the worker is willing to wait. If the
- * limit is reached, rejects and releases the request and returns false. */
+ * stored messages have reached their limit (take_queue.h), rejects and releases the request and
+ * returns false. */
 bool takes_prepare(struct node *node, struct request *request, struct bytes message,
                    const struct wire_request *wire);
-/* Handles order.take on a leader. Owns the request. */
+/* Handles order.take on a leader. Takes ownership of the request. */
 void takes_order(struct node *node, struct request *request, const struct wire_request *wire);
 
 /* Called when the outcome of an order.take is known: takes_wait_after() with the result of its log
@@ -52,7 +54,8 @@ bool takes_wait(const struct node *node);
 /* Sends requests to the leader again if orders have entered their states. Called at the end of each
  * loop iteration, before entries are proposed. */
 void takes_progress(struct node *node);
-/* Answers the requests whose time is over, and tries others again. Called on every tick. */
+/* Answers the requests whose waiting time is over, and retries requests that could not take the
+ * orders in their state. Called on every tick. */
 void takes_expire(struct node *node, int64_t now_us);
 
 #endif

@@ -6,8 +6,8 @@
 #include "common/assert.h"
 #include "session_state.h"
 
-/* A closed connection keeps its port for a minute, so the node tries to listen for a little longer
- * than that. */
+/* The kernel may have assigned the node's port to an outgoing connection, which keeps the port for
+ * a minute after it is closed. So the node tries to listen for a little more than a minute. */
 enum { LISTEN_RETRY_MS = 100, LISTEN_GIVE_UP_MS = 65000 };
 
 static struct session *
@@ -34,8 +34,8 @@ on_refused_closed(uv_handle_t *handle)
     mem_free(handle);
 }
 
-/* Closes the oldest connection above the limit (`spare`), to make room for a new one, which may be
- * the link of a member. */
+/* Closes the oldest spare connection (one that was accepted above the limit, see session.h). This
+ * makes room for a new connection, which may come from another member. */
 static void
 close_oldest_spare(struct sessions *sessions)
 {
@@ -50,8 +50,8 @@ close_oldest_spare(struct sessions *sessions)
     session_close_now(oldest);
 }
 
-/* Handles a connection above the limit of regular and spare ones: accepts and closes it, so that
- * the client does not wait. */
+/* Handles a connection for which no slot is free: accepts it and closes it at once, so that the
+ * client does not wait. */
 static void
 accept_and_close(struct sessions *sessions, uv_stream_t *listener)
 {
@@ -106,9 +106,10 @@ on_connection(uv_stream_t *listener, int status)
     session_resume_reading(session);
 }
 
-/* Raises the soft limit of open files to the hard one, and returns how many connections it allows.
- * Enough files must remain for the store, the log and the links when all connections are in use:
- * a node that cannot open a file to write to is lost to the cluster. */
+/* Raises the soft limit of open files to the hard one, and returns how many connections this limit
+ * allows. Even when all connections are in use, enough file descriptors must remain for the store,
+ * the log and the links to other members. A node that cannot open a file for writing has to
+ * stop. */
 static uint32_t
 count_connections_max(void)
 {
@@ -144,8 +145,9 @@ sessions_open(struct node *node, const struct session_handler *handler)
     return sessions;
 }
 
-/* Returns whether the node should try again to listen: the port is in use only by an outgoing
- * connection, which will release it, and the node has not tried for LISTEN_GIVE_UP_MS yet. */
+/* Returns whether the node should try again to listen. It should if only an outgoing connection
+ * uses the port, since that connection will release it. The node gives up after
+ * LISTEN_GIVE_UP_MS. */
 static bool
 port_may_get_free(struct sessions *sessions, int failed)
 {

@@ -88,7 +88,8 @@ address_served(const struct sockaddr_storage *where)
     if (connect(fd, (const struct sockaddr *)where, sockaddr_size(where)) != 0) {
         struct pollfd wait = {.fd = fd, .events = POLLOUT};
         error = errno;
-        /* Connecting to the same machine only takes time if a listener's queue is full. */
+        /* A connection to the same host succeeds or fails at once, unless a listener's queue is
+         * full. So a timeout also means that a program listens. */
         if (error == EINPROGRESS && poll(&wait, 1, CONNECT_TIMEOUT_MS) == 1) {
             (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
         }

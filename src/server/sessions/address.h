@@ -1,6 +1,7 @@
 /*
- * address: addresses to listen on, as host:port. The host is a name or a literal, "[::1]:7401" for
- * IPv6. Thread: any; may block on DNS.
+ * address: checks and resolves the addresses on which a node listens. An address is host:port,
+ * where the host is a name or an IP address. An IPv6 address is written in brackets: "[::1]:7401".
+ * Thread: any; may block on DNS.
  */
 #ifndef SERVER_SESSIONS_ADDRESS_H
 #define SERVER_SESSIONS_ADDRESS_H
@@ -8,13 +9,14 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-/* Bytes of each `why_out`, which receives the reason for a failure. */
+/* The size in bytes of each `why_out` buffer below, which receives the reason for a failure. */
 #define ADDRESS_WHY_MAX 256
 
 /* Connections that may wait to be accepted. */
 enum { ADDRESS_BACKLOG = 512 };
 
-/* Checks the form of an address, with a port from 1 to 65535. Does not look up the name. */
+/* Checks that an address has the form host:port, with a port from 1 to 65535. Does not look up the
+ * name. */
 bool address_valid(const char *address, char *why_out);
 
 /* Returns a listening socket, or a negative errno. */

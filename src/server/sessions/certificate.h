@@ -2,9 +2,9 @@
  * certificate: the certificate that this node uses for TLS, read again when its files change.
  *
  * Every QO_TLS_FILES_MS a thread of libuv's pool checks whether the contents of the files have
- * changed. If so, new connections use the new contents. If these are invalid, for example because
- * the certificate was replaced but its key was not yet, the node continues to use the old contents
- * and logs `certificate_unusable`.
+ * changed. If so, new connections use the new contents. If the new contents are invalid, for
+ * example because the certificate was replaced but its key has not been replaced yet, the node
+ * continues to use the old contents and logs `certificate_unusable`.
  *
  * Thread: loop.
  */
@@ -19,7 +19,7 @@
  * if the files are invalid. */
 struct certificate *certificate_open(struct node *node);
 
-/* Returns the context for new connections. Valid in this loop iteration. */
+/* Returns the context for new connections. It is valid until the end of this loop iteration. */
 const struct tls_context *certificate_context(const struct certificate *certificate);
 
 #endif

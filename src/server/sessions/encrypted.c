@@ -14,8 +14,8 @@ encrypted_opening(const struct node *node, struct bytes first)
 
 /* -- Handshakes that wait ---------------------------------------------------------------------- */
 
-/* Counts a step of a handshake. Returns false if it must wait, because this loop iteration has
- * reached its limit of steps or other handshakes wait already. */
+/* Counts a step of a handshake. Returns false if the step must wait, because this loop iteration
+ * has reached its limit of steps or other handshakes wait already. */
 static bool
 begin_step(struct sessions *sessions)
 {
@@ -40,8 +40,8 @@ release_held(struct session *session)
 
 static void receive_now(struct session *session, struct bytes received);
 
-/* Continues some of the handshakes that wait, in turn. Runs in each loop iteration while there are
- * any. */
+/* Continues up to QO_TLS_STEPS_MAX waiting handshakes, round-robin. Runs in each loop iteration as
+ * long as any handshake waits. */
 static void
 continue_handshakes(uv_idle_t *idle)
 {

@@ -5,9 +5,10 @@
  * Received bytes are decrypted into the session's input, and its output is encrypted when it is
  * sent, so that session.c handles both kinds in the same way.
  *
- * A handshake takes more time than most requests. Each step handles the bytes of one read. After
- * QO_TLS_STEPS_MAX steps in one loop iteration, further handshakes wait for a later iteration. So
- * members keep their links when thousands of clients connect at once.
+ * A handshake takes more time than most requests. It proceeds in steps, each of which handles the
+ * bytes of one read from the socket. After QO_TLS_STEPS_MAX steps in one loop iteration, further
+ * handshakes wait for a later iteration. This leaves time for the messages of other members, so the
+ * links to them stay up when thousands of clients connect at once.
  *
  * Thread: loop.
  */
@@ -21,20 +22,21 @@
 /* Returns whether a connection that begins with these bytes uses TLS, and this node accepts TLS. */
 bool encrypted_opening(const struct node *node, struct bytes first);
 
-/* Starts TLS for a session. Its input so far is the start of the handshake. */
+/* Starts TLS for a session. The input that the session has received so far is treated as the start
+ * of the handshake. */
 void encrypted_begin(struct session *session);
 
-/* Decrypts received bytes into the session's input, and handles it. */
+/* Decrypts received bytes into the session's input, and handles that input. */
 void encrypted_receive(struct session *session, struct bytes received);
 
-/* Encrypts the session's output, which is empty afterwards. Returns the bytes to send. `last`: no
- * output will follow. */
+/* Encrypts the session's output and empties the output buffer. Returns the encrypted bytes to send.
+ * `last` means that no output will follow. */
 struct buf *encrypted_output(struct session *session, bool last);
 
 /* Returns whether the handshake has taken too long. */
 bool encrypted_is_overdue(const struct session *session, int64_t now_us);
 
-/* Releases what the session needs for TLS. */
+/* Frees the session's TLS stream and its buffers. */
 void encrypted_free(struct session *session);
 
 #endif

@@ -46,7 +46,8 @@ append_response(struct buf *out, const struct http_response *response, bool with
     }
 }
 
-/* Returns word number `place` of the request line, from 0; empty if the line has fewer words. */
+/* Returns the word at index `place` (counted from 0) of the request line. The result is empty if
+ * the line has too few words. */
 static struct bytes
 request_line_word(struct bytes line, int place)
 {
@@ -64,7 +65,8 @@ request_line_word(struct bytes line, int place)
     }
 }
 
-/* Returns the size of the head at the start of `read`; 0 if it is not complete yet. */
+/* Returns the size of the request line and headers at the start of `read`, or 0 if they are not
+ * complete yet. */
 static size_t
 request_head_size(struct bytes read)
 {

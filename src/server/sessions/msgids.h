@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 struct msgids {
-    uint64_t *slots;   /* msgid + 1, so that 0 is a free slot; see common/probing.h. */
+    uint64_t *slots;   /* Each holds msgid + 1, or 0 if it is free (common/probing.h). */
     uint32_t capacity; /* A power of two, at least twice `count`. */
     uint32_t count;
 };

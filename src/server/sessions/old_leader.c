@@ -20,9 +20,9 @@ enum link_state { LINK_CLOSED, LINK_RESOLVING, LINK_CONNECTING, LINK_OPEN, LINK_
 /* A request that the leader has not answered. It is stored in to_leader.places, at the index
  * msgid % QO_FORWARDS_MAX. */
 struct sent {
-    struct request *request; /* NULL if the place is free. */
-    uint32_t msgid;          /* Of the message peer.forward that contains it. */
-    bool left;               /* It was passed to the socket. */
+    struct request *request; /* NULL if the slot is free. */
+    uint32_t msgid;          /* The id of the peer.forward message that wraps the request. */
+    bool left;               /* The request was passed to the socket. */
 };
 
 /* The connection to the leader. */
@@ -35,9 +35,11 @@ static struct {
     uv_connect_t connect;
     uv_tcp_t socket;
 
-    bool asks_clock;     /* A peer.hello is not answered yet. */
-    int64_t ahead_us;    /* The leader's clock minus this node's, minus the delay of the answer. */
-    int64_t clock_at_us; /* When the leader's clock arrived; 0: it is not known yet. */
+    bool asks_clock; /* A peer.hello is not answered yet. */
+    /* How far the leader's clock is ahead of this node's. The estimate is too low by the time that
+     * the answer to peer.hello took to arrive. */
+    int64_t ahead_us;
+    int64_t clock_at_us; /* When peer.hello was last answered; 0 before the first answer. */
 
     struct buf in;
     struct wire_cutter cutter;
@@ -47,8 +49,8 @@ static struct {
     uint32_t count, last_msgid;
 } to_leader;
 
-/* Returns the exact time. node_now_us() returns a time that the loop has read before, usually at
- * the start of its iteration. */
+/* Reads the monotonic clock. In contrast, node_now_us() returns a cached time, usually from the
+ * start of the loop iteration. */
 static int64_t
 exact_now_us(void)
 {
@@ -142,10 +144,11 @@ receive_leader_response(const struct wire_answer *answer)
     struct wire_reader reader = wire_reader_of(answer->body);
     struct wire_answer inner;
     if (sent->request == NULL || sent->msgid != answer->msgid) {
-        return true; /* The request has expired here. */
+        return true; /* The request has already expired on this node. */
     }
     if (answer->kind == WIRE_ANSWER_ERROR) {
-        /* The error is `overloaded`: the leader has not read the message. */
+        /* An error of the peer.forward itself means that the leader is overloaded. It has not
+         * looked at the client's message, so the client can safely retry. */
         request_fail_for_now(to_leader.node, sent->request, QO_OVERLOADED);
         release_sent(sent);
         return true;
@@ -306,7 +309,7 @@ old_leader_forward(struct node *node, struct request *request, struct bytes mess
         return;
     }
     struct sent *sent;
-    do { /* A slow request may still use the next place. */
+    do { /* A slow request may still occupy the next slot. */
         to_leader.last_msgid += to_leader.last_msgid + 1 == HELLO_MSGID ? 2 : 1;
         sent = &to_leader.places[to_leader.last_msgid % QO_FORWARDS_MAX];
     } while (sent->request != NULL);

@@ -1,18 +1,20 @@
 /*
- * old_peers: answers followers of the first release. They forward the requests of their clients
- * over separate connections: first a peer.hello, then each client's message inside a peer.forward.
- * The answer to peer.hello contains this node's monotonic clock, in which the followers give
- * deadlines. The response to a peer.forward contains the response to the client (request.c).
+ * old_peers: answers followers that still run the first release of Quorder. They forward the
+ * requests of their clients over separate connections: first a peer.hello, then each client's
+ * message inside a peer.forward. The answer to peer.hello contains this node's monotonic clock,
+ * because the followers express deadlines as times on that clock. The response to a peer.forward
+ * contains the response to the client (request.c).
  *
- * A cluster has such members only below level 4. This file can be removed once the first release
- * can no longer be updated to the current one. Thread: loop.
+ * A cluster has such members only below level 4 (include/PROTOCOL.md, "Level"). This file can be
+ * removed once the first release can no longer be updated to the current one. Thread: loop.
  */
 #ifndef SERVER_SESSIONS_OLD_PEERS_H
 #define SERVER_SESSIONS_OLD_PEERS_H
 
 #include "methods.h"
 
-/* Returns whether this request shows that its session belongs to a follower of that release. */
+/* Returns whether this request shows that its session belongs to a follower of the first
+ * release. */
 bool old_peer_greets(const struct node *node, const struct wire_request *wire);
 /* Handles a request of WIRE_CLASS_PEER. */
 void old_peer_dispatch(struct node *node, const struct arrival *arrival,

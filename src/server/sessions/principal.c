@@ -1,4 +1,5 @@
-/* The principals of sessions, see session.h. Thread: loop. */
+/* Tracks the principal of each session: the named client, with its rights, as which the connection
+ * has authenticated (access/identity.h). session.h documents the functions. Thread: loop. */
 #include "access/identity.h"
 #include "session.h"
 #include "session_state.h"

@@ -152,8 +152,8 @@ session_close_now(struct session *session)
     uv_close((uv_handle_t *)&session->socket, on_closed);
 }
 
-/* Returns whether the connection was reset, even if the kernel still has bytes of it to deliver.
- * Not for a session that has shut down writing: there the client's end of stream looks the same. */
+/* Returns whether the connection was reset, even if the kernel still holds unread bytes from it. Do
+ * not call this after shutting down writing: a normal end of stream then looks like a reset. */
 static bool
 connection_was_reset(const struct session *session)
 {
@@ -257,14 +257,14 @@ unsent_bytes(const struct session *session)
 void
 session_clear_output(struct buf *out)
 {
-    if (out->capacity > QO_MESSAGE_MAX) { /* Does not keep the memory of a large answer. */
+    if (out->capacity > QO_MESSAGE_MAX) { /* Frees the memory of a large answer. */
         buf_free(out);
     } else {
         buf_clear(out);
     }
 }
 
-/* Writes as much as the socket takes now; libuv sends the rest. `last`: no output will follow. */
+/* Writes what the socket accepts now; libuv sends the rest. `last` is set for the final output. */
 static void
 write_output(struct session *session, bool last)
 {
@@ -348,8 +348,8 @@ may_read(const struct session *session)
            unsent_bytes(session) < QO_CONNECTION_WRITE_BYTES_MAX;
 }
 
-/* Returns whether the leader may accept a message that this node rejects. The leader is the first
- * to know when the cluster's level rises; if it has not risen, the leader rejects the message. */
+/* Returns whether the leader may accept a message that this node rejects because of the cluster's
+ * level. The leader learns of a higher level first; if it has not risen, the leader rejects too. */
 static bool
 leader_may_accept(struct node *node, struct bytes message, struct wire_request *wire_out)
 {
@@ -364,8 +364,8 @@ leader_may_accept(struct node *node, struct bytes message, struct wire_request *
 }
 
 /* Until this node knows a leader, the cluster's level may be higher than the one that it has seen.
- * A rejection because of the level would be final for the client, so the answer is `unavailable`
- * instead. */
+ * The client would not retry a request that is rejected because of the level, so the answer is
+ * `unavailable` instead. */
 static void
 explain_unknown_level(struct node *node, struct wire_failure *failure)
 {
@@ -381,7 +381,7 @@ needs_tls(const struct session *session)
     return session->tls == NULL && session->node->options.tls_required;
 }
 
-/* Answers the first message of a plain connection, and ends the session. */
+/* Rejects the first message of an unencrypted connection, and ends the session. */
 static void
 refuse_plain(struct session *session, uint32_t msgid)
 {
@@ -421,8 +421,8 @@ handle_message(struct session *session, struct bytes message)
         }
     }
     if (message.size > QO_MESSAGE_MAX && wire.method != WIRE_PEER_FORWARD) {
-        /* Only forwarded requests may be this large. If this node forwarded the message to the
-         * leader, the leader would close the connection that all forwarded requests share. */
+        /* Only a peer.forward (old_peers.h) may be this large. If this node forwarded the message,
+         * the leader would close the connection that all forwarded requests share. */
         refusal = wire_refuse_cut(WIRE_CUT_TOO_LARGE, message);
         session_end(session, &refusal);
         return false;
@@ -449,7 +449,7 @@ handle_message(struct session *session, struct bytes message)
     return session->state == SESSION_OPEN;
 }
 
-/* Handles the messages in `in`, until the last one is incomplete or a limit is reached. */
+/* Handles the messages in `in`, until no complete message is left or a limit is reached. */
 static void
 handle_input(struct session *session)
 {
@@ -501,7 +501,7 @@ handle_input(struct session *session)
 static void
 provide_read_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *room_out)
 {
-    /* All sessions share this buffer: it is decrypted before the next read of any socket. */
+    /* All TLS sessions share this buffer: its contents are consumed before the next socket read. */
     static char encrypted[READ_BYTES_MIN];
     struct session *session = handle->data;
     QO_ASSERT(session->reading);
@@ -526,8 +526,8 @@ session_stop_reading(struct session *session)
     }
 }
 
-/* Passes the connection to consensus as a duplicate of the socket, with its TLS stream. Closing the
- * original neither shuts the connection down nor sends anything. */
+/* Passes a connection from another member to consensus, which gets a duplicate of the socket and
+ * the TLS stream. Closing the original neither shuts the connection down nor sends anything. */
 static void
 pass_link_to_consensus(struct session *session)
 {
@@ -549,8 +549,8 @@ pass_link_to_consensus(struct session *session)
     session_close_now(session);
 }
 
-/* Serves the client of a session. A spare session stops being spare. But if `max` sessions that are
- * not spare are open already, the spare session is closed and the function returns false. */
+/* Admits a client. If its session is spare (accepted above the limit), it becomes a regular one.
+ * But if `max` regular sessions are already open, closes the spare session and returns false. */
 static bool
 admit_client(struct session *session)
 {
@@ -584,7 +584,7 @@ uses_messagepack(struct session *session)
 }
 
 /* Decides by the first bytes whether the connection uses TLS, HTTP or MessagePack-RPC, or is a link
- * between members. Returns true if it is a client with MessagePack-RPC that is served. */
+ * between members. Returns true only for a MessagePack-RPC client that has been admitted. */
 static bool
 identify_connection(struct session *session)
 {

@@ -1,17 +1,17 @@
 /*
- * session: one connection of a client, or of a member of the first release (old_peers.h).
+ * session: one connection of a client, or of a member that runs the first release (old_peers.h).
  *
  * A session reads bytes, cuts them into messages, passes requests to a handler and sends the
  * answers with one write(2) per loop iteration. It never trusts its input and never blocks.
  *
- * Clients and the links between members share one port. The first bytes of a connection show what
- * it is (consensus_link_opening()); the socket of a link is passed to consensus and the session
- * ends. Members must be able to connect however many clients there are. Therefore
- * QO_CONNECTIONS_SPARE connections above the limit are accepted as spare ones. A spare connection
- * is closed
- *   - if it turns out to be a client's, and the number of connections is still at the limit,
+ * Clients and the links (connections between members) share one port. The first bytes of a
+ * connection show which of the two it is (consensus_link_opening()). If it is a link, its socket is
+ * passed to the consensus module and the session ends. Members must be able to connect however many
+ * clients there are. Therefore QO_CONNECTIONS_SPARE connections above the limit are accepted as
+ * spare ones. A spare connection is closed
+ *   - if it turns out to come from a client, and the number of connections is still at the limit,
  *   - if its first bytes have not shown what it is after QO_CONNECTION_SPARE_MS,
- *   - earlier, if a newer connection needs its place.
+ *   - earlier, if a newer connection needs its slot.
  *
  * Limits
  *   QO_CONNECTIONS_MAX              Sessions; fewer if the system allows few open files.
@@ -19,9 +19,10 @@
  *                                   read.
  *   QO_CONNECTION_WRITE_BYTES_MAX   Unsent bytes. At the limit the socket is not read.
  *   QO_CONNECTION_ANSWER_BYTES_MAX  Unsent bytes. At the limit, reads with large answers are
- *                                   rejected. At twice the limit, which receipts of batches can
- *                                   reach, the session is closed: a client that reads nothing must
- *                                   not fill the memory.
+ *                                   rejected. Answers to batches are never rejected, so the output
+ *                                   can still grow. At twice the limit the session is closed,
+ *                                   because a client that reads nothing must not exhaust the node's
+ *                                   memory.
  *   QO_HALF_MESSAGE_IDLE_MS         Time without a byte in the middle of a message.
  *   QO_HALF_MESSAGE_TOTAL_MS        Time to receive a whole message.
  *
@@ -65,11 +66,11 @@ struct arrival {
     struct session_ref session;
     bool peer;                 /* A member of the first release has sent it (old_peers.h). */
     int64_t started_us;        /* When the message's first byte was read. */
-    struct identity *identity; /* The principal of the session; NULL: none. */
+    struct identity *identity; /* The authenticated client (access/identity.h), or NULL. */
     struct bytes message;
 };
 
-/* The functions of other parts that handle the input of sessions. */
+/* Callbacks through which other parts of the node handle the input of sessions. */
 struct session_handler {
     /* Handles a request. `arrival` and `wire` are borrowed. */
     void (*handle)(struct node *node, const struct arrival *arrival,
@@ -78,7 +79,7 @@ struct session_handler {
      * release. */
     bool (*greets_as_peer)(const struct node *node, const struct wire_request *wire);
     /* Returns the principal that has the token. If there is none, returns the principal that is
-     * called `name`, the name in the client's certificate. NULL: neither exists. */
+     * called `name`, the name in the client's certificate. Returns NULL if neither exists. */
     struct identity *(*identify)(struct node *node, const char *name, struct offered_token *token);
     /* Fills the response to an HTTP GET (http.h). */
     void (*page)(struct node *node, struct bytes path, struct http_response *response);
@@ -89,15 +90,16 @@ struct session_handler {
 /* `handler` must stay valid. */
 struct sessions *sessions_open(struct node *node, const struct session_handler *handler);
 
-/* Listens on `address` (host:port, where host is a name or a literal, "[::1]:7401"; borrowed), then
- * calls `done`. If an outgoing connection of some program has been given the port, waits until it
- * is free. Ends the process if it cannot listen. */
+/* Listens on `address` (host:port, see address.h), then calls `done`. The string is borrowed and
+ * must stay valid. If the kernel has assigned the port to an outgoing connection of some program,
+ * waits until the port is free. Ends the process if it cannot listen. */
 void sessions_listen(struct node *node, const char *address, void (*done)(const char *address));
 
 /* The number of connections that are not closed yet. */
 uint32_t sessions_count(const struct node *node);
 
-/* A client as keys and values of a log line: its address and the name that it gave itself. */
+/* Describes a client as key=value pairs for a log line: its address and the name that it gave
+ * itself. */
 struct client_label {
     char text[256];
 };
@@ -105,22 +107,24 @@ struct client_label session_client_label(struct node *node, struct session_ref r
 /* Stores the name that a client gives itself, cut to SESSION_CLIENT_NAME_MAX bytes. */
 void session_set_client_name(struct node *node, struct session_ref ref, struct bytes name);
 
-/* Sets the principal of a connection, which then owns the identity; NULL: none. */
+/* Sets the principal of a connection, or clears it if `identity` is NULL. The session takes over
+ * the caller's reference to the identity. */
 void session_identify(struct node *node, struct session_ref ref, struct identity *identity);
-/* Stores a token that this node cannot accept yet, because it has not executed a necessary entry.
- * The connection gets the token's principal once the node has executed that entry. */
+/* Stores a token that this node cannot accept yet, because it has not executed the log entry that
+ * makes the token valid. The connection gets the token's principal once the node has executed that
+ * entry. */
 void session_offer_token(struct node *node, struct session_ref ref,
                          const struct offered_token *token);
 /* Returns the principal of the connection, or NULL if it has none or is gone. */
 struct identity *session_identity(struct node *node, struct session_ref ref);
-/* Counts a wrong token, and returns their number. */
+/* Counts a wrong token, and returns how many wrong tokens the connection has sent. */
 uint32_t session_count_wrong_token(struct node *node, struct session_ref ref);
 /* While it is paused, a session handles no further requests. */
 void session_pause(struct node *node, struct session_ref ref, bool paused);
 /* Accepts no more requests, and closes the connection after the last answer. */
 void session_finish(struct node *node, struct session_ref ref);
-/* The common name of the client's certificate; "" if it has shown none, or NULL if the session is
- * gone. */
+/* Returns the common name in the client's certificate. Returns "" if the client has presented no
+ * certificate, and NULL if the session is gone. */
 const char *session_certificate_name(struct node *node, struct session_ref ref);
 
 /* The data that decide whether a session may stay open. */
@@ -137,15 +141,17 @@ void sessions_close_if_not(struct node *node,
 
 /* Returns whether the connection exists and was not reset. */
 bool session_exists(struct node *node, struct session_ref ref);
-/* Returns false once the client has ended its stream. It may have died, or still read answers. */
+/* Returns false once the client has ended its stream. Such a client may have died, but it may also
+ * still be reading answers. */
 bool session_is_open(struct node *node, struct session_ref ref);
 
 /* Returns the buffer of unsent output, or NULL if the session is gone. Appended bytes are sent at
  * the end of this loop iteration. */
 struct buf *session_output(struct node *node, struct session_ref ref);
-/* Returns whether so much output is unsent that feeds must pause. True if the session is gone. */
+/* Returns whether so much output is unsent that feeds must pause. Also returns true if the session
+ * is gone. */
 bool session_is_backlogged(struct node *node, struct session_ref ref);
-/* Returns whether the client does not read its answers, so that large ones must be rejected. */
+/* Returns whether the client has left so much output unread that large answers must be rejected. */
 bool session_is_stalled(struct node *node, struct session_ref ref);
 /* The number of pending requests; 0 if the session is gone. */
 uint32_t session_outstanding(struct node *node, struct session_ref ref);
@@ -157,12 +163,13 @@ void session_request_answered(struct node *node, struct session_ref ref, uint32_
  * not open. */
 struct subscription **session_subscriptions(struct node *node, struct session_ref ref);
 
-/* Closes the sessions whose reset the loop has not noticed yet. Called after a suspension. */
+/* Closes the sessions whose reset the loop has not noticed yet. Called after the process was
+ * suspended. */
 void sessions_close_reset(struct node *node);
-/* Sends the output of this loop iteration. Called at the end of each. */
+/* Sends the output of this loop iteration. Called at the end of each iteration. */
 void sessions_flush(struct node *node);
-/* Closes sessions that have waited too long for the rest of a message or for their end. Called on
- * every tick. */
+/* Closes sessions that have waited too long for the rest of a message, for a TLS handshake, or for
+ * their shutdown to complete. Called on every tick. */
 void sessions_expire(struct node *node, int64_t now_us);
 
 #endif

@@ -29,7 +29,7 @@ struct session {
     struct node *node;
     uint32_t slot, generation;
     enum session_state state;
-    bool identified; /* The first bytes have shown that this is a client with MessagePack-RPC. */
+    bool identified; /* The first bytes have shown that this is a MessagePack-RPC client. */
     /* Accepted although `max` sessions were open, because it may be a link between members. If its
      * first bytes show that it is a client, it is served only if fewer than `max` sessions that are
      * not spare are open at that time. */
@@ -44,28 +44,32 @@ struct session {
     int64_t accepted_us;
     struct buf in;             /* Bytes that were read but not cut into messages yet. */
     struct wire_cutter cutter; /* Works on `in`. */
-    int64_t read_us;           /* When the last bytes were read; earlier after a suspension. */
-    int64_t started_us;        /* When the first byte of `in` was read; 0 if `in` is empty. */
-    int64_t half_us, idle_us; /* Like started_us and read_us, but restarted when reading resumes. */
-    int64_t close_us;         /* SESSION_DRAINING: the time at which the socket is closed. */
+    /* When the last bytes were read. If the process was suspended just before that read, this is a
+     * time before the suspension (session.h). */
+    int64_t read_us;
+    int64_t started_us; /* When the first byte of `in` was read; 0 if `in` is empty. */
+    /* The start times of the two timeouts for an incomplete message. They are like `started_us` and
+     * `read_us`, but are reset whenever the node resumes reading the socket. */
+    int64_t half_us, idle_us;
+    int64_t close_us; /* SESSION_DRAINING: the time at which the socket is closed. */
 
     struct buf out;       /* Sent at the end of this loop iteration. */
-    uint64_t unsent;      /* Bytes that libuv has and the socket has not taken yet. */
+    uint64_t unsent;      /* Bytes queued in libuv that the socket has not accepted yet. */
     struct buf last_word; /* The error that ends the session, sent after the last answer. */
 
     /* See encrypted.h. */
-    struct tls_stream *tls; /* NULL: a plain connection. */
+    struct tls_stream *tls; /* NULL if the connection is not encrypted. */
     struct buf sealed;      /* Encrypted output. */
-    struct buf held;        /* Received bytes of a handshake that waits. The socket is not read. */
+    struct buf held;        /* Bytes of a postponed handshake. Meanwhile, the socket is not read. */
 
     char client_name[SESSION_CLIENT_NAME_MAX + 1]; /* Empty if the client gave none. */
-    struct msgids msgids;                          /* Of the pending requests. */
+    struct msgids msgids;                          /* The ids of the pending requests. */
     struct subscription *subscriptions;
 
-    struct identity *identity; /* The principal, or NULL. */
+    struct identity *identity; /* The authenticated client (access/identity.h), or NULL. */
     struct offered_token offered;
     uint32_t wrong_tokens;
-    bool paused; /* Waits for the answer to hello. */
+    bool paused; /* No requests are handled until `hello` has been answered. */
 };
 
 /* The attempt to listen on the port. */
@@ -77,11 +81,11 @@ struct listening {
     int64_t until_us; /* When to give up; 0 if the port was free at once. */
 };
 
-/* Handshakes of TLS (encrypted.c). */
+/* Limits the TLS handshakes in each loop iteration (encrypted.h). */
 struct handshakes {
     uv_idle_t idle; /* Active while handshakes wait. */
     uint32_t held;  /* Number of handshakes that wait. */
-    uint32_t next;  /* The slot whose turn it is. */
+    uint32_t next;  /* The slot at which the search for waiting handshakes continues. */
     uint32_t steps; /* Steps in the loop iteration that began at `iteration_us`. */
     int64_t iteration_us;
 };
@@ -92,10 +96,10 @@ struct sessions {
     uv_tcp_t listener;
     struct listening listening;
     uint32_t max;           /* Limit of sessions that are not spare. */
-    struct session **slots; /* SLOTS_MAX; each is allocated when it is first used. */
+    struct session **slots; /* SLOTS_MAX pointers. Each session is allocated on first use. */
     uint32_t slots_used;
     uint32_t count;       /* Slots that are not free. */
-    uint32_t spare_count; /* Those of them that are open and spare. */
+    uint32_t spare_count; /* Open sessions that are spare. */
     struct session *to_flush;
     struct handshakes handshakes;
     struct log_limit refused_log, defect_log;
@@ -113,11 +117,11 @@ struct session *session_find(struct node *node, struct session_ref ref);
 /* Closes the socket. The requests of the session that were neither proposed nor forwarded yet will
  * be dropped. */
 void session_close_now(struct session *session);
-/* Handles the input that is there, then reads the socket, unless a limit forbids it. Called for a
- * new session, and when a session may have fallen below its limits. */
+/* Handles the buffered input, then reads the socket, unless a limit forbids it. Called for a new
+ * session, and when a session may have fallen below its limits. */
 void session_resume_reading(struct session *session);
 void session_stop_reading(struct session *session);
-/* Handles the input, which has grown. */
+/* Handles the session's input. Called after bytes were appended to `in`. */
 void session_take_input(struct session *session);
 /* Sends the output at the end of this loop iteration. */
 void session_queue_flush(struct session *session);
@@ -130,9 +134,9 @@ struct client_label session_label(const struct session *session);
 
 /* -- principal.c ------------------------------------------------------------------------------- */
 
-/* If the client has no principal yet, gives it the one that its token or its certificate names.
- * That principal may have been created after the connection. After a wrong token, the certificate
- * does not count. */
+/* If the client has no principal yet, looks for one by its token or its certificate. The lookup can
+ * succeed late, because the principal may have been created after the client connected. If the
+ * client has sent a wrong token, its certificate is ignored. */
 void session_identify_late(struct session *session);
 
 #endif

@@ -19,8 +19,8 @@ void audit_asked(struct node *node, const struct request *request, const struct 
 
 /* Returns whether audit_answered() would log this request. */
 bool audit_wants(const struct request *request);
-/* Logs whether a request has failed, and the result if it administers the cluster. `response` is
- * the whole response. */
+/* Logs the outcome of a request. If the request administers the cluster, also logs its result.
+ * `response` is the whole response. */
 void audit_answered(struct node *node, const struct request *request, struct bytes response);
 
 #endif

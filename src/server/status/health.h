@@ -7,14 +7,14 @@
 #include "node.h"
 #include "sessions/http.h"
 
-/* Returns why this node cannot answer a write or a linearizable read now, itself or through the
- * leader; NULL if it can. `ready`: this node leads and accepts writes. `caught_up`: see struct
- * node. */
+/* Returns the reason why this node cannot answer a write or a linearizable read now, either itself
+ * or through the leader. Returns NULL if it can. `ready` means that this node leads and accepts
+ * writes. `caught_up` means that it has caught up with a leader at least once since it started. */
 const char *health_find_fault(const struct consensus_status *status, uint32_t node_id,
                               uint64_t applied_index, bool ready, bool caught_up);
 
-/* Reports whether a node knows a leader and has executed the committed log, except for its last
- * QO_READY_BEHIND_ENTRIES entries at most. */
+/* Reports whether a node knows a leader and has executed the committed log, except for at most
+ * QO_READY_BEHIND_ENTRIES entries. */
 bool health_has_caught_up(const struct consensus_status *status, uint64_t applied_index);
 
 /* Sets `node->caught_up` once the node has caught up. Called every QO_TICK_MS. */

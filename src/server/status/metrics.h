@@ -1,6 +1,6 @@
 /*
  * metrics: counts the answers to clients, by method and error, and measures how long they took.
- * metrics_page.c publishes the counts. They start at 0 with the process. Thread: loop.
+ * metrics_page.c publishes the counts. The counts start at 0 when the process starts. Thread: loop.
  */
 #ifndef SERVER_STATUS_METRICS_H
 #define SERVER_STATUS_METRICS_H

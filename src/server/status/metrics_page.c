@@ -58,8 +58,8 @@ sample_seconds(const struct metrics_sources *r, int64_t value_us)
     append_line(r->out, "quorder_%s %.6f\n", r->name, (double)value_us / 1e6);
 }
 
-/* `label`: `name="value"`, or empty. `unit`: the factor that converts values of the scale to the
- * unit of the metric. */
+/* Writes the lines of a histogram. `label` has the form `name="value"`, or is empty. `unit` is the
+ * factor that converts values of the scale to the unit of the metric. */
 static void
 sample_histogram(const struct metrics_sources *r, const char *label,
                  const struct histogram *histogram, const struct histogram_scale *scale,
@@ -81,7 +81,8 @@ sample_histogram(const struct metrics_sources *r, const char *label,
     append_line(r->out, "quorder_%s_count%s%s%s %" PRIu64 "\n", r->name, open, label, close, up_to);
 }
 
-/* `histogram` is NULL on a member that waits for its state and has no log yet. */
+/* `histogram` is NULL on a member that has no log yet, because it is still copying the state of
+ * another member. */
 static void
 sample_durations(const struct metrics_sources *r, const struct histogram *histogram)
 {
@@ -107,8 +108,8 @@ sample_member_lag(const struct metrics_sources *r)
     }
 }
 
-/* All counters exist from the start: Prometheus does not see an increase if a counter first appears
- * with the value 1. */
+/* Writes all counters, even those that are 0, because Prometheus does not see an increase if a
+ * counter first appears with the value 1. */
 static void
 sample_requests(const struct metrics_sources *r)
 {
@@ -141,7 +142,8 @@ sample_request_durations(const struct metrics_sources *r)
     }
 }
 
-/* `second`: the label after `machine`. Names contain no characters that would need escaping. */
+/* Writes a line for each row of the tally. The first label is `machine`, and `second` is the name
+ * of the second label. Names contain no characters that would need escaping. */
 static void
 sample_tally(const struct metrics_sources *r, const struct tally *tally, const char *second)
 {
@@ -157,7 +159,8 @@ sample_tally(const struct metrics_sources *r, const struct tally *tally, const c
     }
 }
 
-/* A summary without quantiles: the sum divided by the count is the average time. */
+/* Writes how long orders stayed in each state, as a summary without quantiles. The sum divided by
+ * the count is the average time. */
 static void
 sample_stays(const struct metrics_sources *r)
 {
@@ -264,7 +267,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
 
 /* -- The table --------------------------------------------------------------------------------- */
 
-/* X(name, type, help, samples). In the samples, `r` points to the sources and `n` to the node. */
+/* X(name, type, help, samples). `samples` is a statement that writes the metric's values. In it,
+ * `r` points to the struct metrics_sources and `n` to the node. */
 #define METRICS(X)                                                                                 \
     X("leader", "gauge", "1 while this node leads and accepts writes.",                            \
       sample_integer(r, n->view->ready))                                                           \

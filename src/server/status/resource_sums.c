@@ -8,15 +8,15 @@
 #include "store/resource.h"
 
 struct resource_sums {
-    /* Of the pass in progress. */
+    /* The state of the pass in progress. */
     struct resource_sum counting[QO_RESOURCE_SUMS_KINDS];
-    uint32_t kinds_count; /* 0: no pass is in progress. */
+    uint32_t kinds_count; /* 0 if no pass is in progress. */
     uint32_t kind;        /* The pass continues with this kind, after the resource `last`. */
     uint8_t last[QO_RESOURCE_NAME_MAX];
     size_t last_size;
     uint64_t index; /* The applied index at the start of the newest pass, complete or not. */
 
-    /* Of the last complete pass. */
+    /* The result of the last complete pass. */
     struct resource_sum counted[QO_RESOURCE_SUMS_KINDS];
     uint32_t counted_kinds;
 };

@@ -2,13 +2,12 @@
  * resource_sums: how many resources of each kind are held, free and exhausted, for /metrics.
  *
  * The sums are not kept up to date with each command, which would make commands slower. Instead, a
- * background pass reads the rows of all resources, QO_RESOURCE_SUMS_ROWS at a time and once a
- * second, so a pass over a million resources takes 100 s. A new pass begins only if entries were
- * executed since the start of the last one. Only the first QO_RESOURCE_SUMS_KINDS kinds are
- * counted.
+ * background pass reads the rows of all resources, QO_RESOURCE_SUMS_ROWS of them each second, so a
+ * pass over a million resources takes 100 s. A new pass begins only if entries were executed since
+ * the start of the last one. Only the first QO_RESOURCE_SUMS_KINDS kinds are counted.
  *
- * Thread: loop; resource_sums_count() on a thread of libuv's pool. While it runs, the loop calls no
- * other function than resource_sums_get().
+ * Thread: loop; resource_sums_count() on a thread of libuv's pool. While that function runs, the
+ * loop calls only resource_sums_get().
  */
 #ifndef SERVER_STATUS_RESOURCE_SUMS_H
 #define SERVER_STATUS_RESOURCE_SUMS_H
@@ -21,11 +20,11 @@ struct resource_sums;
 
 struct resource_sum {
     int64_t held;
-    int64_t free;       /* Of resources that have a row (store/resource.h). */
-    uint64_t exhausted; /* Resources of which nothing is free. */
+    int64_t free;       /* Free units of the resources that have a row (store/resource.h). */
+    uint64_t exhausted; /* The number of resources without a free unit. */
 };
 
-/* The caller frees it with mem_free(). */
+/* The caller frees the result with mem_free(). */
 struct resource_sums *resource_sums_new(void);
 
 /* Reads the next rows of the pass in progress, or begins a new pass. */

@@ -10,7 +10,7 @@
 /* These answer at once and do not release the request. */
 void status_hello(struct node *node, struct request *request, const struct wire_request *wire);
 void status_ping(struct node *node, struct request *request);
-/* Owns the request. */
+/* Handles cluster.status. Takes ownership of the request. */
 void status_cluster(struct node *node, struct request *request);
 
 #endif

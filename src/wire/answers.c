@@ -1,4 +1,5 @@
-/* Results for which libquorder has no struct: see wire/response.h. Thread: any. */
+/* Encodes the results for which the client library, libquorder, has no struct. See wire/response.h.
+ * Thread: any. */
 #include "common/error.h"
 #include "common/limits.h"
 #include "record.h"
@@ -188,7 +189,7 @@ wire_put_resource(struct buf *buf, const struct wire_resource *resource)
 
 /* -- Consumers -- */
 
-/* A time; 0 becomes nil. */
+/* Writes a key and a time. The time 0 is written as nil. */
 static void
 put_time(struct buf *buf, const char *key, int64_t time)
 {

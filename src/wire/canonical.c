@@ -346,7 +346,8 @@ canonical_attributes(struct wire_decoder *decoder, struct wire_reader *reader, u
         }
         sorted = sorted && (i == 0 || bytes_compare(last, name) < 0);
         if (!canonical_value(decoder, reader, &entry.type, fault)) {
-            /* This limit is for all attributes together. */
+            /* QO_ATTRIBUTES_MAX limits all attributes together, so that fault names no
+             * attribute. */
             fault->attribute = fault->limit == QO_ATTRIBUTES_MAX ? BYTES_NONE : name;
             return false;
         }
@@ -355,7 +356,7 @@ canonical_attributes(struct wire_decoder *decoder, struct wire_reader *reader, u
         entry.key = name;
         entry.size = values->size - entry.start;
         buf_append(entries, &entry, sizeof entry);
-        /* The exact check is below. This one keeps the buffers small. */
+        /* This early check only keeps the buffers small. The exact check follows below. */
         if (values->size > QO_ATTRIBUTES_MAX) {
             return set_limit_fault(fault, "must be at most 16384 bytes when encoded",
                                    QO_ATTRIBUTES_MAX);

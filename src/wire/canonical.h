@@ -1,11 +1,12 @@
 /*
  * canonical: converts values of attributes to their canonical form.
  *
- * Every value has one encoding (include/PROTOCOL.md, "Values"): the shortest integers, up to
- * 2^63-1; floats as binary64, finite, never -0; bin and str as str, UTF-8 without control
- * characters (from LEVEL_4 on, newlines and tabs are allowed); maps with unique string keys, sorted
- * by bytes, at every depth. Extension types are rejected, and so is a value with more than
- * QO_NESTING_MAX containers inside one another.
+ * Every value has exactly one canonical encoding (include/PROTOCOL.md, "Values"). Integers have
+ * their shortest form and are at most 2^63-1. Floats are finite binary64 numbers, and never -0.
+ * Both bin and str become str, which must be UTF-8 without control characters (from cluster level 4
+ * on, newlines and tabs are allowed). Maps at every depth have unique string keys, sorted by their
+ * bytes. Extension types are rejected, and so is a value with more than QO_NESTING_MAX containers
+ * inside one another.
  *
  * Private to wire.
  */
@@ -25,7 +26,9 @@ struct canonical_fault {
     char predicate[80]; /* Follows the value's name: "must not contain a newline". */
     bool has_limit;
     int64_t limit;
-    struct bytes attribute; /* canonical_attributes(): the attribute; BYTES_NONE: the whole map. */
+    /* Set by canonical_attributes(): the name of the invalid attribute, or BYTES_NONE if the fault
+     * concerns the whole map. */
+    struct bytes attribute;
 };
 
 /* Reports whether a float equals an integer from -2^53 to 2^53. In this range, no two integers have
@@ -45,8 +48,9 @@ bool canonical_value(struct wire_decoder *decoder, struct wire_reader *reader,
                      enum value_type *type_out, struct canonical_fault *fault);
 
 /* From LEVEL_4 on, converts the last value in decoder->values, which begins at `start`, to an
- * integer if it is a float that equals one. That is safe: for an attribute of type number, both
- * forms are the same value, and such an attribute is never unique. */
+ * integer if it is a float that equals one. That is safe even if the machine declares the attribute
+ * as a `number`. For that type both forms mean the same value, and such an attribute is never
+ * unique, so no unique index depends on its encoding. */
 void canonical_make_whole(struct wire_decoder *decoder, size_t start, enum value_type *type);
 
 /* Reads a map of `pairs` attributes into a canonical list in the arena. */

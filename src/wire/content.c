@@ -1,9 +1,9 @@
 /* See wire_content_of_operation() in wire/request.h. Thread: any; pure.
  *
- * The content of a request is a hash of its method and parameters in canonical form. Histories of
- * orders contain it, so that members can recognise a repeated request. After any change here,
- * members would reject repeats of earlier requests with `request_id_reused`.
- * tests/unit/wire/content_test.c has known digests. */
+ * The content of a request is a hash of its method and parameters in canonical form. The history of
+ * an order stores this hash, so that members can recognise a repeated request. The encoding in this
+ * file must therefore never change. Otherwise, members would reject repeats of earlier requests
+ * with `request_id_reused`. tests/unit/wire/content_test.c checks it against known digests. */
 #include "canonical.h"
 #include "common/assert.h"
 #include "common/hash.h"

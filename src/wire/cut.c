@@ -33,7 +33,8 @@ wire_cut(struct wire_cutter *cutter, struct bytes available, size_t *message_siz
         if (end == TOKEN_WRONG) {
             return WIRE_CUT_MALFORMED;
         }
-        /* No overflow: each number is below 2^34, and the sum is checked every time. */
+        /* This cannot overflow: a token adds less than 2^34, and the total is checked against
+         * `size_max` after every token. */
         uint64_t owed = cutter->owed - 1 + (end == TOKEN_WHOLE ? token_children(&token) : 0);
         if (cutter->next + size + owed > size_max) {
             return WIRE_CUT_TOO_LARGE;

@@ -152,7 +152,7 @@ check_text(struct decoding *d, const struct wire_param *param, int64_t element,
            decode_reject_text(d, path_of(d, param, element), token->bytes, allowed, "");
 }
 
-/* Reports whether `words`, separated by spaces, include `name`. */
+/* Reports whether `name` is one of the space-separated `words`. */
 static bool
 is_word(const char *words, struct bytes name)
 {
@@ -418,8 +418,9 @@ are_lists_of_names(struct wire_reader list, uint32_t count)
     return right;
 }
 
-/* Checks the values of `first_of`: 1 to QO_FIRST_OF_MAX names of resources. From LEVEL_5 on, these
- * may also be lists of names, or maps of counts. */
+/* Checks the candidates in `first_of`, from which the cluster chooses the first possible value of
+ * an attribute. They must be 1 to QO_FIRST_OF_MAX names of resources. From LEVEL_5 on, they may
+ * also be lists of names, or maps of counts. */
 static bool
 check_choices(struct decoding *d, struct bytes field, struct bytes value)
 {

@@ -1,4 +1,5 @@
-/* Lists in the parameters of consumers: see decode.h. Thread: any, one at a time per struct. */
+/* Decodes the lists in the parameters of the consumer.* methods. See decode.h. Thread: any, one at
+ * a time per struct. */
 #include "canonical.h"
 #include "common/assert.h"
 #include "common/limits.h"
@@ -86,7 +87,7 @@ read_error(struct decoding *d, struct bytes element, struct bytes *error_out)
            decode_reject_text(d, field, token.bytes, TEXT_LINES, "");
 }
 
-/* Reads the value of a key, which is not nil. */
+/* Reads the value of one key of a failed event. The value is not nil. */
 static bool
 read_failed_key(struct decoding *d, struct bytes element, struct bytes key,
                 struct wire_failed_event *event)

@@ -1,4 +1,5 @@
-/* The keys of errors and their sentences: see wire/response.h. Thread: any. */
+/* Encodes and decodes errors, and writes their standard messages, which this file calls sentences.
+ * See wire/response.h. Thread: any. */
 #include <stdio.h>
 #include <time.h>
 
@@ -43,7 +44,8 @@ static const struct field unavailable[] = {
     OPTIONAL("retry_after_ms", FIELD_NATURAL_32, retry_after_ms, has_retry_after_ms)};
 static const struct field overloaded[] = {F("retry_after_ms", FIELD_NATURAL_32, retry_after_ms),
                                           REASON};
-/* The part of a command that failed. Any error may have these keys. */
+/* The keys that identify the part of a command that failed: an order, or an operation of a batch.
+ * Any error may have these keys. */
 static const struct field place[] = {FIELD_OR_NONE(wire_failure, "order", FIELD_TEXT, order),
                                      OPTIONAL("index", FIELD_NATURAL_32, index, has_index)};
 
@@ -133,7 +135,8 @@ wire_put_failure(struct buf *buf, const struct wire_failure *failure, uint32_t a
 
 /* -- Decoding -- */
 
-/* Reports whether `applied` is known: a missing key means the same as nil. */
+/* Reports whether the details have a boolean `applied`. If the key is nil or missing, it is unknown
+ * whether the request had an effect. */
 static bool
 has_applied(struct wire_reader details)
 {
@@ -178,7 +181,8 @@ wire_read_failure(struct wire_reader *reader, struct arena *arena, struct wire_f
 
 /* -- Sentences -- */
 
-/* Arguments of %.*s: at most 64 bytes of a string, or `otherwise` if it is missing. */
+/* Expands to the two arguments of %.*s. They print at most 64 bytes of a string, or `otherwise` if
+ * it is missing. */
 #define SHOWN(text, otherwise)                                                                     \
     (int)((text).data == NULL ? sizeof(otherwise) - 1 : wire_cut_text((text), 64).size),           \
         (text).data == NULL ? (otherwise) : (const char *)(text).data
@@ -274,9 +278,9 @@ conflict_sentence(const struct wire_failure *f, char *out, size_t size)
                     SHOWN(f->state, "?"), (unsigned long long)f->version);
 }
 
-/* For a method or parameter that needs a higher cluster level. An older release, which does not
- * know the method or parameter, returns the same error code. Only `reason` and this sentence show
- * that the level is the cause. */
+/* Writes the message for a method or parameter that needs a higher cluster level. An older release,
+ * which does not know the method or parameter, returns the same error code. Only `reason` and this
+ * sentence show that the level is the cause. */
 static int
 level_sentence(const struct wire_failure *f, char *out, size_t size)
 {

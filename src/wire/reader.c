@@ -68,8 +68,8 @@ wire_read_nil(struct wire_reader *reader)
     return true;
 }
 
-/* Reads a token of `kind`. Returns false if the token is nil. For a token of any other kind, also
- * sets `failed`. */
+/* Reads a token of `kind`. Returns false if the token is nil or has another kind. In the second
+ * case, also sets `failed`. */
 static bool
 read_kind(struct wire_reader *reader, enum wire_kind kind, struct wire_token *token)
 {

@@ -257,8 +257,8 @@ read_value(struct wire_reader *reader, const struct field *field, struct arena *
     return !reader->failed;
 }
 
-/* Returns the field of `key`, or NULL. The search begins at the index `likely`, where the field is
- * if the sender writes the keys in the order of `fields`. */
+/* Returns the field of `key`, or NULL. The search begins at the index `likely`. That is the right
+ * index if the sender writes the keys in the order of `fields`. */
 static const struct field *
 find_field(struct fields fields, struct bytes key, uint32_t likely)
 {

@@ -1,8 +1,9 @@
 /*
  * record: converts the structs of wire/types.h to MessagePack maps and back.
  *
- * A table lists the keys of a struct and the fields with their values, and serves both directions.
- * Private to wire. Thread: any.
+ * Such a struct is called a record here. For each record, one table lists the keys and the fields
+ * that hold their values. The encoder and the decoder use the same table. Private to wire. Thread:
+ * any.
  */
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H
@@ -47,8 +48,8 @@ struct field {
     enum field_kind kind;
     enum field_absent absent;
     uint16_t offset;
-    /* Offset of the bool that is true if there is a value. 0: there is no such bool, because a
-     * missing value is BYTES_NONE. */
+    /* Offset of the bool that is true if there is a value. 0 if there is no such bool; a missing
+     * value is then BYTES_NONE. */
     uint16_t has;
 };
 

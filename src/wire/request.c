@@ -29,7 +29,8 @@ find_param(struct wire_params params, struct bytes key, uint32_t *index_out)
     return NULL;
 }
 
-/* Reports whether the cluster is below `level`. In a zeroed decoder, the level 0 means 1. */
+/* Reports whether the cluster's level is below `level`. A zeroed decoder has the level 0, which
+ * counts as 1. */
 static bool
 is_below(const struct decoding *d, uint32_t level)
 {
@@ -51,7 +52,7 @@ read_key(struct decoding *d, struct bytes *key_out)
                    : decode_reject_field(d, map, "has a key that is not a string");
 }
 
-/* Decodes a map of `pairs` and checks that no required key is missing. */
+/* Decodes a map with `pairs` entries and checks that no required key is missing. */
 static bool
 decode_keys(struct decoding *d, struct wire_params params, uint32_t pairs)
 {
@@ -113,7 +114,8 @@ check_first_of(struct decoding *d)
                                "is also in `attributes`");
 }
 
-/* Checks the parameters of order.create for orders from another system. */
+/* Checks the parameters with which order.create imports an order from another system and places it
+ * directly in a `state`. */
 static bool
 check_placed(struct decoding *d)
 {
@@ -140,8 +142,8 @@ check_operation(struct decoding *d)
     return check_placed(d) && check_first_of(d);
 }
 
-/* Looks ahead in a map of `pairs` for the value of `op`. Returns false if it is missing. Skips keys
- * that are not strings; decode_keys() rejects them. */
+/* Looks ahead in a map with `pairs` entries for the value of `op`. Returns false if it is missing.
+ * Skips keys that are not strings; decode_keys() rejects them. */
 static bool
 peek_op(struct wire_reader ahead, uint32_t pairs, struct wire_token *value_out)
 {
@@ -251,7 +253,7 @@ check_list(struct decoding *d)
     return true;
 }
 
-/* Checks that an order.forget names one order, or the attributes of several. */
+/* Checks that an order.forget has either an `id`, or a `machine` and a `match`. */
 static bool
 check_forget(struct decoding *d)
 {
@@ -400,9 +402,9 @@ read_msgid(struct wire_reader *reader, uint32_t *msgid_out)
     return true;
 }
 
-/* Reads an envelope, up to the first element in the array of parameters. Returns NULL, or a
- * sentence that describes why this is not a message of the protocol. In the second case, `msgid` is
- * still set if it came before the error. */
+/* Reads an envelope, up to the first element in the array of parameters. Returns NULL on success.
+ * Otherwise returns an error message that explains why this is not a message of the protocol. In
+ * that case, `msgid` is still set if it came before the error. */
 static const char *
 read_envelope(struct wire_reader *reader, struct envelope *envelope)
 {

@@ -166,7 +166,8 @@ static const struct field page_fields[] = {
     F("receipt", OBJECT, receipt),
     F("error", OBJECT, error),
 };
-/* The keys that follow a list in its map. Some kinds of lists have only the first keys of a table.
+/* The keys that follow a list in its map. Some kinds of lists use only the first keys of one of
+ * these tables.
  */
 static const struct field more_fields[] = {MORE, APPLIED_SEQ};
 static const struct field cursor_fields[] = {CURSOR, APPLIED_SEQ, F("complete", BOOLEAN, complete)};
@@ -572,7 +573,8 @@ wire_read_status(struct wire_reader *reader, struct arena *arena, struct wire_st
 {
     struct wire_reader plain = *reader, uptime = *reader;
     *status_out = (struct wire_status){0};
-    /* The two tables contain all keys except `members`, `store` and `digest`, which follow. */
+    /* The two tables contain all keys except `members`, `store` and `digest`, which are read
+     * below. */
     if (!record_read(&plain, ALL(status_fields), NULL, status_out) ||
         !record_read(&uptime, ALL(uptime_fields), NULL, status_out)) {
         return false;

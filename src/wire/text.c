@@ -45,8 +45,9 @@ is_plain_word(const uint8_t *at)
 {
     uint64_t word;
     memcpy(&word, at, sizeof word);
-    /* If a byte x has no high bit, x - 0x20 has one only if x is a control character. Borrows
-     * between the bytes begin only at control characters, so they never change the result. */
+    /* A byte that is not ASCII has its high bit set. For an ASCII byte x, x - 0x20 has the high bit
+     * set only if x is a control character. The subtraction can borrow from the next byte, but only
+     * at a control character, and then the result is false anyway. */
     return ((word | (word - EACH_BYTE(0x20))) & EACH_BYTE(0x80)) == 0;
 }
 
@@ -120,8 +121,8 @@ wire_cut_text(struct bytes text, size_t size_max)
         return text;
     }
     size_t size = size_max;
-    /* If the cut is inside a character, one to three of its bytes are before the cut, because it
-     * has at most four. */
+    /* If the cut is inside a character, moves it back to the start of that character. A character
+     * has at most four bytes, so three steps are enough. */
     for (int back = 0; back < 3 && size > 0 && (text.data[size] & 0xc0) == 0x80; back++) {
         size--;
     }

@@ -18,10 +18,10 @@
 
 enum { TEXT_PREDICATE_SIZE = 64 };
 
-/* Reports whether `text` is UTF-8 with no other control characters than `allowed`. */
+/* Reports whether `text` is UTF-8 and has no control characters except those in `allowed`. */
 bool text_is_valid(struct bytes text, uint32_t allowed);
-/* Describes the first error of an invalid string, followed by `where`: "must not contain a newline
- * in a key". */
+/* Describes the first error in an invalid string, and appends `where` to the description. An
+ * example is "must not contain a newline in a key". */
 void text_fault(struct bytes text, uint32_t allowed, const char *where,
                 char predicate_out[TEXT_PREDICATE_SIZE]);
 

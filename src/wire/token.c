@@ -32,14 +32,14 @@ enum { STOPPED_AT_CONTAINER = -100 };
     TAKE(token, (value) > INT64_MAX ? WIRE_UNSIGNED : WIRE_INTEGER, natural, value, object)
 #define take_double(token, value, object) TAKE(token, WIRE_FLOAT, number, value, object)
 #define take_float take_double
-/* For some empty strings, the template passes NULL in `at`. In struct bytes, this address means
- * nil. So an empty string gets the address `start`, which is never NULL. */
+/* For some empty strings, the template passes NULL in `at`. In struct bytes, NULL means nil. So an
+ * empty string gets the address `start`, which is never NULL. */
 #define take_str(token, start, at, size, object)                                                   \
     TAKE(token, WIRE_STR, bytes, bytes_make((size) == 0 ? (start) : (at), size), object)
 #define take_bin(token, start, at, size, object)                                                   \
     TAKE(token, WIRE_BIN, bytes, bytes_make((size) == 0 ? (start) : (at), size), object)
-/* `size` is that of the extension's data and the byte of its type, so it overflows to 0 if the data
- * has 2^32-1 bytes. token_read() then returns TOKEN_CUT_OFF with a huge size. */
+/* `size` is the size of the extension's data plus one byte for its type, so it overflows to 0 if
+ * the data has 2^32-1 bytes. token_read() then returns TOKEN_CUT_OFF with a huge size. */
 #define take_ext(token, start, at, size, object)                                                   \
     ((size) == 0 ? MSGPACK_UNPACK_NOMEM_ERROR                                                      \
                  : TAKE(token, WIRE_EXTENSION, bytes, BYTES_NONE, object))

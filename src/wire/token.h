@@ -1,4 +1,5 @@
-/* token: reads one MessagePack token with msgpack-c. Private to wire. Thread: any; pure. */
+/* token: reads one MessagePack token with msgpack-c. A token is a scalar, or the head of an array
+ * or map. Private to wire. Thread: any; pure. */
 #ifndef WIRE_TOKEN_H
 #define WIRE_TOKEN_H
 
@@ -11,12 +12,12 @@ enum token_end {
 };
 
 /* Reads the first token of `bytes`, which may be empty. `size_out` gets the size of the token,
- * without the elements of an array or map. If the token is cut off, `size_out` gets the minimum
- * size that the token can have, which is its exact size once `bytes` contains the token's length.
- * If `bytes` is empty, this is 0. `token_out` is written on TOKEN_WHOLE only. */
+ * without the elements of an array or map. If the token is cut off, `size_out` gets a lower bound
+ * of its size. The bound is exact once `bytes` contains the token's length field, and is 0 if
+ * `bytes` is empty. `token_out` is written on TOKEN_WHOLE only. */
 enum token_end token_read(struct bytes bytes, struct wire_token *token_out, uint64_t *size_out);
 
-/* The number of objects inside a token. */
+/* Returns the number of objects that follow the token as its elements, keys and values. */
 static inline uint64_t
 token_children(const struct wire_token *token)
 {

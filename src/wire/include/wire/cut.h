@@ -2,9 +2,9 @@
  * cut: finds the end of each message in a stream of bytes.
  *
  * MessagePack-RPC has no length prefix: a message ends where its outermost object ends. The cutter
- * only counts the objects that are still missing. Each token reduces the count by 1; then an array
- * of n adds n, and a map of n adds 2n. So it needs no stack, and it scans a message once, even if
- * the bytes arrive one by one.
+ * only counts the objects that are still missing. Each token (a scalar, or the head of an array or
+ * map) reduces the count by 1. An array of n elements then adds n, and a map of n pairs adds 2n. So
+ * the cutter needs no stack, and it scans a message once, even if the bytes arrive one by one.
  *
  * A message must be an array. Anything else, such as a TLS hello, is rejected at its first byte.
  *
@@ -19,10 +19,12 @@
 #include "common/bytes.h"
 
 struct wire_cutter {
-    size_t next;     /* Offset of the first incomplete token; 0 at the beginning of a message. */
-    uint64_t owed;   /* Objects that are still missing. */
-    size_t size_max; /* Set by the caller; 0: QO_MESSAGE_MAX. Links between nodes use
-                        QO_PEER_MESSAGE_MAX, as a forwarded message is inside another one. */
+    size_t next;   /* Offset of the first incomplete token; 0 at the beginning of a message. */
+    uint64_t owed; /* Objects that are still missing. */
+    /* The maximum size of a message, set by the caller. 0 selects QO_MESSAGE_MAX. Connections
+     * between nodes use the larger QO_PEER_MESSAGE_MAX, because a forwarded message is wrapped in
+     * another message. */
+    size_t size_max;
 };
 
 enum wire_cut {

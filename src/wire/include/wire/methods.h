@@ -15,14 +15,15 @@
  *            becomes a struct command (apply/entry.h), which apply/ decides and server/answers.c
  *            answers. A read is a job in server/reads/read_jobs.c. wire/answers.c encodes the
  *            results, or wire/response.c if libquorder has a struct for them.
- *   Level    Whatever changes what the log decides belongs to the next cluster level
- *            (common/level.h), so that a member of the release before never receives a command that
- *            it cannot decide. Add a row to NEWER in tests/integration/members/levels_test.py,
- *            which tests this.
+ *   Level    Any change to the results of log entries belongs to the next cluster level
+ *            (common/level.h), so that a member with the previous release never receives a command
+ *            that it cannot execute. Add a row to NEWER in
+ *            tests/integration/members/levels_test.py, which tests this.
  *   HTTP     Add a row to tools/gate/routes.c, and the schema of its answer to schemas.json
  *            there.
  *   Clients  libquorder calls every method by name (qo_request_new()). A struct for its result
- *            goes into client/results/result.c. The table of quorderctl is tools/ctl/commands.c.
+ *            goes into client/results/result.c. The commands of quorderctl are in the table in
+ *            tools/ctl/commands.c.
  *
  * Thread: any; constants.
  */
@@ -37,24 +38,25 @@
 
 /* The node that answers a request. */
 enum wire_class {
-    WIRE_CLASS_LOCAL,        /* The node that received it, also without a leader. */
-    WIRE_CLASS_LINEARIZABLE, /* Any node, after it has asked the leader: a read is never stale. */
+    WIRE_CLASS_LOCAL,        /* The node that received it, even without a leader. */
+    WIRE_CLASS_LINEARIZABLE, /* The leader, after it has confirmed that it still leads. */
     WIRE_CLASS_WRITE,        /* The leader. */
     WIRE_CLASS_PEER,         /* Between nodes; not part of the contract with clients. */
 };
 
 /*
  * X(enumerator, name, class, level, right, audit, parameters)
- *   class       Of enum wire_class. A linearizable read becomes local if the client requests that
- *               with `consistency`. This parameter and `min_seq` are the parameters READ.
- *   level       The cluster level from which on the method exists.
- *   right       The right that a principal needs: of enum right (common/right.h), or NONE.
+ *   class       A value of enum wire_class. A linearizable read becomes local if the client
+ *               requests that with `consistency`. In a list of parameters, READ stands for
+ *               `consistency` and `min_seq`.
+ *   level       The lowest cluster level at which the method exists.
+ *   right       The right that a principal needs: a value of enum right (common/right.h), or NONE.
  *   audit       RECORDED: each success leaves an audit record. SILENT: it leaves none.
  *   parameters  PARAMS({KEY}, {KEY, REQUIRED}, ...) or NO_PARAMS, in the order in which clients
  *               send them. The keys are defined in src/wire/methods.c, each with its type, its
  *               limits, and its field in struct wire_request. Every method also takes `trace` and
  *               `timeout_ms`. OPERATION_PARAMS() also adds `op`, which is only sent in a batch.
- *               FROM_LEVEL(n): the parameter exists from cluster level n on.
+ *               FROM_LEVEL(n) means that the parameter exists only at cluster level n or higher.
  */
 #define WIRE_METHOD_MAP(X)                                                                         \
     X(WIRE_HELLO, "hello", LOCAL, 1, NONE, SILENT, PARAMS({PROTOCOL}, {CLIENT}, {TOKEN}))          \
@@ -198,7 +200,7 @@ enum wire_type {
     WIRE_TYPE_BOOLEAN,     /* bool */
     WIRE_TYPE_CONSISTENCY, /* enum wire_consistency */
     WIRE_TYPE_ATTRIBUTES,  /* struct bytes: a canonical attribute list. */
-    WIRE_TYPE_MATCH,       /* struct bytes: the same, without nil. */
+    WIRE_TYPE_MATCH,       /* struct bytes: a canonical attribute list without nil values. */
     WIRE_TYPE_FIRST_OF,    /* struct bytes: a canonical list of one attribute. */
     WIRE_TYPE_VALUE,       /* `value` and `value_type` of a request. */
     WIRE_TYPE_TEXTS,       /* struct wire_texts: min to max strings of 1 to QO_ID_MAX bytes. */
@@ -218,12 +220,15 @@ struct wire_param {
     enum wire_type type;
     bool required;
     bool lines;        /* Strings: newlines and tabs are allowed, from LEVEL_4 on. */
-    uint8_t level;     /* The cluster level from which on the parameter exists; 0: always. */
+    uint8_t level;     /* The lowest cluster level that has the parameter; 0 for all levels. */
     bool of_operation; /* The field is in struct wire_operation, else in struct wire_request. */
-    uint16_t offset;   /* Of the field. */
-    uint16_t has;      /* Offset of the bool that is set if the parameter was sent; 0: none. */
+    uint16_t offset;   /* The offset of the field in that struct. */
+    /* The offset of the bool that is set if the parameter was sent, or 0 if there is no such
+     * bool. */
+    uint16_t has;
     uint64_t min, max; /* Limits of numbers, sizes and counts, where the type mentions them. */
-    const char *words; /* Names: the only valid ones, separated by spaces; NULL: any. */
+    /* For a name: the valid values, separated by spaces. If NULL, any name is valid. */
+    const char *words;
     const char *about; /* A sentence for documentation. */
 };
 

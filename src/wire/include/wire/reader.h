@@ -1,9 +1,9 @@
 /*
  * reader: reads MessagePack from a complete slice of bytes, token by token.
  *
- * The tokens of the elements follow the token of their array or map. There are no limits except the
- * end of the bytes. A read that fails sets `failed`; all later reads fail too and return zero, so a
- * decoder needs only one check at its end.
+ * A token is a scalar, or the head of an array or map. The tokens of the elements follow that head.
+ * There are no limits except the end of the bytes. A read that fails sets `failed`; all later reads
+ * fail too and return zero, so a decoder needs only one check at its end.
  *
  * Thread: any, one at a time per reader. Memory: none; strings point into the bytes.
  */
@@ -25,7 +25,7 @@ enum wire_kind {
     WIRE_BIN,
     WIRE_ARRAY,
     WIRE_MAP,
-    WIRE_EXTENSION, /* Without its bytes: the protocol has no extension types. */
+    WIRE_EXTENSION, /* Its data is not returned, as the protocol has no extension types. */
 };
 
 struct wire_token {

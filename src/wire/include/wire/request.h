@@ -4,8 +4,8 @@
  * wire_decode_request() checks everything that include/PROTOCOL.md calls shape and limits:
  * envelope, keys, types, ranges and strings. It converts attributes to their canonical form and
  * computes the content: a hash that identifies repeats of a request. No other module checks these
- * again. For an invalid request it returns the error to answer. It does not know orders and
- * machines, so names of them are checked later.
+ * again. For an invalid request it returns the error to answer. This module knows nothing about
+ * existing orders and machines, so references to them are checked later.
  *
  * A key whose value is nil counts as missing, except inside `attributes`.
  *
@@ -52,11 +52,11 @@ struct wire_operation {
     uint64_t since;   /* create, transition; 0: missing. */
     uint64_t created; /* create with `state`; 0: missing. */
     struct bytes actor, reason, request_id;
-    struct wire_content content; /* In an atomic batch, that of the whole batch. */
+    struct wire_content content; /* In an atomic batch, this is the hash of the whole batch. */
 };
 
 /* The names or ids that a filter accepts, sorted and without duplicates. An empty filter accepts
- * nothing; one that is not present accepts everything. */
+ * nothing. A filter that is not `present` accepts everything. */
 struct wire_names {
     bool present;
     struct wire_texts names;
@@ -71,7 +71,7 @@ struct wire_numbers {
 /* consumer.done: an event that could not be processed. */
 struct wire_failed_event {
     uint64_t seq;
-    struct bytes error; /* BYTES_NONE: missing. */
+    struct bytes error; /* BYTES_NONE if the worker gave no error. */
     bool has_retry_ms, final;
     uint32_t retry_ms;
 };
@@ -86,25 +86,27 @@ struct wire_shards {
     uint64_t bits[4];
 };
 
-/* The fields are described in include/PROTOCOL.md. Those that the method does not have are zero.
- * Missing strings are BYTES_NONE. */
+/* A decoded request. include/PROTOCOL.md describes the parameters, and the comments below name the
+ * methods that have them. Fields that the method does not have are zero. Missing strings are
+ * BYTES_NONE. */
 struct wire_request {
     enum wire_method method;
     enum wire_class class;
-    bool notification; /* Only feed.credit: it gets no response. */
+    bool notification; /* The message gets no response. Allowed only for feed.credit. */
     uint32_t msgid;    /* 0 for a notification. */
 
     struct bytes trace;
     uint32_t timeout_ms; /* The default if missing. */
 
-    /* order.create, order.transition, order.amend: one operation. order.batch: 1 to
-     * QO_OPERATIONS_MAX. consumer.done: 0 to QO_OPERATIONS_MAX. order.take: one, without an id and
-     * without content. order.forget: one, with id, actor and reason. In the arena. */
+    /* The operations, in the arena. order.create, order.transition and order.amend have one.
+     * order.batch has 1 to QO_OPERATIONS_MAX, and consumer.done 0 to QO_OPERATIONS_MAX. order.take
+     * has one without `id` and `content`. order.forget has one with only `id`, `actor` and
+     * `reason`. */
     struct wire_operation *operations;
     uint32_t operations_count;
     bool atomic;                 /* order.batch; true for the operations of consumer.done. */
-    struct bytes request_id;     /* Of an atomic order.batch, or consumer.take. */
-    struct wire_content content; /* Of the operations if they are `atomic`. */
+    struct bytes request_id;     /* order.batch if it is atomic, consumer.take */
+    struct wire_content content; /* The hash of all operations, if they are `atomic`. */
 
     enum wire_consistency consistency;
     bool has_min_seq;
@@ -117,7 +119,7 @@ struct wire_request {
     bool has_from_version; /* order.history */
     uint64_t from_version;
     bool descending; /* order.history, order.list */
-    uint32_t limit;  /* Of a page; the default if missing. */
+    uint32_t limit;  /* The size of a page; the default if missing. */
 
     /* order.list, .count, .take, .refusals, .forget; machine.get; keep.status, .hold */
     struct bytes machine;
@@ -187,7 +189,7 @@ struct wire_request {
 
     bool has_protocol; /* hello */
     int64_t protocol;
-    /* Limited only by the size of a message: truncate them before logging. */
+    /* These strings are limited only by the size of a message, so truncate them before logging. */
     struct bytes client, token;
 
     struct bytes action;  /* member.change */
@@ -209,7 +211,7 @@ struct wire_request {
 struct wire_refusal {
     uint32_t msgid; /* 0 if unknown. */
     bool close;     /* Not a message of the protocol: close the connection after the answer. */
-    bool silent;    /* An invalid notification: log `failure`, send no answer, close. */
+    bool silent;    /* An invalid notification: log `failure` and close, without an answer. */
     /* `failure.message` is set. Strings of `failure` are constants, or point into the decoded bytes
      * or the arena. */
     struct wire_failure failure;
@@ -223,11 +225,11 @@ struct wire_refusal {
  *   a float that equals an integer of at most 2^53 where an integer is expected or possible. As the
  *   value of an attribute it becomes an integer, since only the machine knows the declared type;
  *   an empty array instead of an empty map, as the parameters and as `attributes`.
- * Below LEVEL_4, another member may run the first release. It rejects these forms, even in the
- * repeat of a command that was applied. A message that is accepted below LEVEL_4 is also accepted
- * from LEVEL_4 on, with the same content. */
+ * Below LEVEL_4 these forms are rejected, because another member may still run the first release.
+ * That member would reject them even in the repeat of a command that was already applied. A message
+ * that is accepted below LEVEL_4 is also accepted from LEVEL_4 on, with the same content. */
 struct wire_decoder {
-    uint32_t level;     /* Of the cluster. */
+    uint32_t level;     /* The cluster's level. */
     struct buf values;  /* Canonical values of one attribute map. */
     struct buf entries; /* Keys and positions of maps that are being sorted. */
     struct buf scratch; /* Lists before they are copied, and contents before they are hashed. */
@@ -246,9 +248,10 @@ bool wire_decode_request(struct wire_decoder *decoder, struct bytes message, str
                          struct wire_request *request_out, struct wire_refusal *refusal_out)
     __attribute__((warn_unused_result));
 
-/* The answer after WIRE_CUT_TOO_LARGE or WIRE_CUT_MALFORMED, with the msgid if it has arrived. */
+/* Returns the answer for WIRE_CUT_TOO_LARGE or WIRE_CUT_MALFORMED. It has the message's msgid if
+ * `available` contains that part of the message. */
 struct wire_refusal wire_refuse_cut(enum wire_cut cut, struct bytes available);
-/* The answer to a message that was not complete in time. */
+/* Returns the answer to a message that did not arrive completely in time. */
 struct wire_refusal wire_refuse_incomplete(void);
 
 /*
@@ -259,12 +262,12 @@ struct wire_refusal wire_refuse_incomplete(void);
 void wire_encode_request(struct buf *buf, const struct wire_request *request);
 
 /*
- * The content of a command identifies repeats: the first 16 bytes of SHA-256 over canonical
- * MessagePack,
+ * The content of a command is a hash that identifies repeats. It is the first 16 bytes of the
+ * SHA-256 of one of these objects, in canonical MessagePack:
  *   [method, {parameters}]              a creation, a transition, an amendment
  *   ["order.batch", {"atomic": true, "operations": [{parameters and "op"} ...]}]  an atomic batch
- * Keys are sorted. `request_id`, `trace` and `timeout_ms`, missing parameters and empty
- * `attributes` are omitted. A top-level attribute that is a float equal to an integer of at most
+ * Keys are sorted. Missing parameters and empty `attributes` are omitted, and so are `request_id`,
+ * `trace` and `timeout_ms`. A top-level attribute that is a float equal to an integer of at most
  * 2^53 becomes that integer. This encoding must never change, since the histories of orders contain
  * the digests.
  *
@@ -277,7 +280,7 @@ struct wire_content wire_content_of_batch(struct buf *scratch,
 
 /*
  * Convert a map to a canonical attribute list, or one value to its canonical form, as
- * wire_decode_request() does. For clients and tools.
+ * wire_decode_request() does. Clients and tools use these functions.
  *
  * `map` and `value` are one whole object. `list_out` is in the arena, or BYTES_NONE for an empty
  * map. If the result is false, `failure_out` has a path that begins with `attributes` or `value`.

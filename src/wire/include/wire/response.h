@@ -21,26 +21,27 @@
 
 /* -- Whole messages -- */
 
-/* The beginning of a response, `[1, msgid, nil,`. The caller appends one object, the result. */
+/* Appends the beginning of a response, `[1, msgid, nil,`. The caller appends one object, the
+ * result. */
 void wire_put_result(struct buf *buf, uint32_t msgid);
-/* A whole response: `[1, msgid, [number, message, details], nil]`. */
+/* Appends a whole error response: `[1, msgid, [number, message, details], nil]`. */
 void wire_put_error(struct buf *buf, uint32_t msgid, const struct wire_failure *failure);
 
 /* -- Results -- */
 
 void wire_put_receipt(struct buf *buf, const struct wire_receipt *receipt);
-/* An order in a list; NULL becomes nil. */
+/* Appends an order as an element of a list. NULL becomes nil. */
 void wire_put_order(struct buf *buf, const struct wire_order *order);
 /* The result of order.get: the order's keys and `applied_seq` in one map. */
 void wire_put_order_get(struct buf *buf, const struct wire_order *order, uint64_t applied_seq);
 void wire_put_counts(struct buf *buf, const struct wire_counts *counts, uint64_t applied_seq);
 void wire_put_event(struct buf *buf, const struct wire_event *event);
-/* An error as `[number, message, details]`. If the details have the key `allowed`, a list of
- * events, it gets at most `allowed_max` of them. */
+/* Appends an error as `[number, message, details]`. If the details include `allowed`, the list of
+ * events that the order's state accepts, this list is cut to `allowed_max` events. */
 void wire_put_failure(struct buf *buf, const struct wire_failure *failure, uint32_t allowed_max);
-/* Only the details of an error, a map. */
+/* Appends only the details of an error, which are a map. */
 void wire_put_details(struct buf *buf, const struct wire_failure *failure, uint32_t allowed_max);
-void wire_put_hello(struct buf *buf, const struct wire_hello *hello); /* With the key `limits`. */
+void wire_put_hello(struct buf *buf, const struct wire_hello *hello); /* Adds the key `limits`. */
 /* Appends three pairs of a map: `may`, `roles` and `machines`. */
 void wire_put_grants(struct buf *buf, const struct wire_grants *grants);
 void wire_put_ping(struct buf *buf, const struct wire_ping *ping);
@@ -49,8 +50,8 @@ void wire_put_warning(struct buf *buf, uint32_t line, uint32_t column, struct by
 void wire_put_machine_put(struct buf *buf, const struct wire_machine *put);
 void wire_put_member_change(struct buf *buf, uint64_t id, bool changed);
 /* The result of member.join. `birth` is consensus_origin() in hex, a number that only members of
- * the same cluster share. `index` is that of the last committed log entry. The state that the new
- * member fetches must include this entry. */
+ * the same cluster share. `index` is the index of the last committed log entry. The state that the
+ * new member fetches must include this entry. */
 void wire_put_joined(struct buf *buf, uint64_t id, struct bytes birth, uint64_t index);
 void wire_put_capacity(struct buf *buf, int64_t capacity, int64_t held);
 void wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq);
@@ -59,8 +60,9 @@ void wire_put_backup(struct buf *buf, const struct wire_backup *backup);
 void wire_put_piece_head(struct buf *buf, const struct wire_piece *piece);
 void wire_put_log(struct buf *buf, const struct wire_log *log);
 void wire_put_upgrade(struct buf *buf, uint32_t level, bool changed);
-/* The result of order.forget: the numbers of ended orders, which are forgotten now, and of live
- * orders, which are forgotten after their end. `cursor` is BYTES_NONE if no more orders match. */
+/* The result of order.forget. `forgotten` counts the ended orders, whose data was erased now.
+ * `waiting` counts the live orders, whose data will be erased when they end. `cursor` is BYTES_NONE
+ * if no more orders match. */
 void wire_put_forgotten(struct buf *buf, uint64_t forgotten, uint64_t waiting, struct bytes cursor);
 void wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id);
 void wire_put_machine(struct buf *buf, const struct wire_machine *machine);
@@ -72,9 +74,9 @@ void wire_put_handled(struct buf *buf, uint64_t count); /* consumer.retry, consu
 /* feed.subscribe */
 void wire_put_subscribed(struct buf *buf, uint64_t subscription, uint64_t next_seq);
 
-/* The lists in results. Each comment names the function that writes an element, and after the
- * semicolon the fields of struct wire_page that follow the list. wire_begin_list() begins the list,
- * unless the comment names another function wire_begin_...() before a colon. */
+/* The kinds of lists in results. Each comment below names the function that writes an element.
+ * After a semicolon, it names the fields of struct wire_page that follow the list. A list is begun
+ * with wire_begin_list(), unless its comment starts with another wire_begin_...() function. */
 enum wire_list_kind {
     WIRE_LIST_GET_MANY,      /* wire_put_order(); more, applied_seq */
     WIRE_LIST_HISTORY,       /* wire_put_event(); more, applied_seq */
@@ -135,7 +137,7 @@ void wire_begin_holds(struct buf *buf, uint32_t holds_count);
 /* The result of keep.hold. */
 void wire_put_held(struct buf *buf, uint64_t seq);
 
-/* The last notification `feed.events` of a subscription. */
+/* Appends the last `feed.events` notification of a subscription, with the error that ends it. */
 void wire_put_feed_ended(struct buf *buf, uint64_t subscription, uint64_t next_seq,
                          const struct wire_failure *failure);
 
@@ -152,15 +154,17 @@ void wire_put_machine_version(struct buf *buf, const struct wire_machine_version
 enum wire_answer_kind { WIRE_ANSWER_RESULT, WIRE_ANSWER_ERROR, WIRE_ANSWER_NOTIFICATION };
 struct wire_answer {
     enum wire_answer_kind kind;
-    uint32_t msgid;      /* Of a response. */
+    uint32_t msgid;      /* Only in a response. */
     struct bytes body;   /* One whole object: the result, the error, or the map of parameters. */
-    struct bytes method; /* Of a notification. */
+    struct bytes method; /* Only in a notification. */
 };
-/* Splits a message. Returns false if it is neither a response nor a notification. */
+/* Splits a message from a node into its parts. Returns false if it is neither a response nor a
+ * notification. */
 bool wire_decode_answer(struct bytes message, struct wire_answer *answer_out);
 
-/* Each function reads one object. Nil sets all fields to zero. The result is false if the object is
- * not a map (for an error: an array), or if the value of a known key has the wrong type. */
+/* Each function reads one object. If the object is nil, all fields are set to zero. The result is
+ * false if the object is not a map (or not an array, for wire_read_failure()), or if the value of a
+ * known key has the wrong type. */
 bool wire_read_receipt(struct wire_reader *reader, struct wire_receipt *receipt_out);
 bool wire_read_event(struct wire_reader *reader, struct wire_event *event_out);
 /* `id` is BYTES_NONE if there is no order. */

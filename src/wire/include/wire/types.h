@@ -28,7 +28,7 @@ struct wire_receipt {
     int64_t at;
     uint64_t epoch;
     bool replayed;
-    /* The value that was chosen from `first_of`, as a MessagePack object. BYTES_NONE: the key is
+    /* The value that was chosen from `first_of`, as a MessagePack object. If BYTES_NONE, the key is
      * omitted. */
     struct bytes chosen;
 };
@@ -46,10 +46,10 @@ struct wire_order {
     uint64_t version;
     struct bytes attributes;
     int64_t created_at, updated_at, entered_at;
-    uint64_t seq; /* Of its last event. */
+    uint64_t seq; /* The seq of the order's last event. */
     bool final;
     struct wire_texts allowed; /* Sorted. */
-    bool has_deadline;         /* False: `deadline` is nil. */
+    bool has_deadline;         /* If false, the key `deadline` is nil. */
     int64_t deadline_at;
     struct bytes deadline_event;
 };
@@ -62,7 +62,7 @@ struct wire_state_count {
 struct wire_counts {
     const struct wire_state_count *states;
     uint32_t states_count;
-    bool complete; /* False: there may be more orders. */
+    bool complete; /* If false, there may be more orders than were counted. */
 };
 
 struct wire_event {
@@ -76,19 +76,23 @@ struct wire_event {
     struct bytes event, from, to;
     int64_t at;
     struct bytes actor, reason, request_id, trace;
-    struct bytes attributes; /* Those that the command changed. Nil: the attribute was removed. */
+    /* The attributes that the command changed. The value nil means that the attribute was
+     * removed. */
+    struct bytes attributes;
     /* Optional keys. `cause` is omitted if cause_id is BYTES_NONE. `resources` and `not_done` are
-     * MessagePack objects, which the store has in the same form. */
+     * MessagePack objects, which are copied from the store unchanged. */
     struct bytes cause_id;
     uint64_t cause_seq;
     struct bytes resources, not_done;
-    struct bytes principal; /* The client's. BYTES_NONE: none, or the same as `actor`. */
-    bool has_attempt;       /* True only in the result of consumer.take. */
+    /* The authenticated client that sent the command. BYTES_NONE if there was none, or if it is the
+     * same as `actor`. */
+    struct bytes principal;
+    bool has_attempt; /* True only in the result of consumer.take. */
     uint32_t attempt;
 };
 
-/* The result of consumer.take. If there is no lease, all fields are zero except `stopped`, the
- * reason why the consumer is stopped, or BYTES_NONE. */
+/* The result of consumer.take. If there is no lease, all fields are zero except `stopped`. That
+ * field is the reason why the consumer is stopped, or BYTES_NONE if it is running. */
 struct wire_leased {
     struct bytes lease;
     int64_t until;
@@ -105,7 +109,7 @@ struct wire_lease {
     int64_t until;
 };
 
-/* A filter that is not present is nil. */
+/* A filter that is not `present` is encoded as nil. */
 struct wire_filter {
     bool present;
     struct wire_texts names;
@@ -124,7 +128,7 @@ struct wire_consumer {
     struct bytes stopped;
     bool blocked;
     uint64_t lag, parked, dead;
-    int64_t oldest_at; /* 0: nil */
+    int64_t oldest_at; /* 0 is encoded as nil. */
     const struct wire_lease *leases;
     uint32_t leases_count;
 };
@@ -134,20 +138,20 @@ struct wire_parked {
     uint64_t seq;
     struct bytes id, error;
     uint32_t attempts;
-    int64_t retry_at; /* 0: nil */
+    int64_t retry_at; /* 0 is encoded as nil. */
 };
 
 /* The name that stands for all resources of a kind that have no capacity of their own. */
 #define WIRE_EACH_RESOURCE "*"
 
-/* A resource. In a kind of names, such as `driver`, an order holds one unit of each resource that
- * it names. In a countable kind, such as `stock`, it holds any number of units. */
+/* A resource. For a kind such as `driver`, an order names resources and holds one unit of each. For
+ * a countable kind, such as `stock`, an order can hold any number of units. */
 struct wire_resource {
     struct bytes name;
     int64_t capacity, held;
     int64_t available;    /* Never below 0. */
     bool counts;          /* The kind is countable, so `held_by` is omitted. Only encoded. */
-    struct bytes held_by; /* BYTES_NONE: no order. */
+    struct bytes held_by; /* BYTES_NONE if no order holds the resource. */
 };
 
 /* The `reason` of a bad_request, unknown_method or invalid_machine if the cluster level is too low.
@@ -155,14 +159,17 @@ struct wire_resource {
 #define WIRE_REASON_LEVEL "level"
 
 /*
- * An error: `[number, message, details]`. Only the keys that `error` has by the table in
- * PROTOCOL.md are encoded; other fields are ignored. After decoding, missing fields are zero.
+ * An error: `[number, message, details]`. The comments below name the errors that use each field.
+ * Only the keys that the table in PROTOCOL.md lists for `error` are encoded; other fields are
+ * ignored. After decoding, missing fields are zero.
  */
 struct wire_failure {
     enum qo_error error;
-    struct bytes message;      /* BYTES_NONE: the encoder uses wire_failure_sentence(). */
-    bool unknown_effect;       /* `applied` is nil. The encoder reads this only for QO_INTERNAL: it
-                                  writes nil for QO_UNKNOWN_OUTCOME, and false for all others. */
+    struct bytes message; /* If BYTES_NONE, the encoder uses wire_failure_sentence(). */
+    /* It is unknown whether the request had an effect, so the key `applied` is nil. The encoder
+     * reads this field only for QO_INTERNAL. It always writes nil for QO_UNKNOWN_OUTCOME, and false
+     * for all other errors. */
+    bool unknown_effect;
     struct bytes field;        /* bad_request: a path, or `message` for the whole message. */
     bool has_limit;            /* bad_request */
     int64_t limit;             /* bad_request: the highest valid number, size or time. */
@@ -191,10 +198,11 @@ struct wire_failure {
     struct bytes leader;                 /* not_leader: host:port or BYTES_NONE. */
     bool has_retry_after_ms;             /* unavailable; overloaded always has it. */
     uint32_t retry_after_ms;             /* unavailable, overloaded */
-    /* overloaded, and errors whose reason is WIRE_REASON_LEVEL. BYTES_NONE: omitted. */
+    /* Used by `overloaded`, and by errors that are caused by the cluster level (WIRE_REASON_LEVEL).
+     * If BYTES_NONE, the key is omitted. */
     struct bytes reason;
-    /* The order that rejected an effect: an event that the transition of another order sends to it.
-     * BYTES_NONE: omitted. */
+    /* The order that rejected an effect. An effect is an event that one order's transition sends to
+     * another order. If BYTES_NONE, the key is omitted. */
     struct bytes order;
     bool has_index; /* In an atomic batch. */
     uint32_t index; /* The operation that failed. */
@@ -225,10 +233,11 @@ struct wire_hello {
     /* Addresses for clients. If there are none, the key is omitted. */
     const struct bytes *members;
     uint32_t members_count;
-    struct bytes members_list;        /* `members` after decoding: a MessagePack array. */
-    bool has_principal;               /* False below level 5: the key is omitted. */
-    struct bytes principal;           /* BYTES_NONE: the connection has none. */
-    const struct wire_grants *grants; /* NULL: access control is off, and the keys are omitted. */
+    struct bytes members_list; /* `members` after decoding: a MessagePack array. */
+    bool has_principal;        /* False below level 5, where the key is omitted. */
+    struct bytes principal;    /* BYTES_NONE if the connection has no principal. */
+    /* NULL if access control is off; the keys are then omitted. */
+    const struct wire_grants *grants;
     /* `limits` has no field: the encoder takes it from common/limits.h. */
 };
 
@@ -238,7 +247,7 @@ struct wire_ping {
 
 /* backup.begin: the state of a node as files. */
 struct wire_backup {
-    uint64_t index, term; /* Of the last log entry in the state. */
+    uint64_t index, term; /* The index and term of the last log entry in the state. */
     uint64_t seq;
     int64_t at; /* The time of that entry. */
     uint64_t epoch;
@@ -247,16 +256,16 @@ struct wire_backup {
     uint64_t files, bytes;
 };
 
-/* backup.read */
+/* The result of backup.read: a piece of one file. */
 struct wire_piece {
-    struct bytes name; /* Of the file. */
-    uint64_t size;     /* Of the file. */
+    struct bytes name; /* The name of the file. */
+    uint64_t size;     /* The size of the whole file. */
     size_t bytes_count;
 };
 
 /* backup.log */
 struct wire_log {
-    uint64_t index; /* Of the last entry that the node has. */
+    uint64_t index; /* The index of the last entry that the node has. */
     uint64_t epoch;
     struct bytes bytes;
 };
@@ -268,7 +277,7 @@ struct wire_machine {
     uint64_t version;
     struct bytes checksum; /* Lower-case hex. */
     bool changed;
-    struct bytes warnings; /* One whole object, a list. BYTES_NONE: the key is omitted. */
+    struct bytes warnings; /* An encoded list. If BYTES_NONE, the key is omitted. */
     struct bytes source;
 };
 
@@ -292,8 +301,8 @@ struct wire_member {
     struct wire_known disk, disk_reserve;
     int64_t clock; /* Milliseconds by which its clock is ahead of the median of all clocks. */
     bool has_clock;
-    /* Only while the member fetches the state of another one (`fetches` is true): the bytes so far,
-     * in total, and per second. */
+    /* Set only while the member copies the state of another member (`fetches` is true): the bytes
+     * copied so far, the total bytes, and the bytes per second. */
     int64_t fetched, fetching, fetch_rate;
     bool fetches;
 };
@@ -318,7 +327,7 @@ struct wire_status {
     uint64_t uptime_s;
     uint32_t level;
     uint64_t time_ahead_ms;
-    struct bytes change; /* One whole object, the pending change of a member. BYTES_NONE: none. */
+    struct bytes change; /* The pending member.change as an encoded map, or BYTES_NONE. */
 };
 
 /* Elements of the lists of keep.status. */

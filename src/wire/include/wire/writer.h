@@ -17,13 +17,13 @@ void wire_put_nil(struct buf *buf);
 void wire_put_boolean(struct buf *buf, bool value);
 void wire_put_natural(struct buf *buf, uint64_t value);
 void wire_put_integer(struct buf *buf, int64_t value);
-/* Always binary64; -0 becomes 0. `value` must be finite. */
+/* Appends a float, always as binary64. -0 becomes 0. `value` must be finite. */
 void wire_put_number(struct buf *buf, double value);
-/* A str of less than 2^32 bytes; BYTES_NONE becomes nil. */
+/* Appends a str of less than 2^32 bytes; BYTES_NONE becomes nil. */
 void wire_put_text(struct buf *buf, struct bytes text);
-/* A bin of less than 2^32 bytes; BYTES_NONE becomes nil. */
+/* Appends a bin of less than 2^32 bytes; BYTES_NONE becomes nil. */
 void wire_put_binary(struct buf *buf, struct bytes binary);
-/* The head of a bin, whose `size` bytes the caller appends. */
+/* Appends the head of a bin, whose `size` bytes the caller appends. */
 void wire_put_binary_head(struct buf *buf, size_t size);
 void wire_put_array(struct buf *buf, uint32_t count);
 void wire_put_map(struct buf *buf, uint32_t pairs);
@@ -35,18 +35,19 @@ wire_put_object(struct buf *buf, struct bytes object)
     buf_append(buf, object.data, object.size);
 }
 
-/* A str from a literal: wire_put_key(buf, "applied_seq"). The macro has a name in lower case
- * because it is used like the functions. */
+/* Appends a string literal as a str: wire_put_key(buf, "applied_seq"). The macro has a name in
+ * lower case because it is used like the functions. */
 /* NOLINTNEXTLINE(readability-identifier-naming) */
 #define wire_put_key(buf, literal)                                                                 \
     wire_put_text((buf), (struct bytes){(const uint8_t *)("" literal), sizeof(literal) - 1})
 
-/* A canonical attribute list (common/attributes.h; BYTES_NONE: empty) as a map. */
+/* Appends a canonical attribute list (common/attributes.h) as a map. BYTES_NONE gives an empty
+ * map. */
 void wire_put_attributes(struct buf *buf, struct bytes list);
 
-/* An array whose length is not known before its end. The caller opens it, writes the elements and
- * closes it with their number, up to 65,535. Closing may move the elements by two bytes, so
- * pointers to them become invalid. */
+/* These two functions write an array whose length is not known in advance. The caller opens it,
+ * writes the elements and closes it with their number, up to 65,535. Closing may move the elements
+ * by two bytes, so pointers to them become invalid. */
 size_t wire_open_array(struct buf *buf);
 void wire_close_array(struct buf *buf, size_t opened, uint32_t count);
 

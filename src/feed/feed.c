@@ -7,7 +7,7 @@
 #include "machine/machine.h"
 #include "store/keep.h"
 
-enum { MATCHES = 64 }; /* Definitions whose struct match is cached during one read. */
+enum { MATCHES = 64 }; /* The number of definitions whose struct match one read caches. */
 
 /* Whether the filter accepts the events of a definition. Computed once for each definition. */
 struct match {
@@ -21,7 +21,7 @@ struct reading {
     const struct registry *registry;
     const struct feed_filter *filter;
     bool shards[QO_SHARDS_MAX];
-    struct match matches[MATCHES]; /* By definition modulo MATCHES. */
+    struct match matches[MATCHES]; /* Indexed by the definition's number modulo MATCHES. */
 };
 
 static struct match
@@ -120,8 +120,8 @@ feed_first_seq(struct store *store, const struct bytes *machines, size_t machine
     return first == 0 ? 1 : first;
 }
 
-/* The store does not have the events `from` to `end` - 1. Ends the node if they cannot have been
- * removed as old data (store/keep.h). */
+/* Called when the events from `from` to `end` - 1 are missing in the store. Ends the node unless
+ * they may have been removed as old data (store/keep.h). */
 static void
 check_gap(const struct store *store, uint64_t from, uint64_t end)
 {
@@ -138,7 +138,8 @@ feed_read(struct store_view *view, const struct feed_filter *filter, feed_event_
     struct reading reading;
     struct store *store = store_view_store(view);
     uint64_t first = feed_first_seq(store, filter->machines, filter->machines_count);
-    /* With `skip_removed`, the oldest event may be older than the removed ones. */
+    /* With `skip_removed`, reading starts at seq 1. Machines keep their events for different
+     * periods, so events before `first` may still exist. */
     uint64_t oldest = filter->skip_removed ? 1 : first;
     struct feed_page page = {
         .next_seq = filter->from_seq <= 1 ? oldest : filter->from_seq,

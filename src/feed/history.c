@@ -4,7 +4,7 @@
 #include "common/assert.h"
 #include "walk.h"
 
-/* Passes the last event that was read to `each`. Returns false if there is no room. */
+/* Passes walk->event to `each`. Returns false if `each` has no room for it. */
 static bool
 pass_event(const struct walk *walk, feed_event_fn each, void *context)
 {
@@ -39,9 +39,9 @@ read_descending(struct walk *walk, uint64_t from, uint32_t limit, feed_event_fn 
     page->more = version >= oldest;
 }
 
-/* An event only refers to earlier ones. So this reads backwards from the last event of the page to
- * the first and notes their seqs, then reads them again in ascending order. Each event is read
- * twice, and none is kept in memory. */
+/* An event only refers to earlier ones. So this function reads backwards from the last event of the
+ * page to the first and notes their seqs, then reads them again in ascending order. Each event is
+ * read twice, and none is kept in memory. */
 static void
 read_ascending(struct walk *walk, uint64_t from, uint32_t limit, feed_event_fn each, void *context,
                struct feed_history_page *page)
@@ -91,9 +91,10 @@ feed_read_history(struct store_view *view, const struct feed_history *history, f
 }
 
 /* Reads the newest event that is not later than `time`. Returns false if there is none. Times never
- * decrease from version to version, so this searches as walk_to() does, with the `prev` and `jump`
- * of each event (walk.h). At the start of each step, the event of version `at` was read and is too
- * late. The step follows `jump` if the event there is too late as well, otherwise `prev`. */
+ * decrease from version to version, so this function can search as walk_to() does, with the `prev`
+ * and `jump` of each event (walk.h). At the start of each step, the event of version `at` has been
+ * read and is later than `time`. The step follows `jump` if the event to which it leads is also
+ * later than `time`, otherwise `prev`. */
 static bool
 walk_to_time(struct walk *walk, int64_t time)
 {
@@ -119,7 +120,7 @@ walk_to_time(struct walk *walk, int64_t time)
     return true;
 }
 
-/* Returns the order as it is now, in the form of feed_read_as_of(). */
+/* Returns the order as it is now, in the form that feed_read_as_of() returns. */
 static struct order_record
 present_record(const struct order_record *record, struct arena *arena)
 {

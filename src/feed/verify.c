@@ -47,7 +47,8 @@ same_attributes(struct bytes list, struct bytes other)
            (attributes_count(list) == 0 && attributes_count(other) == 0);
 }
 
-/* Reports whether walk_fold() needs only events from version `oldest` on. */
+/* Reports whether walk_fold() can compute the attributes at `version` from the events that still
+ * exist. These begin at version `oldest`. */
 static bool
 can_fold(uint64_t version, uint64_t oldest)
 {
@@ -60,7 +61,8 @@ record_agrees(struct walk *walk, uint64_t oldest, char why[FEED_WHY_MAX])
 {
     const struct order_record *record = &walk->record;
     const struct event_record *event = &walk->event;
-    /* The order has no timeout, or its timeout was refused and removed after the event. */
+    /* A record without a deadline is always accepted. Either the order has no timeout, or the
+     * timeout's event was refused, which clears the deadline without writing an event. */
     bool refused = record->deadline == 0;
     if (record->definition != event->definition || record->state != event->to ||
         record->updated_at != event->at || record->entered_seq != event->entered_seq ||
@@ -88,7 +90,8 @@ record_agrees(struct walk *walk, uint64_t oldest, char why[FEED_WHY_MAX])
            report_fault(why, record->version, "the record has other attributes than the events");
 }
 
-/* Compares an event that contains all attributes with the events before it. */
+/* Every QO_SNAPSHOT_EVERY-th event of an order contains a copy of all its attributes. Checks that
+ * only these events have such a copy, and that it follows from the earlier events. */
 static bool
 repeated_attributes_agree(struct walk *walk, const struct event_record *event, uint64_t oldest,
                           char why[FEED_WHY_MAX])
@@ -122,8 +125,8 @@ links_agree(const struct link *later, const struct link *earlier, char why[FEED_
     if (later->left != earlier->definition || later->from != earlier->to) {
         return report_fault(why, later->version, "it leaves a state in which the order was not");
     }
-    /* If the event moves the order to another definition, `from` and `to` are numbers of different
-     * definitions, and cannot be compared. */
+    /* If the event moves the order to another definition, `from` and `to` are state numbers from
+     * different definitions, and cannot be compared. */
     bool amended = later->left != later->definition;
     if (stayed &&
         ((later->to != later->from && !amended) || later->entered_seq != earlier->entered_seq ||
@@ -135,7 +138,8 @@ links_agree(const struct link *later, const struct link *earlier, char why[FEED_
                         "its time of entry is after the event, or before the last entry");
 }
 
-/* Only an imported order can have been created before it entered its first state here. */
+/* Checks the time of creation against the order's first event. An order is created when it enters
+ * its first state. Only an order imported from another system may have been created earlier. */
 static bool
 created_before(const struct order_record *record, const struct event_record *event)
 {

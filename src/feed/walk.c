@@ -93,7 +93,7 @@ has_all_attributes(uint64_t version)
 bool
 walk_fold(struct walk *walk, uint64_t seq, uint64_t version, struct buf *out)
 {
-    uint64_t seqs[QO_SNAPSHOT_EVERY]; /* Of versions `version`, version - 1, ... */
+    uint64_t seqs[QO_SNAPSHOT_EVERY]; /* The seqs of `version`, `version` - 1, and so on. */
     uint32_t count = 0;
     bool right = walk_try(walk, seq, version);
     while (right && !has_all_attributes(version)) {

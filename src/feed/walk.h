@@ -1,10 +1,11 @@
 /*
  * walk: reads the events of one order, starting from its record, without an index.
  *
- * The event of version v contains the seqs of two earlier events: `prev` is that of version v - 1,
- * and `jump` that of version v without its lowest set bit (8 for 12). To find version t from v,
- * follow `jump` if it leads to t or above, otherwise `prev`. Every 64th event contains all
- * attributes of the order, so the attributes of any version can be computed with at most 63 merges.
+ * The event of version v contains the seqs of two earlier events: `prev` leads to version v - 1.
+ * `jump` leads to the version that results from clearing the lowest set bit of v, for example from
+ * version 12 to version 8. To find version t from v, follow `jump` if it leads to t or above,
+ * otherwise `prev`. Every 64th event contains all attributes of the order, so the attributes of any
+ * version can be computed with at most 63 merges.
  *
  * Thread: readers.
  */
@@ -30,17 +31,17 @@ void walk_end(struct walk *walk);
 /* Reads event `seq` into walk->event. Returns false if it does not exist, does not decode, or is
  * not version `version` of the order. */
 bool walk_try(struct walk *walk, uint64_t seq, uint64_t version);
-/* Like walk_try(), but ends the node on failure. For events to which the order's own data
- * refers. */
+/* Like walk_try(), but ends the node on failure. Use it for events that must exist, because the
+ * order's record or another of its events refers to them. */
 void walk_read(struct walk *walk, uint64_t seq, uint64_t version);
 /* Reads the event of a version, from 1 to the newest. */
 void walk_to(struct walk *walk, uint64_t version);
-/* Returns the oldest version whose event still exists, or 0 if there is none. For most orders this
- * is version 1. Changes walk->event. */
+/* Returns the oldest version whose event still exists, or 0 if all events were removed. For most
+ * orders this is version 1. Changes walk->event. */
 uint64_t walk_oldest(struct walk *walk);
 /* Appends all attributes of the order after version `version`, whose event is `seq`, to `out`. They
- * are computed from the nearest earlier event that contains all attributes, and the changes since.
- * Returns false if an event on the way is wrong or missing. */
+ * are computed from the nearest earlier event that contains all attributes, and the changes in the
+ * events after it. Returns false if an event on the way is wrong or missing. */
 bool walk_fold(struct walk *walk, uint64_t seq, uint64_t version, struct buf *out);
 
 #endif

@@ -3,11 +3,12 @@
  *
  * Events are written once and serve three purposes: the feed (all orders, by seq), the history of
  * an order (by version), and the state of an order as of a time. All functions read through a view
- * of the store. It shows whole log entries only, so the feed never has a gap that is filled later.
+ * (a snapshot) of the store. A view shows only whole log entries, so the feed never has a gap that
+ * is filled later.
  *
  * Words    Filter: selects events of the feed. Position: the seq from which the next read
  *          continues. It also moves past events that the filter skips, so these are not read again.
- * Thread   readers: the one that began the view.
+ * Thread   the reader thread that began the view.
  * Memory   an event is valid until the callback that gets it returns.
  * Failure  events that do not decode or do not belong together end the node (FATAL_CORRUPT).
  *          Only feed_verify_order() reports them instead.
@@ -34,8 +35,9 @@ typedef bool (*feed_event_fn)(void *context, const struct event_record *event,
 struct feed_filter {
     uint64_t from_seq; /* The first event; 0 or 1: the oldest one that still exists. */
     uint32_t limit;    /* Maximum number of events: 1 to QO_LIMIT_MAX. */
-    /* NULL: no such filter. An empty list, or one with unknown names only, matches nothing. Names
-     * are looked up in each read, so machines and states may be defined later. */
+    /* Each of the following lists is a filter, which accepts everything if its pointer is NULL. An
+     * empty list, or a list with unknown names only, matches nothing. Names are looked up in each
+     * read, so machines and states may be defined later. */
     const uint32_t *shards;
     size_t shards_count;
     const struct bytes *machines;
@@ -45,7 +47,7 @@ struct feed_filter {
     const struct bytes *orders; /* Ids, sorted by their bytes. */
     size_t orders_count;
     bool skip_imported; /* Skips the events with which orders were imported. */
-    bool skip_removed;  /* Continues behind removed events, instead of reporting them as lost. */
+    bool skip_removed;  /* Skips removed events, instead of reporting them as lost. */
 };
 
 struct feed_page {
@@ -57,8 +59,8 @@ struct feed_page {
     bool lost;       /* Some events from from_seq on were removed. Nothing was read. */
 };
 
-/* Returns the first position from which all events of `machines` (NULL: of all machines) still
- * exist; at least 1.
+/* Returns the first position from which all events of `machines` still exist. NULL stands for all
+ * machines. The result is at least 1.
  * Thread: any. */
 uint64_t feed_first_seq(struct store *store, const struct bytes *machines, size_t machines_count);
 
@@ -72,8 +74,10 @@ struct feed_page feed_read(struct store_view *view, const struct feed_filter *fi
 
 struct feed_history {
     struct bytes id;
-    uint64_t from_version; /* The first version; 0: version 1, or the newest if descending. */
-    uint32_t limit;        /* 1 to QO_LIMIT_MAX. */
+    /* The first version to read. 0 selects version 1, or the newest version if `descending` is
+     * set. */
+    uint64_t from_version;
+    uint32_t limit; /* 1 to QO_LIMIT_MAX. */
     bool descending;
 };
 
@@ -82,27 +86,30 @@ struct feed_history_page {
     bool more; /* The order has more events in this direction. */
 };
 
-/* Passes the events of an order that still exist to `each`, in ascending or descending order.
- * Returns false if the order does not exist. */
+/* Passes those events of an order that have not been removed to `each`, in ascending or descending
+ * order. Returns false if the order does not exist. */
 bool feed_read_history(struct store_view *view, const struct feed_history *history,
                        feed_event_fn each, void *context, struct feed_history_page *page_out);
 
 enum feed_past {
     FEED_PAST_FOUND,
-    FEED_PAST_NO_ORDER, /* It does not exist, or was created later. */
-    FEED_PAST_REMOVED,  /* Its first event was removed, and `at` is before its last one. */
+    FEED_PAST_NO_ORDER, /* The order does not exist, or was created after `at`. */
+    /* The order's first event was removed, and `at` is before its last event. */
+    FEED_PAST_REMOVED,
 };
-/* Returns the order as it was at the time `at`, after its last event up to then. In `order_out`,
- * which points into `arena`, `entered_version` is 0 and `prefixes` and `fingerprints` are empty.
- * The caller checks that `at` is not after the time of the last executed entry
+/* Returns the order as it was at the time `at`, after its last event up to then. `order_out` points
+ * into `arena`. Its `entered_version` is 0, and its `prefixes` and `fingerprints` are empty. The
+ * caller checks that `at` is not after the time of the last executed entry
  * (store_view_applied()->time). Otherwise, later entries could add events from before `at`. */
 enum feed_past feed_read_as_of(struct store_view *view, struct bytes id, int64_t at,
                                struct arena *arena, struct order_record *order_out);
 
-/* Checks all redundant data of an order: chain hashes, consecutive versions, `prev` and `jump`,
- * entry into states, repeated attributes, and whether the record follows from the events. Skips
- * what refers to removed events. Returns false if the order does not exist or is wrong, with a
- * NUL-terminated sentence in `why_out`. Reads each event several times. */
+/* Checks that an order's record and events agree wherever they store the same information. This
+ * covers chain hashes, consecutive versions, the links `prev` and `jump` (walk.h), the times of
+ * entering states, and the copies of all attributes in some events. It also checks that the record
+ * follows from the events. Checks that would need removed events are skipped. Returns false if the
+ * order does not exist or is inconsistent, with a NUL-terminated reason in `why_out`. Reads each
+ * event several times. */
 #define FEED_WHY_MAX 256u
 bool feed_verify_order(struct store_view *view, struct bytes id, char why_out[FEED_WHY_MAX]);
 

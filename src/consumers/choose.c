@@ -1,4 +1,5 @@
-/* See consumers/choose.h. Thread: that of the store view. */
+/* See consumers/choose.h. store/consumer.h explains shards, positions, the stream and parked
+ * orders. Thread: the one that began the view of the store. */
 #include "consumers/choose.h"
 
 #include "common/assert.h"
@@ -6,7 +7,7 @@
 
 /* The search for the next event reads the events of all shards. If it reads at least this many
  * without finding one to deliver, the positions of the free shards (is_free()) move past them, so
- * that they are not read again. The number is an estimate: reading so many should take less than a
+ * that they are not read again. Reading this many events is estimated to take less than a
  * millisecond. */
 enum { PASS_EVENTS = 1000 };
 /* The maximum number of events that are read to find the next one of a parked order. */
@@ -29,7 +30,7 @@ struct choosing {
     uint64_t first_seq; /* For SOURCE_STREAM: the first event to deliver. */
     /* The search has found nothing to deliver from event `from_seq` up to `passed`, exclusive. */
     uint64_t from_seq, passed;
-    /* The lease. */
+    /* The lease that is being built. */
     struct consumer_command lease;
     uint32_t limit;
     uint64_t last_seq;
@@ -59,8 +60,8 @@ is_free(const struct choosing *choosing, uint32_t shard)
     return !choosing->state.shards[shard].leased && !is_busy(choosing, shard);
 }
 
-/* Reports whether too many orders are parked, which means that they wait for the retry of a failed
- * event. Then only events of parked orders are delivered. */
+/* Reports whether the consumer has reached its limit of parked orders (orders with a failed event).
+ * At the limit, only events of parked orders are delivered. */
 static bool
 is_full(const struct choosing *choosing)
 {
@@ -119,7 +120,8 @@ consider_expired(struct choosing *choosing)
     }
 }
 
-/* A row CONSUMER_DUE (store/consumer.h): the time at which a parked order is due. */
+/* A decoded CONSUMER_DUE row (store/consumer.h), which has the time at which the next event of a
+ * parked order is due. */
 struct due_row {
     int64_t due;
     uint64_t seq;
@@ -413,7 +415,8 @@ add_lease(struct choosing *choosing)
     }
 }
 
-/* Moves the positions of free shards past a long part of the stream without events for them. */
+/* If the search has read many events without finding one to deliver, adds commands that move the
+ * positions of the free shards past these events. */
 static void
 add_passes(struct choosing *choosing)
 {

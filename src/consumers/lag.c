@@ -1,5 +1,5 @@
-/* Counts the events that a consumer still has to process: see consumers/state.h. Thread: that of
- * the view. */
+/* Counts the events that a consumer still has to process: see consumers/state.h. Thread: the one
+ * that began the view of the store. */
 #include "common/assert.h"
 #include "consumers/state.h"
 
@@ -7,7 +7,7 @@ struct counting {
     struct consumer_state *state;
     uint32_t count, looked;
     int64_t oldest_at;
-    uint64_t version; /* Of the last event that was read from the history of an order. */
+    uint64_t version; /* The version of the last event read from an order's history. */
 };
 
 static bool
@@ -57,8 +57,9 @@ count_order(struct counting *counting, struct bytes id, const struct consumer_or
     }
 }
 
-/* After its failed event is done or skipped, an order keeps its own position until it has caught
- * up. Its remaining events are not in the stream, and it no longer waits for a retry. */
+/* Counts the events of parked orders that no longer wait for a retry. After its failed event is
+ * done or skipped, an order stays parked until it has caught up with its shard. count_stream()
+ * skips the events of parked orders, so they are counted here. */
 static void
 count_orders_catching_up(struct counting *counting)
 {

@@ -1,4 +1,4 @@
-/* See state.h. Thread: that of the view. */
+/* See state.h. Thread: the one that began the view of the store. */
 #include "consumers/state.h"
 
 #include "common/assert.h"

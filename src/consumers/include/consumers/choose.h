@@ -1,16 +1,16 @@
 /*
  * choose: finds the next events of a consumer for a worker.
  *
- * Reads a view of the store and returns commands for the log (apply/consumer.h), such as a *lease*,
- * which gives some events of a shard to one worker. A *shard* is a fixed part of all orders. The
- * log accepts a command only if the consumer's state of the shard has not changed since, so the
- * view may be a little old.
+ * Reads a view (a snapshot) of the store and returns commands for the log (apply/consumer.h). The
+ * main one is a *lease*, which gives some events of a shard to one worker. A *shard* is a fixed
+ * subset of all orders. A command is accepted only if the consumer's state for that shard has not
+ * changed since the view began, so the view may be slightly outdated.
  *
- * Order: the shard whose next event has been due longest comes first. Its lease begins with the due
- * events of *parked* orders, which have a failed event, followed by the next events of the shard's
- * stream.
+ * The shard whose next event has been due longest is chosen first. Its lease begins with the due
+ * events of *parked* orders, which are orders with a failed event. The next events of the shard's
+ * *stream* follow: these are the events of its other orders that pass the consumer's filters.
  *
- * Thread: that of the view. Memory: everything is in the arena.
+ * Thread: the one that began the view. Memory: everything is in the arena.
  */
 #ifndef CONSUMERS_CHOOSE_H
 #define CONSUMERS_CHOOSE_H
@@ -24,8 +24,8 @@
 
 struct choice_request {
     struct bytes name;
-    struct bytes request_id;           /* data NULL: none */
-    struct bytes actor;                /* data NULL: none */
+    struct bytes request_id;           /* BYTES_NONE if there is none. */
+    struct bytes actor;                /* BYTES_NONE if there is none. */
     uint32_t limit;                    /* 1 to QO_LIMIT_MAX */
     int64_t now;                       /* The time that a log entry would get now. */
     uint64_t busy[QO_SHARDS_MAX / 64]; /* A bit for each shard for which a lease is proposed. */
@@ -42,9 +42,10 @@ enum choice_kind {
 struct choice {
     enum choice_kind kind;
     struct bytes stopped;
-    int64_t due; /* 0: unknown */
-    /* The first command leases `shard` if `leases` is set. Otherwise the commands only bring the
-     * state up to date, and the caller has to choose again. */
+    int64_t due; /* When an event may next become due; 0 if that is unknown. */
+    /* The first command leases `shard` if `leases` is set. Otherwise the commands only update the
+     * consumer's state, for example by ending an expired lease, and the caller has to choose
+     * again. */
     struct consumer_command *commands;
     uint32_t commands_count;
     bool leases;

@@ -2,7 +2,7 @@
  * state: reads the state of a consumer from a view of the store. store/consumer.h explains shards,
  * positions and parked orders.
  *
- * Thread: that of the view. Memory: everything is in the arena.
+ * Thread: the one that began the view. Memory: everything is in the arena.
  */
 #ifndef CONSUMERS_STATE_H
 #define CONSUMERS_STATE_H
@@ -17,7 +17,7 @@ struct consumer_state {
     uint32_t shards_count;
     struct consumer_record record;
     struct consumer_names filters[CONSUMER_FILTERS_COUNT];
-    struct consumer_shard *shards; /* shards_count */
+    struct consumer_shard *shards; /* An array of `shards_count` elements. */
     struct buf scratch;            /* Freed by consumer_state_end(). */
 };
 
@@ -37,8 +37,8 @@ bool consumer_state_event(struct consumer_state *state, uint64_t seq, struct buf
                           struct event_record *event_out, const struct definition **definition_out);
 
 /* Counts the events that are not done, up to QO_CONSUMER_LAG_MAX. Omits the events of orders that
- * wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. `oldest_at_out`: the
- * time of the first one, or 0. */
+ * wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. Sets `oldest_at_out`
+ * to the time of the oldest counted event, or to 0 if there is none. */
 uint32_t consumer_state_lag(struct consumer_state *state, int64_t *oldest_at_out);
 
 /* -- filters.c ----------------------------------------------------------------------------- */

@@ -29,8 +29,9 @@ render_operation(const struct wire_operation *wire)
         .kind = operation_kind(wire->kind),
         .id = wire->id,
         .machine = wire->machine,
-        /* 0 means the default version. If the client asks for version 0 or one above 32 bits, which
-         * do not exist, the log gets UINT32_MAX, which does not exist either. */
+        /* 0 means the default version. The client may ask for version 0 or for a version that does
+         * not fit in 32 bits. Such versions never exist, so they are replaced by UINT32_MAX, which
+         * does not exist either. */
         .machine_version = !wire->has_machine_version ? 0
                            : wire->machine_version == 0 || wire->machine_version > UINT32_MAX
                                ? UINT32_MAX

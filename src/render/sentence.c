@@ -13,7 +13,9 @@
 struct sentence {
     char text[QO_ERROR_MESSAGE_MAX + 1];
     size_t size;
-    bool is_cut; /* Too long or not applicable: the wire module's message is used. */
+    /* The text is too long or does not apply, so the wire module's standard message is used
+     * instead. */
+    bool is_cut;
 };
 
 static void add(struct sentence *sentence, const char *format, ...)
@@ -39,8 +41,9 @@ finish_sentence(const struct sentence *sentence, struct arena *arena)
                : arena_copy(arena, bytes_make(sentence->text, sentence->size));
 }
 
-/* Adds "S, M or L". If the names do not fit: "S, M or 38 more". `last` is the word before the last
- * name, and `quote` surrounds each name. `rest` is the size of the sentence after the list. */
+/* Adds a list of names, such as "S, M or L". If they do not all fit, the list ends with a count:
+ * "S, M or 38 more". `last` is the word before the last name, and `quote` surrounds each name.
+ * `rest` is the number of bytes that the sentence needs after the list. */
 static void
 add_names(struct sentence *sentence, struct wire_texts names, const char *quote, const char *last,
           size_t rest)
@@ -137,7 +140,8 @@ add_bound(struct sentence *sentence, const struct machine *machine, uint16_t att
     }
 }
 
-/* Adds the attributes that every creation needs, if there are several. */
+/* If creating an order requires several attributes, adds a message that names the missing attribute
+ * and lists all required ones. */
 static void
 add_needed(struct sentence *sentence, const struct machine *machine, struct bytes missing,
            struct arena *arena)

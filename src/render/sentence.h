@@ -2,7 +2,8 @@
  * sentence: writes the error messages that quote the rules of a machine. The wire module writes all
  * other messages, but cannot write these, because it does not know machines.
  *
- * Both functions return BYTES_NONE if the machine adds nothing to the message of the wire module.
+ * Both functions return BYTES_NONE if they cannot improve on the standard message of the wire
+ * module.
  *
  * Thread: any; pure.
  */

@@ -8,14 +8,15 @@
 #include "common/level.h"
 #include "scratch.h"
 
-enum { MEMORY_BYTES = 1024 * 1024 }; /* For each cache, since there are few orders. */
+/* The size of each cache and of the memtable. It can be small, since there are few orders. */
+enum { MEMORY_BYTES = 1024 * 1024 };
 
 struct rehearsal {
     struct scratch scratch;
     struct store *store;
     struct apply *apply;
     int64_t now;
-    uint64_t index; /* Of the last entry. */
+    uint64_t index; /* The index of the last entry. */
     struct buf entry, record;
     struct arena arena; /* The memory of the last result. */
 };
@@ -38,7 +39,7 @@ rehearsal_open(void)
     const struct apply_options apply_options = {.cache_bytes = MEMORY_BYTES};
     rehearsal->store = store_open(&store_options);
     rehearsal->apply = apply_open(rehearsal->store, &apply_options);
-    /* The same level as a new cluster. */
+    /* Raises the level to the newest one, which a new cluster has too. */
     const struct command level = {.kind = COMMAND_LEVEL, .level = LEVEL_NEWEST};
     (void)rehearsal_command(rehearsal, &level);
     return rehearsal;

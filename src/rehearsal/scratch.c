@@ -13,8 +13,8 @@
 
 #include "common/bytes.h"
 
-/* Another process, the sweeper, removes the directories. This socket sends their paths to it, and
- * is closed when this process ends. */
+/* Another process, the sweeper, removes the directories. This process sends their paths over this
+ * socket. When this process ends, the socket is closed, which tells the sweeper to start. */
 static int to_sweeper = -1;
 static pid_t sweeper;
 
@@ -34,16 +34,17 @@ remove_tree(char *path)
     (void)fts_close(tree);
 }
 
-/* Runs in another process: collects paths until the first process has ended, then removes them. */
+/* Runs in the sweeper process. Collects paths until the parent process has ended, then removes the
+ * directories. */
 static _Noreturn void
 run_sweeper(int from_maker)
 {
     struct buf paths = {0};
     struct scratch scratch;
     sigset_t signals;
-    /* Signals that end the first process, such as Ctrl-C, must not end the sweeper. The standard
-     * streams are closed, because a program that reads the output of the first process would
-     * otherwise wait until the sweeper ends too. */
+    /* Signals that end the parent, such as Ctrl-C, must not end the sweeper. The standard streams
+     * are closed, because a program that reads the output of the parent would otherwise wait until
+     * the sweeper ends too. */
     (void)setsid();
     (void)sigfillset(&signals);
     (void)sigprocmask(SIG_BLOCK, &signals, NULL);

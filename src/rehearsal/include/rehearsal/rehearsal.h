@@ -1,10 +1,11 @@
 /*
- * rehearsal: executes commands of the log without a node, to test machines. It has an empty store,
- * a clock that the caller sets, and the code that decides in a cluster (src/apply).
+ * rehearsal: executes commands of the log without a node, to test machines. A rehearsal has its own
+ * store and a clock that the caller controls. It executes commands with the same code as a cluster
+ * (src/apply).
  *
  * Each command is one log entry, which is executed and written to the store before the call
- * returns. The results are those of a cluster. A rehearsal starts without machines, orders and
- * resources, and its clock starts at REHEARSAL_BEGIN_US, so each run gives the same results.
+ * returns. The results are the same as in a cluster. A rehearsal starts without machines, orders
+ * and resources, and its clock starts at REHEARSAL_BEGIN_US, so each run gives the same results.
  *
  * The store is in a temporary directory: in TMPDIR if that is set, otherwise in memory if
  * /dev/shm exists. It is removed by rehearsal_close(), or when the process ends, even
@@ -27,8 +28,8 @@
 struct rehearsal;
 
 #define REHEARSAL_BEGIN_US INT64_C(1767225600000000) /* 2026-01-01T00:00:00Z */
-/* The limit for one call of rehearsal_wait(): the timeouts of a machine may trigger each other
- * forever. */
+/* The maximum number of timeouts that one call of rehearsal_wait() fires. A limit is needed because
+ * the timeouts of a machine may trigger each other forever. */
 #define REHEARSAL_TIMEOUTS_MAX 50000u
 
 /* Returns NULL and sets errno if the temporary directory cannot be created. */
@@ -55,16 +56,16 @@ const struct command_result *rehearsal_do(struct rehearsal *rehearsal,
 const struct command_result *rehearsal_command(struct rehearsal *rehearsal,
                                                const struct command *command);
 
-/* Advances the clock. Fires each timeout at its time, the earliest first, including those that
- * start meanwhile. Returns false if more than REHEARSAL_TIMEOUTS_MAX were due. The clock is then at
- * the last timeout that fired. */
+/* Advances the clock by `us` microseconds. Fires each timeout at its time, the earliest first,
+ * including timeouts that are set during this call. Returns false if more than
+ * REHEARSAL_TIMEOUTS_MAX were due. The clock is then at the last timeout that fired. */
 bool rehearsal_wait(struct rehearsal *rehearsal, int64_t us);
 
-/* Returns false if the order does not exist. `definition_out`: the definition that it follows. */
+/* Returns false if the order does not exist. Sets `definition_out` to the order's definition. */
 bool rehearsal_order(struct rehearsal *rehearsal, struct bytes id, struct order_record *record_out,
                      const struct definition **definition_out);
-/* Returns false if no machine uses this kind. If the capacity of the resource was never set, the
- * record has the default values. */
+/* Reads a resource. Returns false if no machine uses this kind of resources. If the capacity of the
+ * resource was never set, the record has the default values. */
 bool rehearsal_resource(struct rehearsal *rehearsal, struct bytes kind, struct bytes name,
                         struct resource_record *record_out);
 

@@ -1,5 +1,5 @@
-# Files that are served, as C arrays with a NUL in builtin.h. The page is one file with its style and
-# its script, whose parts are in this order.
+# Generates builtin.h, which has the web page and schemas.json as NUL-terminated C arrays. The style and the script are
+# inserted into the page. The script is the concatenation of the files in the list below, in that order.
 set(script "")
 foreach(part common session address cluster machines orders order changes events refusals resources consumers start)
     set(file page/script/${part}.js)
@@ -22,7 +22,7 @@ foreach(name page schemas)
 endforeach()
 file(CONFIGURE OUTPUT builtin.h CONTENT "@builtin@" @ONLY)
 
-# Everything but main, so that unit tests reach it.
+# All sources except main.c form a library, so that unit tests can link them.
 add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c orders.c resources.c routes.c
     waiting.c

@@ -18,9 +18,9 @@ text_of(json_t *given, const char *name)
     return json_string_value(json_object_get(given, name));
 }
 
-/* Returns a version for struct qo_operation, where 0 means that the client gives none. If the
- * client gives version 0, returns the highest version instead, because no order has version 0 or
- * the highest one. */
+/* Returns the version `name` for struct qo_operation, in which 0 means "not given". If the client
+ * explicitly gives version 0, the operation must fail, because versions begin at 1. So this
+ * function returns UINT64_MAX in that case, which matches no version either. */
 static uint64_t
 version_of(json_t *given, const char *name)
 {
@@ -37,13 +37,14 @@ make_attributes(json_t *given)
     struct qo_attributes *attributes = qo_attributes_new();
     json_object_foreach(json_object_get(given, "attributes"), name, value)
     {
-        (void)json_add_attribute(attributes, name, value); /* The call reports the first error. */
+        (void)json_add_attribute(attributes, name, value); /* order.batch reports any error. */
     }
     (void)qo_attributes_set_since(attributes, json_integer_value(json_object_get(given, "since")));
     return attributes;
 }
 
-/* Checks one operation and converts its times. Sets `*creates_out` if its `op` is `create`. */
+/* Validates the operation `object` and copies its members to `given`, with times converted to
+ * microseconds. Sets `*creates_out` to whether its `op` is `create`. */
 static bool
 read_operation(json_t *object, json_t *given, bool *creates_out, struct param_error *error)
 {
@@ -55,13 +56,14 @@ read_operation(json_t *object, json_t *given, bool *creates_out, struct param_er
         return param_fail(error, "op", "`op` is missing.");
     }
     *creates_out = strcmp(op, "create") == 0;
-    /* Every operation may have the keys of a creation and of a transition, as /openapi.json
-     * describes it. libquorder ignores the keys of the other kind. */
+    /* /openapi.json has one schema for creations and transitions, so every operation may have the
+     * keys of both. libquorder ignores the keys that do not apply to the operation. */
     return params_read_object(given, object, wire_operation_params(WIRE_CREATE),
                               wire_operation_params(WIRE_TRANSITION), error);
 }
 
-/* Strings of the operation belong to `object`, which the exchange keeps. */
+/* Converts `object` to an operation. The strings in `*operation_out` point into `object`, which
+ * lives as long as the HTTP request. */
 static bool
 make_operation(json_t *object, struct qo_operation *operation_out, struct param_error *error)
 {

@@ -4,9 +4,9 @@
 
 #include "http/exchange.h"
 
-/* Calls order.batch with an array of struct qo_operation. libquorder requires this array for a
- * batch that is not atomic, because it repeats each operation separately. So this function cannot
- * use named_call() (http/named.h), which passes the parameters on unchanged. */
+/* Calls order.batch with an array of struct qo_operation. The client library, libquorder, requires
+ * this array for a batch that is not atomic, because it retries each operation separately. So this
+ * function cannot use named_call() (http/named.h), which passes the parameters on unchanged. */
 enum MHD_Result order_batch(struct exchange *exchange);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * callers: a libquorder client for each token, so that every request has the rights of its caller.
- * The gateway has no rights of its own.
+ * callers: keeps a libquorder client for each access token that HTTP requests present. A `struct
+ * caller` is a token with its client. The gateway has no rights of its own: it forwards each
+ * request through the client of the request's token, and the nodes check that token's rights.
  *
- * Limits: GATE_CALLERS_MAX tokens at a time; an unused client is closed after GATE_CALLER_IDLE_MS,
- * or earlier if a new token needs its place. Thread: any; callers_end(): main.
+ * Limits: GATE_CALLERS_MAX tokens at a time. An unused client is closed after GATE_CALLER_IDLE_MS,
+ * or earlier to make room for a new token. Thread: any; callers_end(): main.
  */
 #ifndef GATE_CALLERS_H
 #define GATE_CALLERS_H
@@ -16,8 +17,8 @@ struct caller;
 /* Copies the options except the token. */
 struct callers *callers_new(const struct qo_options *options);
 /* Returns the caller with this token. After the request, pass it to callers_release(). Returns NULL
- * if the token is too long, the gateway stops, or no client can be opened, for example because
- * GATE_CALLERS_MAX tokens are in use. */
+ * if the token is too long, the gateway is stopping, or no client can be opened, for example
+ * because GATE_CALLERS_MAX tokens are in use. */
 struct caller *callers_acquire(struct callers *callers, const char *token);
 void callers_release(struct callers *callers, struct caller *caller);
 struct qo_client *caller_client(const struct caller *caller);

@@ -1,4 +1,5 @@
-/* See cluster.h. Thread: a separate one for poll_members() and the functions that it calls. */
+/* See cluster.h. Thread: poll_members() and the functions that it calls run on a separate
+ * thread. */
 #include "cluster.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include "tools/pending.h"
 #include "tools/results.h"
 
+/* The sequence number of the latest event at a point in time. */
 struct sample {
     int64_t at_us;
     uint64_t seq;
@@ -26,13 +28,13 @@ struct cluster {
     json_t *status;    /* The latest result; NULL if no node responded. */
     int64_t status_us; /* The time of the result. */
     struct sample samples[GATE_RATE_SAMPLES];
-    uint32_t samples_count; /* The number since the start; `samples` has the latest. */
+    uint32_t samples_count; /* Samples taken so far. `samples` is a ring of the latest ones. */
 };
 
 /* -- Calls ----------------------------------------------------------------------------------- */
 
-/* The status that each member reports about itself. A newer node may list more than QO_MEMBERS_MAX
- * members. The additional ones are not asked, and are shown as unreachable. */
+/* The status that each member reports about itself. A node of a later release may list more than
+ * QO_MEMBERS_MAX members. The additional members are not asked, and are shown as unreachable. */
 struct answers {
     struct pending items[QO_MEMBERS_MAX];
     size_t count;
@@ -84,7 +86,8 @@ is_leader(const struct qo_status *status)
     return own != NULL && own->state != NULL && strcmp(own->state, "leader") == 0;
 }
 
-/* Chooses the most recent view of the cluster: the highest term, and within it the leader's. */
+/* Chooses the most recent view of the cluster: the answer with the highest term. Among answers with
+ * the same term, prefers the leader's. */
 static const struct qo_status *
 choose_status(const struct answers *answers, const struct qo_status *first)
 {
@@ -108,7 +111,7 @@ number_or_null(struct qo_number number)
     return number.known ? json_natural(number.value) : json_null();
 }
 
-/* A number in the `store` of a member's status, or null. */
+/* Returns the size `name` from the map `store` of a member's status, or JSON null. */
 static json_t *
 size_named(const struct qo_status *status, const char *name)
 {
@@ -212,8 +215,9 @@ collect_sample(struct cluster *cluster)
     qo_result_free(result);
 }
 
-/* Events per second over all samples, or null if there are fewer than two. The samples may come
- * from different nodes, so a later one may be lower. */
+/* Returns the events per second between the oldest and the newest sample, or JSON null if there are
+ * fewer than two. The samples may come from different nodes, and a node may lag behind, so a later
+ * sample may have a lower seq. */
 static json_t *
 event_rate(const struct cluster *cluster)
 {

@@ -1,9 +1,9 @@
 /*
  * cluster: the status of all members, merged from their answers.
  *
- * A separate thread asks every member when a request needs the status. All requests in the next
- * half second get the same result. Once a second the thread also reads the end of the feed, for the
- * rate of transitions.
+ * When an HTTP request needs the status, a separate thread asks every member. All requests in the
+ * next half second get the same result. Once a second, the thread also reads the sequence number of
+ * the latest event, from which it calculates the transitions per second.
  *
  * Thread: main, except cluster_status(), which runs on the thread of its HTTP request.
  */
@@ -13,7 +13,7 @@
 #include "gate.h"
 #include "http/exchange.h"
 
-/* Returns NULL with errno if the thread cannot be created. */
+/* Starts the thread. Returns NULL and sets errno if the thread cannot be created. */
 struct cluster *cluster_new(struct gate *gate);
 /* Answers all waiting requests and ends the thread. Call it before closing gate->client. */
 void cluster_end(struct cluster *cluster);

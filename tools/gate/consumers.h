@@ -1,5 +1,7 @@
 /*
- * consumers: the requests about consumers that need more than a call of their protocol method.
+ * consumers: HTTP handlers for consumers, the named readers of events whose progress the cluster
+ * tracks. Most of their routes only forward the request (http/named.h); this file has the
+ * exceptions.
  *
  * Thread: that of the HTTP request.
  */
@@ -13,7 +15,7 @@ enum MHD_Result consumer_put(struct exchange *exchange);
 /* Responds after the call that consumer_put() has made. For a new consumer with a `url`, the
  * response has the secret with which its webhooks are signed. */
 enum MHD_Result consumer_answer_put(struct exchange *exchange);
-/* Responds with one consumer: the cluster has returned a list that contains only this one. */
+/* Responds with the requested consumer, which is the only item in the result of consumer.list. */
 enum MHD_Result consumer_answer(struct exchange *exchange);
 
 #endif

@@ -9,7 +9,8 @@
 #include "tools/results.h"
 
 /* Responds with all states of the definition, even those without orders, and with states of older
- * versions that still have orders. */
+ * versions that still have orders. call_count() has stored the states of the definition in
+ * `exchange->kept`, each with a count of 0. */
 enum MHD_Result
 counts_answer(struct exchange *exchange)
 {

@@ -4,8 +4,8 @@
 
 #include "http/exchange.h"
 
-/* Reads the machine, for its states and the types of the values in `match`. Then calls order.count.
- */
+/* Calls order.count. Reads the machine's definition first, to learn its states and the types of the
+ * attributes in the parameter `match`. */
 enum MHD_Result counts_call(struct exchange *exchange);
 enum MHD_Result counts_answer(struct exchange *exchange);
 

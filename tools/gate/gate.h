@@ -1,11 +1,11 @@
 /*
- * gate: the state that all requests share.
+ * gate: the state that all requests of the HTTP gateway share.
  *
  * Threads: main waits for signals and runs periodic tasks once a second. Up to GATE_THREADS_MAX
- * threads of libmicrohttpd serve connections. libquorder has a thread for calls, up to
- * GATE_WAITING_CLIENTS_MAX for calls that may wait, one for each token in use, one for the feed,
- * and one for webhooks. One thread polls the status of members, and one delivers webhooks.
- * src/decisions/0015-gate.md has the reasons.
+ * threads of libmicrohttpd serve connections. Each libquorder client has its own thread. There is
+ * one client for ordinary calls, one for each token in use, one for the feed, one for webhooks, and
+ * up to GATE_WAITING_CLIENTS_MAX for long polling (waiting.h). One more thread polls the status of
+ * members, and another delivers webhooks. src/decisions/0015-gate.md has the reasons.
  */
 #ifndef GATE_GATE_H
 #define GATE_GATE_H
@@ -32,30 +32,31 @@ struct gate {
     const char *origins[GATE_ORIGINS_MAX];
     uint32_t origins_count;
     char own_origin[QO_ADDRESS_MAX + 9];
-    const char *cert_file, *key_file; /* For HTTPS; NULL: HTTP. */
+    const char *cert_file, *key_file; /* Both are NULL for plain HTTP. */
 
     struct qo_client *client;
     struct waiting *waiting; /* Further clients, for calls with `wait_ms` and no token. */
     struct callers *callers; /* A client for each token of a caller. */
-    /* Locked for reading during a call of libquorder, and for writing to set `open` to false. */
+    /* Held for reading while a call is passed to libquorder, and for writing while `open` is set to
+     * false. This ensures that no call starts on a client that is being closed. */
     pthread_rwlock_t open_lock;
     bool open;
 
-    /* The number of requests whose responses are not complete. Streams, and calls with `wait_ms`,
-     * are not counted. A gateway that stops waits for the counted requests. */
+    /* The number of requests whose responses are not complete. During shutdown, the gateway waits
+     * for these requests. Event streams and calls with `wait_ms` are not counted. */
     _Atomic uint32_t requests;
     _Atomic bool stopping; /* While this is set, every response closes its connection. */
 
     struct rates *rates; /* Counts the requests of each client; NULL if there is no limit. */
     uint32_t address_streams_max;
     _Atomic uint64_t bodies_bytes; /* Size of all request bodies that are being read. */
-    _Atomic uint64_t seen_seq;     /* The latest event in any response, ... */
-    _Atomic uint64_t seen_epoch;   /* ... and its epoch. */
+    _Atomic uint64_t seen_seq;     /* The highest seq passed to gate_note_event(). */
+    _Atomic uint64_t seen_epoch;   /* The epoch to which `seen_seq` belongs. */
 
     const struct route *routes;
     json_t *schemas; /* The contents of schemas.json: schemas of answers, by name. Read-only. */
 
-    struct webhooks *webhooks; /* NULL: this gateway delivers none. */
+    struct webhooks *webhooks; /* NULL if this gateway delivers no webhooks. */
     struct streams *streams;
     struct cluster *cluster;
     struct machines *machines;
@@ -63,13 +64,15 @@ struct gate {
     char *page_policy; /* The Content-Security-Policy of the web page. */
 };
 
-/* Like qo_call_async(), but returns QO_CODE_CLOSED while the gateway stops. */
+/* Like qo_call_async(), but returns QO_CODE_CLOSED once the gateway has begun to close its
+ * clients. */
 enum qo_code gate_call(struct gate *gate, struct qo_client *client,
                        const struct qo_request *request, qo_result_fn callback, void *context);
 
-/* Notes that a response contained this event. A new stream begins after the latest such event, so
- * that no client receives an event that it knows already. In a new epoch, which is higher than all
- * earlier ones, lower sequence numbers are used again. */
+/* Records that a response contained this event. A new event stream without a start position begins
+ * after the latest such event, so that a client does not receive an event that it already knows. A
+ * restore from a backup begins a new, higher epoch, which reuses sequence numbers, so `seen_seq` is
+ * then reset. */
 static inline void
 gate_note_event(struct gate *gate, uint64_t epoch, uint64_t seq)
 {

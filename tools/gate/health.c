@@ -24,8 +24,8 @@ health_answer_live(struct exchange *exchange)
     return answer_line(exchange, MHD_HTTP_OK, "ok");
 }
 
-/* Returns whether a node has sent this error as the answer to a read. Then the cluster answers
- * reads, even if the order does not exist or the gateway may not read it. */
+/* Returns whether this error is a node's answer to the read. The check reads an arbitrary order id
+ * without a token, so `not_found` and `unauthorized` are expected, and count as ready. */
 static bool
 comes_from_read(const struct qo_failure *failure)
 {

@@ -5,17 +5,17 @@
 #include "common/limits.h"
 
 /* -- Requests -------------------------------------------------------------------------------- */
-#define GATE_BODY_BYTES_MAX QO_MIB(4u) /* The size of one body. Over this limit, status 413. */
-/* The size of all bodies that are being read. Over this limit, status 503. */
+#define GATE_BODY_BYTES_MAX QO_MIB(4u) /* One body. A larger one gets status 413. */
+/* The size of all bodies that are being read. Above this limit, requests get status 503. */
 #define GATE_BODIES_BYTES_MAX QO_MIB(256ull)
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
- * because many clients read the response only after they have sent the whole body. Over this limit,
- * the connection is closed. */
+ * because many clients read the response only after they have sent the whole body. After discarding
+ * this many bytes, the gateway closes the connection. */
 #define GATE_DISCARD_BYTES_MAX QO_MIB(64ull)
-/* Memory of a connection: for the head of a request, which may name 256 orders, and for the data
- * that is being sent. */
+/* The buffer of a connection. It holds the request line, which may name 256 orders, the headers,
+ * and the data that is being sent. */
 #define GATE_CONNECTION_BYTES QO_KIB(32u)
-/* Data that the kernel keeps for a slow client. The kernel's default is some MiB. */
+/* The socket send buffer, which fills if a client is slow. The kernel's default is several MiB. */
 #define GATE_UNSENT_BYTES QO_KIB(128u)
 /* A connection is closed after this time without a byte in either direction. Proxies keep an idle
  * connection for a minute. The gateway waits longer, because otherwise a proxy might send a request
@@ -23,49 +23,53 @@
 #define GATE_SILENCE_S 75u
 #define GATE_BODY_MS_MAX 60000  /* From the head of a request to the end of its body. */
 #define GATE_DEADLINE_MS 10000u /* The time limit of a call, if the client gives none. */
-#define GATE_CALLS_MAX 16384u   /* Pending calls. Over this limit, status 503. */
+#define GATE_CALLS_MAX 16384u   /* Pending calls. Further ones get status 503. */
 /* With `wait_ms`, a node waits for orders or events before it answers a call. One client of
  * libquorder can have this number of such calls in flight. It would delay further calls until the
  * node has answered some of them, so further calls use another client. */
 #define GATE_WAITING_CALLS_MAX (QO_CLIENT_CONNECTION_CALLS_MAX - 64u)
-/* Clients of libquorder for these calls. Each has a thread. If all are full, status 503. */
+/* The number of libquorder clients for calls with `wait_ms`. Each has a thread. If all are full,
+ * requests get status 503. */
 #define GATE_WAITING_CLIENTS_MAX 20u
-/* The time in which a gateway that stops can finish the requests in progress. Service managers kill
- * a process after 30 seconds or more. */
+/* The time that the gateway has during shutdown to finish the requests in progress. Service
+ * managers kill a process after 30 seconds or more. */
 #define GATE_DRAIN_MS 20000
 /* After GATE_DRAIN_MS, the gateway ends the remaining calls, and has this time to send their
  * responses. */
 #define GATE_DRAIN_LAST_MS 1000
 /* Free memory that the process keeps instead of returning it to the kernel. */
 #define GATE_HEAP_KEPT_BYTES (64 * 1024 * 1024)
-#define GATE_THREADS_MAX 4u  /* Threads that serve connections. A guess: they mostly copy data. */
-#define GATE_FILES_SPARE 96u /* Open files for nodes, the listener and polling. */
+/* Threads that serve connections. They mostly copy data; the number is an estimate. */
+#define GATE_THREADS_MAX 4u
+/* File descriptors reserved for connections to nodes, the listener and polling. */
+#define GATE_FILES_SPARE 96u
 #define GATE_CONNECTIONS_MAX 100000u /* The limit of open files can allow fewer. */
 #define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin. */
 #define GATE_ETAGS_MAX 16u           /* Versions in one If-Match or If-None-Match. */
 #define GATE_RATE_MAX 100000u        /* The highest value of --requests-per-second. */
-/* Tokens and addresses whose requests are counted. If more are active, some counts are lost, and
- * those clients can exceed the limit. */
+/* The number of tokens and addresses that the rate limiter tracks. If more are active, some counts
+ * are lost, and those clients can exceed the limit. */
 #define GATE_RATED_ADDRESSES 65536u
 
 /* -- Streams --------------------------------------------------------------------------------- */
-/* The window: the latest events, which are kept in memory, formatted for browsers. */
+/* A stream is an open request for server-sent events (feed/streams.h). The window is the cache of
+ * the latest events, which streams share (feed/window.h). */
 #define GATE_WINDOW_EVENTS 32768u /* A power of two. */
 #define GATE_WINDOW_BYTES_MAX QO_MIB(64ull)
 /* Past events that the gateway loads into a new window, for clients that reconnect after a restart.
  */
 #define GATE_WINDOW_BEHIND 8192u
-/* Different filters in use that have neither `id` nor `match`. Each event is compared with all of
- * them. Over the limit, status 503. */
+/* The number of distinct stream filters that have neither the parameter `id` nor `match`. Each
+ * event is compared with all of them. A stream that would exceed the limit gets status 503. */
 #define GATE_FILTERS_MAX 1024u
-/* Orders that all filters with `id` or `match` follow together. An index finds the filters of an
- * event by the order's id. Over the limit, status 503. */
+/* The total number of orders that filters with `id` or `match` follow. An index finds the filters
+ * of an event by the order's id. A stream that would exceed the limit gets status 503. */
 #define GATE_FILTER_IDS_ALL_MAX (1u << 20)
 /* Orders that one filter with `match` follows. If more orders match, it follows the newest ones. */
 #define GATE_MATCH_ORDERS_MAX 4096u
 #define GATE_INDEX_BUCKETS (1u << 16)
 #define GATE_FILTER_NAMES_MAX 256u /* Values in one list of a filter, as in libquorder. */
-#define GATE_CALLERS_MAX 256u      /* Tokens in use at a time. Each has a thread. A guess. */
+#define GATE_CALLERS_MAX 256u      /* Tokens in use at a time. Each has a thread. An estimate. */
 #define GATE_CALLER_IDLE_MS 60000
 /* Pages of events in memory. A stream reads a page if it needs events that are older than the
  * window. */
@@ -85,15 +89,17 @@
 #define GATE_WEBHOOK_ANSWER_MAX QO_KIB(64u) /* The size of a response, which is discarded. */
 /* The longest delay that a receiver can request. */
 #define GATE_WEBHOOK_RETRY_AFTER_S (24 * 3600)
-/* A lease gives the gateway the next events of a consumer for a limited time (webhooks.h). */
-#define GATE_WEBHOOK_LEASES_MAX 256u /* Leases at a time, each with one request. A guess. */
-#define GATE_WEBHOOK_LIST_MS 2000    /* Between two requests for the list of consumers. */
-#define GATE_WEBHOOK_WAIT_MS 20000   /* How long a node waits for an event. */
-#define GATE_WEBHOOK_TICK_MS 100     /* The longest sleep of the thread of the webhooks. */
+/* A lease gives the gateway the next events of a consumer for a limited time (webhooks.h). This is
+ * the number of leases at a time, each with one POST in flight. The value is an estimate. */
+#define GATE_WEBHOOK_LEASES_MAX 256u
+#define GATE_WEBHOOK_LIST_MS 2000  /* Between two requests for the list of consumers. */
+#define GATE_WEBHOOK_WAIT_MS 20000 /* How long a node waits for an event. */
+#define GATE_WEBHOOK_TICK_MS 100   /* The longest sleep of the webhook thread. */
 /* The pause before the next request for a lease, after an error or while a consumer is stopped. */
 #define GATE_WEBHOOK_PAUSE_MS 1000
-/* After this time, a lease ends: its results are reported, and its other events can be leased
- * again. The short time limits the requests that are repeated if the gateway crashes. */
+/* After this time, the gateway ends a lease: it reports the results so far, and the remaining
+ * events can be leased again. This limits how many webhooks are sent twice if the gateway crashes
+ * before it has reported them. */
 #define GATE_WEBHOOK_BATCH_MS 1000
 
 /* -- The cluster ----------------------------------------------------------------------------- */
@@ -101,7 +107,8 @@
 #define GATE_STATUS_FRESH_MS 500 /* How long a status is used for further requests. */
 /* Time for the read with which /readyz checks the cluster. Probes usually wait for one second. */
 #define GATE_READY_MS 900u
-#define GATE_RATE_SAMPLES 6u /* One per second, to count the events of the last five seconds. */
+/* Samples of the latest seq, one per second, for the event rate of the last five seconds. */
+#define GATE_RATE_SAMPLES 6u
 
 static_assert((GATE_WINDOW_EVENTS & (GATE_WINDOW_EVENTS - 1)) == 0,
               "GATE_WINDOW_EVENTS must be a power of two");

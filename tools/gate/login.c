@@ -36,8 +36,8 @@ login_read(struct exchange *exchange)
     return exchange->caller != NULL;
 }
 
-/* Returns whether the token has only characters that a cookie may contain. Tokens of quorderctl are
- * hexadecimal. */
+/* Returns whether the token has only characters that a cookie may contain. The tokens that
+ * quorderctl generates are hexadecimal, so they pass. */
 static bool
 fits_cookie(const char *token)
 {
@@ -98,7 +98,8 @@ logout_begin(struct exchange *exchange)
     return respond_cookie(exchange, "", "; Max-Age=0");
 }
 
-/* `may`, `roles` and `machines` are null if the node checks no rights. */
+/* Responds with the caller's name and rights. `may`, `roles` and `machines` are null if access
+ * control is off. */
 static enum MHD_Result
 answer_principal(struct exchange *exchange)
 {

@@ -1,15 +1,16 @@
-/* login: the token of a caller, which the web page keeps in a cookie, and the rights that it gives.
+/* login: reads the access token of a request, reports its rights, and stores it in a cookie for the
+ * web page.
  * Thread: that of the HTTP request. */
 #ifndef GATE_LOGIN_H
 #define GATE_LOGIN_H
 
 #include "http/exchange.h"
 
-/* The token of a request, from the header Authorization or from the cookie; NULL: none. */
+/* Returns the token from the header Authorization or from the cookie, or NULL if there is none. */
 const char *login_token(const struct exchange *exchange);
 
-/* Sets `caller` of the exchange if the request has a token. Returns false if there are too many
- * callers. */
+/* If the request has a token, sets `exchange->caller` to the token's client (callers.h). Returns
+ * false if callers_acquire() fails, for example because too many tokens are in use. */
 bool login_read(struct exchange *exchange);
 
 enum MHD_Result login_begin(struct exchange *exchange);   /* POST /login */

@@ -127,7 +127,8 @@ convert_value(const struct machine *machine, const char *name, const char *text)
     return json_string(text);
 }
 
-/* Adds `name=value` of a query to `match`. */
+/* Converts `pair`, a string of the form `name=value`, and adds it to the object `match`. Returns
+ * false if the pair is invalid. */
 static bool
 convert_pair(const struct machine *machine, const char *pair, json_t *match)
 {
@@ -179,8 +180,8 @@ machines_convert_values(struct exchange *exchange, struct param_error *error_out
 
 /* -- The outline ----------------------------------------------------------------------------- */
 
-/* The outline has the rules of a machine as JSON: its states, transitions (`ways`), attributes and
- * resources. */
+/* The outline describes the rules of a machine as JSON: its states, transitions (`ways`),
+ * attributes and resources. */
 
 static json_t *
 outline_of_states(const struct machine *machine)
@@ -195,8 +196,9 @@ outline_of_states(const struct machine *machine)
     return states;
 }
 
-/* Adds the time at which an order makes this transition by itself: `after` is a duration such as
- * "30m", and `at` is relative to an attribute. Without a duration, `after` is null. */
+/* Adds the timeout that triggers this transition, if there is one. The key `after` has a duration
+ * such as "30m", or null if there is no duration. The key `at` has a time relative to an
+ * attribute. */
 static void
 add_timeout(json_t *object, const struct machine *machine, const struct machine_way *way)
 {
@@ -306,7 +308,7 @@ outline_of_attributes(const struct machine *machine)
     return attributes;
 }
 
-/* The attributes that name or count the resources of a kind. */
+/* Returns the attributes whose values are names or counts of resources of this kind. */
 static json_t *
 attributes_of_kind(const struct machine *machine, uint16_t kind)
 {
@@ -381,8 +383,8 @@ machines_call(struct exchange *exchange, exchange_fn answer)
 {
     const json_t *version = json_object_get(exchange->given, "version");
     uint64_t number = (uint64_t)json_integer_value(version);
-    /* A request for version 0 must fail, because no machine has it. But in the struct, 0 means the
-     * latest version. So the request asks for another version that no machine has. */
+    /* A request for version 0 must fail, because no machine has it. But in struct qo_request, 0
+     * means the latest version. So ask for UINT64_MAX instead, which no machine has either. */
     bool is_zero = version != NULL && number == 0;
     struct qo_request request = {.method = QO_METHOD_MACHINE_GET,
                                  .machine = param_text(exchange, "machine"),

@@ -1,5 +1,5 @@
 /*
- * machines: machines over HTTP, and a cache of compiled definitions.
+ * machines: HTTP handlers for state machines, and a cache of their compiled definitions.
  *
  * A version of a machine never changes, so its compiled definition stays in the cache. A cluster
  * has at most QO_DEFINITIONS_MAX definitions. If a definition uses features that are newer than
@@ -29,9 +29,9 @@ const struct machine *machines_open(struct machines *machines, const struct qo_r
 /* Gets the definition of the machine that the HTTP request names, and continues with `then`. */
 enum MHD_Result machines_call(struct exchange *exchange, exchange_fn then);
 
-/* Converts `match` and `value` of a query from strings to the types that the machine declares.
- * Before this call, machines_call() must have read the machine's definition. Values of unknown
- * attributes stay strings; the cluster rejects them. */
+/* Converts the query parameters `match` and `value` from strings to the types that the machine
+ * declares. Before this call, machines_call() must have read the machine's definition. Values of
+ * unknown attributes stay strings; the cluster rejects them. */
 bool machines_convert_values(struct exchange *exchange, struct param_error *error_out);
 
 enum MHD_Result machine_put(struct exchange *exchange);

@@ -1,5 +1,5 @@
-/* quorder-gate: orders over HTTP. Reads the command line, starts and stops everything. Thread:
- * main. */
+/* quorder-gate: the HTTP gateway to a cluster. This file reads the command line, and starts and
+ * stops the gateway's components. Thread: main. */
 #include <errno.h>
 #include <malloc.h>
 #include <signal.h>
@@ -82,6 +82,7 @@ static const struct option_spec specs[] = {
 };
 enum { SPECS_COUNT = sizeof specs / sizeof specs[0] };
 
+/* Command-line options that are not stored in `struct gate`. */
 struct line {
     struct endpoints endpoints;
     uint32_t threads;
@@ -209,9 +210,10 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
     return valid ? EXIT_OK : EXIT_USAGE;
 }
 
-/* Reads missing options for HTTPS from the environment, and removes the variables. Otherwise
- * libquorder would read them too, and show the certificate to the nodes. That could give the
- * gateway rights of its own, which it must not have. */
+/* Takes the HTTPS certificate and key from the environment if the command line omits them, and
+ * unsets the variables. Otherwise libquorder would read the variables too, and present the
+ * certificate to the nodes as a client certificate. That could give the gateway rights of its own,
+ * which it must not have. */
 static bool
 choose_certificate(struct gate *gate)
 {
@@ -292,8 +294,8 @@ finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
 }
 
 /* Finishes the requests that have begun. Then ends the remaining calls, such as those that wait for
- * an order. Also resumes all suspended connections, because the server cannot stop while there are
- * any. */
+ * an order. This resumes all suspended connections, which libmicrohttpd requires before it can
+ * stop. */
 static void
 stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
 {

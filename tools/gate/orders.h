@@ -1,12 +1,13 @@
-/* orders: orders over HTTP. Thread: that of the HTTP request. */
+/* orders: HTTP handlers for orders. Thread: that of the HTTP request. */
 #ifndef GATE_ORDERS_H
 #define GATE_ORDERS_H
 
 #include "http/exchange.h"
 
-/* Calls order.create. Adds an id if it is missing. */
+/* Calls order.create. Generates an id if the request has none. */
 enum MHD_Result order_create(struct exchange *exchange);
-/* Calls order.list. To search by values, it first reads the machine, which declares their types. */
+/* Calls order.list. If the request searches by attribute values, first reads the machine's
+ * definition, which declares their types. */
 enum MHD_Result order_list(struct exchange *exchange);
 
 enum MHD_Result order_answer_receipt(struct exchange *exchange);

@@ -1,4 +1,5 @@
-/* resources: resources over HTTP. Thread: that of the HTTP request. */
+/* resources: HTTP handlers for resources, such as seats or stock, that orders hold. Thread: that of
+ * the HTTP request. */
 #ifndef GATE_RESOURCES_H
 #define GATE_RESOURCES_H
 

@@ -1,4 +1,4 @@
-/* See routes.h. Thread: any; constants. */
+/* See routes.h. Thread: any; the table is constant. */
 #include "routes.h"
 
 #include "batches.h"

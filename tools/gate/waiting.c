@@ -34,7 +34,8 @@ waiting_new(const struct qo_options *options)
     return waiting;
 }
 
-/* Returns the first client with room, so that the later ones are only used under load. */
+/* Returns the first client with room, so that later clients are used only under load. Opens a new
+ * client if all are full. Returns NULL if that is not possible. */
 static struct waiting_client *
 find_room(struct waiting *waiting)
 {

@@ -1,5 +1,5 @@
 /* addresses: counts the open feed streams of each client address. Thread: any, one at a time
- * (streams.c locks). All fields are 0 at first. */
+ * (under the mutex of streams.c). A zeroed struct is empty. */
 #ifndef GATE_FEED_ADDRESSES_H
 #define GATE_FEED_ADDRESSES_H
 
@@ -11,10 +11,11 @@ struct addresses {
     uint64_t capacity, used;
 };
 
-/* Counts a stream. Returns false if the address has `max` streams already. `address` is a hash. */
+/* Counts a stream. Returns false if the address has `max` streams already. `address` is a hash of
+ * the client's IP address. */
 bool addresses_add(struct addresses *addresses, uint64_t address, uint32_t max);
 void addresses_remove(struct addresses *addresses, uint64_t address);
-/* There must be no streams. */
+/* Frees the table. All streams must have been removed. */
 void addresses_free(struct addresses *addresses);
 
 #endif

@@ -12,7 +12,7 @@ static const struct {
 } kinds[] = {{"id", "ids"}, {"machine", "machines"}, {"state", "states"}, {"shard", "shards"}};
 enum { KINDS = sizeof kinds / sizeof kinds[0] };
 
-/* Returns an object whose keys are the elements as strings. */
+/* Converts a list to a set: a JSON object whose keys are the list's elements as strings. */
 static json_t *
 make_set(const json_t *list)
 {
@@ -51,8 +51,8 @@ filter_make_request(const json_t *wanted, uint32_t limit)
     (void)qo_request_set_integer(request, "limit", limit);
     for (size_t i = 0; i < KINDS; i++) {
         json_t *set = json_object_get(wanted, kinds[i].asked);
-        /* With `match`, requests the events of all states: an event that leads to a state outside
-         * the filter may change the attribute in `match`. */
+        /* With `match`, the node must not filter by state. An event that leads to an unwanted state
+         * may still change the matched attribute, and the gateway needs to see that change. */
         bool is_hidden =
             strcmp(kinds[i].asked, "states") == 0 && json_object_get(wanted, "match") != NULL;
         if (set != NULL && !is_hidden) {
@@ -109,7 +109,7 @@ add_filter(struct filters *filters, struct filter *filter)
     filters->general_count += is_named(filter) ? 0 : 1;
     if (filter->match != NULL) {
         index_add(&filters->by_value, filter->match->key, filter);
-        return; /* With `match`, ids only restrict the orders, and need no index entries. */
+        return; /* The match indexes its own orders. Ids in the query only narrow them down. */
     }
     json_object_foreach(ids_of(filter), id, value)
     {
@@ -150,7 +150,7 @@ filter_free(struct filter *filter)
     mem_free(filter);
 }
 
-/* The only machine of a filter with `match`. */
+/* Returns the machine of a filter with `match`. Such a filter names exactly one. */
 static const char *
 machine_of(const json_t *wanted)
 {
@@ -230,8 +230,8 @@ filter_learn(struct filters *filters, struct filter *filter, const struct frame 
     json_decref(attributes);
 }
 
-/* Updates the filters with `match` that already have the event's order in their lists, and those
- * whose `match` names a value that the event sets. */
+/* Applies an event to the filters with `match` that it can affect: filters that already follow the
+ * event's order, and filters whose attribute value the event sets. */
 static void
 learn_event(struct filters *filters, const struct frame *frame)
 {
@@ -264,7 +264,7 @@ learn_event(struct filters *filters, const struct frame *frame)
 }
 
 /* Called for the first event of each epoch. An epoch ends when the cluster is restored from a
- * backup. Lower sequence numbers are then used again. */
+ * backup. The restored cluster reuses sequence numbers, so the recorded positions are reset. */
 static void
 begin_epoch(struct filters *filters, uint64_t epoch)
 {

@@ -1,12 +1,14 @@
 /*
- * filters: selects the events of a stream.
+ * filters: selects the events that a stream, an open request for the feed (streams.h), receives. A
+ * filter can list order ids, machines, states and shards. It can also have `match`, which selects
+ * the orders with a given value of an attribute (match.h).
  *
  * Streams with the same filter share one `struct filter`. For each event, an index finds the
- * filters that name its order or a value of its attributes. Only the other filters are compared
- * with every event. So the cost of an event does not depend on the number of customers that follow
- * their own orders.
+ * filters that name its order or a value of its attributes. Only filters without `id` and `match`
+ * are compared with every event. So the cost of an event does not depend on the number of customers
+ * that follow their own orders.
  *
- * Thread: any, one at a time (streams.c locks).
+ * Thread: any, one at a time (under the mutex of streams.c).
  */
 #ifndef GATE_FEED_FILTERS_H
 #define GATE_FEED_FILTERS_H
@@ -30,18 +32,20 @@ struct filter {
     uint64_t found_seq;     /* The first matching event since these streams began to wait, or 0. */
 };
 
-/* All fields are 0 at first. */
+/* All filters in use. A zeroed struct is empty. */
 struct filters {
     struct filter *named;   /* Filters with `id` or `match`. `by_id` finds them. */
     struct filter *general; /* All other filters. */
     uint32_t general_count;
     struct filter *found; /* Filters with a `found_seq`. */
     struct index by_key, by_id, by_value;
-    uint64_t epoch, latest_seq; /* Of the latest event that filters_find() has received. */
+    /* The position of the latest event that filters_find() has received. */
+    uint64_t epoch, latest_seq;
 };
 
-/* Returns the filter of a query: the optional lists `id`, `machine`, `state` and `shard` as sets,
- * and `match` unchanged. The caller releases it with json_decref(). */
+/* Converts the query parameters `given` to a JSON object that describes the filter. The optional
+ * lists `id`, `machine`, `state` and `shard` become sets, and `match` is unchanged. The caller
+ * releases the object with json_decref(). */
 json_t *filter_read_query(const json_t *given);
 
 /* Returns a feed.read request, which the caller releases with qo_request_free(). Its parameters are
@@ -56,14 +60,14 @@ void filter_leave(struct filters *filters, struct filter *filter);
 
 bool filter_matches(const struct filter *filter, const struct frame *frame);
 
-/* For a new filter with `match`: sets the ids of the orders that match as of `seq`, newest first.
- */
+/* Initializes a new filter with `match`. `ids` lists the orders that match as of event `seq`,
+ * newest first. */
 void filter_set_orders(struct filters *filters, struct filter *filter, const json_t *ids,
                        uint64_t seq);
-/* Updates a filter with `match` for an event that does not come from filters_find(): the event was
- * in the window before the filter was created, or a stream has read it in a page of its own
- * (streams.h). The filter already has all changes up to `latest_seq`; 0 means that this is
- * unknown. */
+/* Updates the orders of a filter that has `match`, for an event that does not come from
+ * filters_find(). Either the event was in the window before the filter was created, or a stream has
+ * read it directly from a node (streams.h). The filter already reflects all events up to
+ * `latest_seq`. Pass 0 if that position is unknown. */
 void filter_learn(struct filters *filters, struct filter *filter, const struct frame *frame,
                   uint64_t latest_seq);
 

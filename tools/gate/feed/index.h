@@ -3,8 +3,8 @@
  * an order or an attribute's value. So an event need not be compared with every filter. Several
  * filters may be stored under the same name.
  *
- * Thread: any, one at a time (streams.c locks). All fields of `struct index` are 0 at first. Names
- * are borrowed until they are removed.
+ * Thread: any, one at a time (under the mutex of streams.c). A zeroed `struct index` is empty.
+ * Names are not copied: each must stay valid until its entry is removed.
  */
 #ifndef GATE_FEED_INDEX_H
 #define GATE_FEED_INDEX_H

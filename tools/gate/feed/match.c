@@ -111,7 +111,7 @@ match_set(struct match *match, struct index *by_id, struct filter *filter, const
     json_add(seqs, json_integer(first_seq));
     json_add(seqs, json_integer(last_seq));
     json_set(match->orders, id, seqs);
-    /* The index borrows the key that the object has copied. */
+    /* The index does not copy names, so give it the copy of `id` that `orders` owns. */
     index_add(by_id, json_object_iter_key(json_object_iter_at(match->orders, id)), filter);
 }
 

@@ -1,11 +1,13 @@
 /*
- * match: the orders whose indexed attribute has a certain value, for filters with `match`.
+ * match: tracks the orders whose indexed attribute has a given value. This implements the parameter
+ * `match` of the event feed, such as `customer_id=c-7` (filters.h).
  *
- * An event only has the attributes that it changed. So a match begins with the orders that the
- * cluster lists for the value, and follows the changes: an order belongs to the match from the
- * event that sets the value to the event that sets another value. Both events belong to it too.
+ * An event contains only the attributes that it changed, so the event alone does not show whether
+ * its order has the value. Therefore a match begins with the orders that the cluster lists for the
+ * value, and then follows the changes. An order belongs to the match from the event that sets the
+ * value to the event that sets another value, both included.
  *
- * Thread: any, one at a time (streams.c locks).
+ * Thread: any, one at a time (under the mutex of streams.c).
  */
 #ifndef GATE_FEED_MATCH_H
 #define GATE_FEED_MATCH_H
@@ -16,8 +18,8 @@
 #include "window.h"
 
 struct match {
-    char *name;  /* Of the attribute. */
-    char *value; /* As a string. */
+    char *name;  /* The attribute's name. */
+    char *value; /* The wanted value, as a string. */
     char *key;   /* Machine, attribute and value; see match_make_key(). */
     /* For each order id, the seqs of the first and the last event that belong to the match. The
      * first is 0 if the order comes from the cluster's list. The last is MATCH_LASTS while the
@@ -35,18 +37,18 @@ char *match_make_key(const char *machine, const char *name, const char *value);
  * a map and nil. Equal numbers give equal strings. */
 char *match_print_value(const json_t *value);
 
-/* `match` is an object with one attribute and its value. */
+/* Creates a match without orders. `match` is a JSON object with one attribute and its value. */
 struct match *match_new(const char *machine, const json_t *match);
-/* Also removes the orders of the match from `by_id`, the index of the filters that name an
- * order. */
+/* Frees the match, and removes its orders from `by_id`, the index that finds filters by order
+ * id. */
 void match_free(struct match *match, struct index *by_id, struct filter *filter);
 
 /* Adds an order, or changes a known one. If there are too many orders, removes the oldest one. */
 void match_set(struct match *match, struct index *by_id, struct filter *filter, const char *id,
                json_int_t first_seq, json_int_t last_seq);
 
-/* Adds the changes of an event. `attributes` are those that it changed. The match already has all
- * changes up to `latest_seq`; 0 means that this is unknown. */
+/* Updates the match for an event. `attributes` has the attributes that the event changed. The match
+ * already reflects all events up to `latest_seq`. Pass 0 if that position is unknown. */
 void match_learn(struct match *match, struct index *by_id, struct filter *filter,
                  const struct frame *frame, const json_t *attributes, uint64_t latest_seq);
 

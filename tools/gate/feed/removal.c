@@ -1,10 +1,10 @@
-/* See removal.h. Thread: the header names it for each function. */
+/* See removal.h. Thread: receive_first() runs on the thread of the libquorder client. */
 #include "removal.h"
 
 #include "common/assert.h"
 
-/* Returns the seq of the first event that still exists, or 0 if it is unknown or of another epoch.
- */
+/* Returns the seq of the first event that still exists, or 0 if the result does not show it or
+ * belongs to another epoch. */
 static uint64_t
 read_first_seq(const struct qo_result *result, uint64_t epoch)
 {

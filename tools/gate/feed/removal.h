@@ -1,11 +1,13 @@
 /*
- * removal: deletes events from the window (window.h) once the cluster has removed them.
+ * removal: deletes events from the gateway's cache, the window (window.h), once the cluster's
+ * retention rules have removed them.
  *
  * The cluster does not notify readers of a removal. So while the window has events, the gateway
- * requests the oldest of them once a second. The response has the first event that still exists.
+ * requests the oldest of them once a second. The response shows which is the first event that still
+ * exists.
  *
- * Thread: any that has locked the mutex of the window. The response arrives on the thread of the
- * client.
+ * Thread: any that holds the mutex of the window. The response arrives on the thread of the
+ * libquorder client.
  */
 #ifndef GATE_FEED_REMOVAL_H
 #define GATE_FEED_REMOVAL_H
@@ -18,7 +20,7 @@
 
 struct removal {
     struct window *window;
-    pthread_mutex_t *mutex; /* Of the window. Protects this struct, too. */
+    pthread_mutex_t *mutex; /* Protects the window and this struct. */
     bool is_pending;        /* A request has no response yet. */
 };
 

@@ -1,14 +1,14 @@
-/* search: reads the orders that have the value of `match` when a stream begins. Thread: that of the
- * HTTP request. */
+/* search: when a client opens the feed with `match=ATTRIBUTE=VALUE`, finds the orders that
+ * currently have this value (match.h). Thread: that of the HTTP request. */
 #ifndef GATE_FEED_SEARCH_H
 #define GATE_FEED_SEARCH_H
 
 #include "http/exchange.h"
 
 /* Converts the value in `match` of the query to the type of its attribute, and reads the orders
- * that have this value. Then calls `then`, with an object in `exchange->kept`: the `ids` of these
- * orders, newest first, and `seq`, the last event whose changes the list includes. If the request
- * is invalid, responds with the error instead of calling `then`. */
+ * that have this value. Stores a JSON object in `exchange->kept` and calls `then`. In this object,
+ * `ids` lists the orders, newest first, and `seq` is the last event that the list reflects. If the
+ * request is invalid, responds with the error instead of calling `then`. */
 enum MHD_Result search_orders(struct exchange *exchange, exchange_fn then);
 
 #endif

@@ -1,4 +1,4 @@
-/* See streams.h. Thread: the header names it for each function. */
+/* See streams.h, which explains streams, pages, the window and the threads. */
 #include "streams.h"
 
 #include <stdio.h>
@@ -38,7 +38,7 @@ struct stream {
     size_t page_next;
     int64_t page_since_us;
     bool at_end;   /* The last page reached the end of the feed. */
-    bool rejected; /* The nodes reject the filter. The client gets the error when it reconnects. */
+    bool rejected; /* A node rejected the filter. The client gets the error when it reconnects. */
 
     struct stream *next; /* In `waiting` of its filter, in `postponed` or in `with_page`. */
     bool send_alive;     /* Send a keep-alive message next. */
@@ -51,10 +51,10 @@ struct streams {
     struct qo_feed *feed; /* Fills the window; NULL while there are no streams. */
     struct window window;
     struct removal removal;
-    uint64_t kept_seq; /* The first event that existed when the cluster last ended the feed. */
+    uint64_t kept_seq; /* The oldest retained event, according to the last error of `feed`. */
     struct filters filters;
     struct addresses addresses;
-    struct stream *postponed; /* Streams that retry after 1 s, or when another frees its page. */
+    struct stream *postponed; /* Streams that resume within 1 s, or when a page is freed. */
     struct stream *with_page; /* Streams that have received a page and still read it. */
     uint32_t count, pages_count;
     int64_t used_us;
@@ -64,7 +64,6 @@ struct streams {
 
 /* -- Waiting --------------------------------------------------------------------------------- */
 
-/* Resumes the streams that wait for an event of the filter. */
 static void
 resume_filter(struct filter *filter)
 {
@@ -125,7 +124,8 @@ suspend_in(struct stream **list, struct stream *stream)
 
 /* -- The window ------------------------------------------------------------------------------ */
 
-/* Lets the window begin at `seq` if the cluster has removed the events before it. */
+/* `seq` is the next event of the subscription. If it lies beyond the end of the window, the cluster
+ * has removed the events in between, so the window restarts at `seq`. */
 static void
 skip_removed(struct streams *streams, uint64_t seq)
 {
@@ -153,9 +153,8 @@ receive_events(const struct qo_feed_batch *batch, void *context)
         filters_find(&streams->filters, frame, batch->epoch);
     }
     if (batch->failure != NULL && !streams->closing && !streams->ending) {
-        /* The feed has ended. So each stream reads a page, which shows whether the stream's
-         * position still exists. While the gateway stops, no page is needed, and closing the client
-         * closes the feed. */
+        /* The subscription has failed. Close it, so that each stream reads a page and learns if its
+         * position still exists. During shutdown, closing the client closes the subscription. */
         qo_feed_close(streams->feed);
         streams->feed = NULL;
         streams->kept_seq = batch->failure->first_seq;
@@ -171,7 +170,8 @@ receive_events(const struct qo_feed_batch *batch, void *context)
     pthread_mutex_unlock(&streams->mutex);
 }
 
-/* Opens the feed if it is closed. `high_seq` is its last event. `epoch` is 0 if unknown. */
+/* Opens the subscription that fills the window, unless it is open. `high_seq` is the cluster's
+ * latest event. `epoch` is 0 if unknown. */
 static void
 open_feed(struct streams *streams, uint64_t high_seq, uint64_t epoch)
 {
@@ -205,12 +205,12 @@ is_in_window(const struct stream *stream)
 
 /* -- Writing --------------------------------------------------------------------------------- */
 
-struct room {
+struct room { /* The unused part of libmicrohttpd's output buffer. */
     char *at;
     size_t left;
 };
 
-/* Writes as much as fits and stores the rest. */
+/* Writes as much as fits, and stores the remainder in `stream->rest`. */
 static void
 put_text(struct stream *stream, struct room *room, const char *text, size_t size)
 {
@@ -257,8 +257,8 @@ put_frame(struct stream *stream, struct room *room, const struct frame *frame)
     put_text(stream, room, frame->text + frame->at_end, frame->size - frame->at_end);
 }
 
-/* Writes a comment, and the stream's position as an `id` without an event. A browser sends this
- * position when it reconnects. */
+/* Writes a keep-alive message: a comment, and the stream's position as an `id` without an event. A
+ * browser sends this position when it reconnects. */
 static void
 put_alive(struct stream *stream, struct room *room)
 {
@@ -358,8 +358,8 @@ drop_page(struct stream *stream)
     }
 }
 
-/* Takes pages from slow clients if other streams wait for one. If such a client continues to read,
- * its stream requests the rest of the page again. */
+/* Frees the pages of slow clients if other streams are waiting because GATE_PAGES_MAX pages are in
+ * use. If such a client continues to read, its stream requests the rest of the page again. */
 static void
 reclaim_pages(struct streams *streams, int64_t now_us)
 {
@@ -468,8 +468,8 @@ write_stream(struct stream *stream, char *buffer, size_t size)
     if (is_in_window(stream)) {
         return suspend_in(&stream->filter->waiting, stream);
     }
-    /* A stream at the end of the feed continues within 1 s: with the window, which is being opened,
-     * or with another page if it has a token. */
+    /* If the last page reached the end of the feed, pause for up to 1 s. The stream then reads from
+     * the window, which is being opened, or requests another page if it has a token. */
     return had_page && stream->at_end ? suspend_in(&streams->postponed, stream)
                                       : request_page(stream);
 }
@@ -509,7 +509,7 @@ free_stream(void *context)
 
 /* -- New streams ------------------------------------------------------------------------------ */
 
-/* Reads `EPOCH-SEQ`. */
+/* Parses an event id of the form `EPOCH-SEQ`. */
 static bool
 parse_position(const char *text, uint64_t *epoch_out, uint64_t *seq_out)
 {
@@ -525,8 +525,8 @@ parse_position(const char *text, uint64_t *epoch_out, uint64_t *seq_out)
     return *end == '\0' && *epoch_out <= INT64_MAX && *seq_out < INT64_MAX;
 }
 
-/* Reads the position from which the client wants events: after its last event, or `from_seq`.
- * Returns false if it is invalid. `*seq_out` is 0 if the client gives none. */
+/* Reads the client's start position: after the event in the header Last-Event-ID, or else at
+ * `from_seq`. Returns false if the header is invalid. `*seq_out` is 0 if neither is given. */
 static bool
 read_start(const struct exchange *exchange, uint64_t *epoch_out, uint64_t *seq_out)
 {
@@ -569,7 +569,7 @@ read_nothing(void *context, uint64_t position, char *buffer, size_t size)
 }
 
 /* Responds to HEAD. With chunked encoding, libmicrohttpd 0.9.75 would send the last chunk after the
- * head, where clients expect the next response. So the connection is closed instead. */
+ * headers, where clients expect the next response. So the connection is closed instead. */
 static enum MHD_Result
 respond_head(struct exchange *exchange)
 {
@@ -579,8 +579,8 @@ respond_head(struct exchange *exchange)
     return respond_stream(exchange, response);
 }
 
-/* Gives a new filter with `match` the orders that were found for it, and then the events since that
- * search. Returns false if the window does not have all of these events any more. */
+/* Initializes a new `match` filter from `found`, the result of search_orders(), and applies the
+ * events since that search. Returns false if the window no longer has all of them. */
 static bool
 begin_match(struct streams *streams, struct filter *filter, const json_t *found)
 {
@@ -676,7 +676,7 @@ begin_stream(struct exchange *exchange)
         return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
                                 "This address has too many open feeds.", 10);
     }
-    if (stream == NULL) { /* Also if the gateway stops. In each case, the client should retry. */
+    if (stream == NULL) { /* Overload or shutdown. In both cases, the client should retry. */
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                                 "Too many filters or events. Try again.", 10);
     }
@@ -685,7 +685,7 @@ begin_stream(struct exchange *exchange)
                                                             read_stream, stream, free_stream));
 }
 
-/* Reads the end of the feed. The node checks the filter at the same time. */
+/* Asks a node for the current end of the feed. The same request validates the filter. */
 static enum MHD_Result
 read_end(struct exchange *exchange)
 {
@@ -770,7 +770,7 @@ streams_tick(struct streams *streams)
         streams->closing = unused != NULL;
     }
     pthread_mutex_unlock(&streams->mutex);
-    if (unused != NULL) { /* Unlocked, because qo_feed_close() waits for receive_events(). */
+    if (unused != NULL) { /* No lock here: qo_feed_close() waits for receive_events(). */
         qo_feed_close(unused);
         pthread_mutex_lock(&streams->mutex);
         streams->closing = false;

@@ -1,14 +1,14 @@
 /*
- * window: the latest events of the feed, formatted for browsers.
+ * window: a ring buffer with the latest events of the feed, formatted as server-sent events.
  *
  * A stream is a client's open request for the feed (streams.h). All streams without an access token
- * read the newest events from this window, so the cluster sends each event to the gateway only once
- * for them, whatever their number and their filters. A stream with a token reads from the nodes,
- * which check its rights.
+ * read the newest events from this window, so the cluster sends each event to the gateway only
+ * once, however many of these streams there are. A stream with a token reads from the nodes, which
+ * check its rights.
  *
  * Sequence numbers have no gaps, so the index of an event is `seq` modulo the size.
  *
- * Thread: any, one at a time (streams.c locks). Memory: the window owns its frames.
+ * Thread: any, one at a time (under the mutex of streams.c). Memory: the window owns its frames.
  */
 #ifndef GATE_FEED_WINDOW_H
 #define GATE_FEED_WINDOW_H
@@ -26,7 +26,7 @@ struct frame {
     uint64_t seq;
     int64_t at_us;
     uint32_t at_begin, at_end; /* Position of the event's time in the text. */
-    uint32_t size;             /* Of the text. */
+    uint32_t size;             /* The length of `text`, in bytes. */
     const char *text;
     const char *id, *machine, *to, *shard; /* For filters. */
 };
@@ -45,15 +45,16 @@ struct window {
 
 /* Removes all events. The next one must be `seq`. */
 void window_reset(struct window *window, uint64_t seq);
-/* Adds the next event, which the window then owns. Removes old events over the limits. */
+/* Adds the next event, which the window then owns. Evicts the oldest events if the window is
+ * full. */
 void window_add(struct window *window, struct frame *frame);
 /* Removes the events before `seq`. */
 void window_remove_before(struct window *window, uint64_t seq);
-/* Deletes the frames of an order whose events the cluster has erased. */
+/* Deletes the frames of an order after the cluster has erased personal data from its events. */
 void window_erase(struct window *window, const char *id);
 
-/* Returns NULL if the frame was erased. The cluster still has the event, without the erased values.
- */
+/* Returns the frame of event `seq`, or NULL if window_erase() has deleted it. In that case the
+ * cluster still has the event, without the erased values. */
 static inline const struct frame *
 window_at(const struct window *window, uint64_t seq)
 {

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns the order version that a tag consists of, or 0 if the tag is not a version. `tag` has no
- * quotes. */
+/* Parses `tag`, an entity tag without its quotes, as the version of an order. Returns 0 if it is
+ * not a version. */
 static uint64_t
 read_version(const char *tag, size_t size)
 {

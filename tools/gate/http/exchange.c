@@ -52,8 +52,8 @@ exchange_count(struct exchange *exchange, bool counted)
     }
 }
 
-/* Releases the client of a call with `wait_ms`, if it has one. The request counts again, so that a
- * gateway that stops sends the response first. */
+/* Releases the client of a call with `wait_ms`, if it has one. Includes the request in
+ * `gate->requests` again, so that a shutdown waits for the response. */
 static void
 end_waiting(struct exchange *exchange)
 {
@@ -80,9 +80,9 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
     qo_result_free(exchange->result);
     exchange->result = NULL;
     exchange->refused = QO_CODE_OK;
-    /* The whole call may take `timeout_ms` plus `wait_ms`. The `timeout_ms` of the HTTP request
-     * replaces that of `request`. If neither has one, GATE_DEADLINE_MS is used. If libquorder
-     * repeats the request, the repetition may get less time. */
+    /* The deadline of the whole call is `timeout_ms` plus `wait_ms`. A `timeout_ms` in the HTTP
+     * request overrides the one in `request`. If neither is set, the deadline is GATE_DEADLINE_MS.
+     * Retries by libquorder share this deadline, so a retry may get less time. */
     const json_t *timeout_ms = json_object_get(exchange->given, "timeout_ms");
     json_int_t wait_ms = json_integer_value(json_object_get(exchange->given, "wait_ms"));
     if (timeout_ms != NULL) {

@@ -1,11 +1,12 @@
 /*
  * exchange: an HTTP request and its response.
  *
- * server.c reads the request and calls the route's `begin`. This function responds at once, or
- * calls the cluster with exchange_call() and returns. The connection is then suspended, and the
- * function in `then` continues with the result. So no thread waits for a node or for a client.
+ * server.c reads the request and calls the route's `begin`. `begin` either responds at once, or
+ * starts a call to the cluster with exchange_call() and returns. In the second case, the connection
+ * is suspended until the result arrives, and the function in `exchange->then` continues the
+ * exchange. So no thread ever blocks on a node or a client.
  *
- * Thread: those of libmicrohttpd, one at a time per exchange; results arrive on a thread of
+ * Thread: the threads of libmicrohttpd, one at a time per exchange. Results arrive on a thread of
  * libquorder.
  * Memory: an exchange owns its fields, and is freed after the last byte of the response.
  */
@@ -26,7 +27,8 @@ struct gate;
 struct route;
 struct exchange;
 
-/* Responds, or makes another call. libmicrohttpd gets the result: MHD_NO closes the connection. */
+/* A handler, which responds or makes another call. Its return value goes to libmicrohttpd, which
+ * closes the connection on MHD_NO. */
 typedef enum MHD_Result (*exchange_fn)(struct exchange *exchange);
 
 enum { PATH_WORDS_MAX = 2 };
@@ -36,7 +38,7 @@ struct exchange {
     struct MHD_Connection *connection;
     const struct route *route;
     char *words[PATH_WORDS_MAX]; /* The parts of the path for the {names} of the route. */
-    const char *origin;          /* The origin of a page from another server, or NULL. */
+    const char *origin;          /* The header Origin of a cross-origin request, or NULL. */
     const char *allow;           /* The response header Allow, or NULL. */
     bool is_head;                /* The method is HEAD. */
     bool counted;                /* The request is included in `requests` of the gateway. */
@@ -56,21 +58,21 @@ struct exchange {
 
     exchange_fn then;      /* Continues when the connection is resumed, or NULL. */
     exchange_fn answer;    /* Continues after a successful exchange_call(). */
-    struct caller *caller; /* Has the token of the request; NULL if there is none. */
+    struct caller *caller; /* The client for the request's token (callers.h), or NULL. */
     struct qo_result *result;
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The client of a call with `wait_ms`. */
 
-    struct exchange *next; /* In the list of requests for the status (cluster.c). */
+    struct exchange *next; /* In the list of requests that wait for the status (cluster.c). */
     exchange_fn searched;  /* Continues after search_orders(). */
     json_t *kept;          /* Data for the function that continues the exchange. */
 };
 
-/* Calls the cluster. If the call succeeds, continues with `answer`; else responds with the error.
- * Borrows `request` until the function returns. */
+/* Calls the cluster. If the call succeeds, continues with `answer`. Otherwise, responds with the
+ * error. Borrows `request` until the function returns. */
 enum MHD_Result exchange_call(struct exchange *exchange, struct qo_request *request,
                               exchange_fn answer);
-/* Calls the cluster and continues with `then`, also after an error. */
+/* Calls the cluster and continues with `then`, whether or not the call succeeds. */
 enum MHD_Result exchange_try(struct exchange *exchange, struct qo_request *request,
                              exchange_fn then);
 

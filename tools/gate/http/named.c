@@ -23,9 +23,9 @@ set_param(struct qo_request *request, const char *name, json_t *value)
 }
 
 /* Responds with the result. If-Match can list several versions: after a version conflict, this
- * function repeats the call with the next one. It does the same if the request id was already used
- * with another `expect_version`. This happens when a client repeats an HTTP request that has
- * succeeded with a later version of the list. */
+ * function repeats the call with the next one. It does the same after `request_id_reused`. That
+ * error occurs if a client repeats an HTTP request that succeeded with one of the later versions in
+ * its list, because the cluster remembers the request id with that `expect_version`. */
 static enum MHD_Result
 continue_named(struct exchange *exchange)
 {

@@ -1,5 +1,6 @@
 /*
- * named: calls protocol methods by name, with the unchanged parameters of the request.
+ * named: the default handlers of a route (route.h). They call the route's protocol method by name,
+ * and pass on the parameters of the HTTP request unchanged.
  *
  * Most routes need only named_call() and named_answer(). Thread: that of the HTTP request.
  */

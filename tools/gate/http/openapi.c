@@ -1,4 +1,5 @@
-/* See openapi.h. Thread: openapi_get(): that of the HTTP request; the rest: main. */
+/* See openapi.h. Thread: main, except openapi_get(), which runs on the thread of the HTTP
+ * request. */
 #include "openapi.h"
 
 #include <ctype.h>
@@ -10,8 +11,8 @@
 #include "gate.h"
 #include "tools/json.h"
 
-/* Checks a result of json_pack(). With a valid format, json_pack() fails only if memory is
- * missing. */
+/* Checks a result of json_pack(). With a valid format, json_pack() fails only if it runs out of
+ * memory. */
 static json_t *
 packed(json_t *value)
 {
@@ -106,7 +107,7 @@ add_path_params(json_t *list, const struct route *route)
     }
 }
 
-/* The parameters outside the body. */
+/* Returns the route's parameters in the path, the query and the headers. */
 static json_t *
 params_of(const struct route *route)
 {

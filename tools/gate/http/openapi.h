@@ -1,7 +1,8 @@
 /*
- * openapi: /openapi.json, made from the table of routes.
+ * openapi: generates /openapi.json from the table of routes.
  *
- * Thread: main makes the document at the start; openapi_get(): that of the HTTP request.
+ * Thread: the main thread generates the document at startup. openapi_get() runs on the thread of
+ * the HTTP request.
  */
 #ifndef GATE_HTTP_OPENAPI_H
 #define GATE_HTTP_OPENAPI_H

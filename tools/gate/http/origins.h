@@ -2,8 +2,8 @@
  * origins: decides which web pages may send requests.
  *
  * A browser sends the origin of the page in the header `Origin`; other programs do not send it.
- * Allowed are the gateway's own page and the origins of --allow-origin. The gateway's own origin is
- * the address of --listen and not the header `Host`, which an attacker could choose.
+ * The gateway allows its own page and the origins given with --allow-origin. The gateway's own
+ * origin is the address of --listen and not the header `Host`, which an attacker could choose.
  *
  * Thread: any.
  */
@@ -15,7 +15,7 @@
 /* Sets gate->own_origin. */
 void origin_set_own(struct gate *gate);
 
-/* `origin` is the value of the header `Origin`, or NULL. */
+/* Reports whether a request is allowed. `origin` is its header `Origin`, or NULL if it has none. */
 bool origin_allowed(const struct gate *gate, const char *origin);
 
 /* Reports whether `text` is an origin as browsers send it: http(s)://host[:port]. */

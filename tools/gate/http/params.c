@@ -27,8 +27,8 @@ param_fail(struct param_error *error, const char *field, const char *format, ...
 
 /* -- Values ---------------------------------------------------------------------------------- */
 
-/* Reads digits. Numbers above INT64_MAX become INT64_MAX, which no version and no seq reaches.
- * Returns NULL if `text` is not a number. */
+/* Parses a non-negative decimal number. Numbers above INT64_MAX become INT64_MAX, which is higher
+ * than any real version or seq. Returns NULL if `text` is not a number. */
 static json_t *
 parse_number(const char *text)
 {
@@ -144,9 +144,9 @@ check_limits(const struct wire_param *param, enum json_form form, json_t *value,
                       (unsigned long long)param->min, (unsigned long long)max);
 }
 
-/* Sets a parameter, and takes ownership of `value`. If `value` is NULL, the request has a value
- * that does not have the form of the parameter, which is an error. `source` is the name of the
- * parameter, or of the header with its value. */
+/* Sets a parameter, and takes ownership of `value`. A NULL `value` means that the caller could not
+ * convert the client's input to `form`, and is reported as an error. `source` is the name that
+ * error messages use: the parameter, or the header from which the value came. */
 static bool
 set_param(json_t *given, const struct wire_param *param, enum json_form form, json_t *value,
           const char *source, struct param_error *error)
@@ -188,8 +188,8 @@ read_word(struct exchange *exchange, uint32_t index, struct param_error *error)
     return set_param(exchange->given, param, form, value, param->name, error);
 }
 
-/* Adds an argument to a list. Names and shards may also be separated by commas. In ids and values
- * of attributes, a comma is part of the value. */
+/* Appends a query argument to a parameter that is a list. Names and shards may also be separated by
+ * commas. In ids and values of attributes, a comma is part of the value. */
 static bool
 add_to_list(json_t *given, const struct wire_param *param, enum json_form form, char *text,
             struct param_error *error)
@@ -218,7 +218,7 @@ add_to_list(json_t *given, const struct wire_param *param, enum json_form form, 
                       GATE_FILTER_NAMES_MAX);
 }
 
-/* Returns a parameter that the query may contain, or NULL. */
+/* Returns the parameter `name` if the route accepts it in the query, or NULL. */
 static const struct wire_param *
 find_argument(const struct route *route, const char *name)
 {
@@ -345,8 +345,8 @@ find_header(const struct exchange *exchange, const char *name)
     return MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, name);
 }
 
-/* Reads the parameter of a header. `text` is the first header with this name. If-Match and Prefer
- * are lists, which can continue in further headers with the same name. */
+/* Sets a parameter from a header. `text` is the value of the first header with this name. If-Match
+ * and Prefer are lists, which can continue in further headers with the same name. */
 static bool
 read_header(struct exchange *exchange, const struct wire_param *param, const char *header,
             const char *text, struct param_error *error)

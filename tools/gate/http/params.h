@@ -27,12 +27,12 @@ bool params_read_head(struct exchange *exchange, struct param_error *error_out);
 /* Adds the JSON body and the headers, and checks that no required parameter is missing. */
 bool params_read_rest(struct exchange *exchange, struct param_error *error_out);
 
-/* Copies the members of `object` into `given`. Each must be one of `params` or `more`. Times become
- * microseconds. */
+/* Copies the members of `object` into `given`, and converts times to microseconds. Each member must
+ * be a parameter listed in `params` or `more`. */
 bool params_read_object(json_t *given, json_t *object, struct wire_params params,
                         struct wire_params more, struct param_error *error_out);
 
-/* The string given for a parameter, or NULL. */
+/* Returns the value of a string parameter, or NULL if the request does not have it. */
 const char *param_text(const struct exchange *exchange, const char *name);
 
 #endif

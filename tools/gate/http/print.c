@@ -7,8 +7,8 @@
 #include "common/assert.h"
 #include "tools/json.h"
 
-/* Reports whether the JSON has a number with a fraction or an exponent. Outside of strings, only
- * these have a point, or an `e` after a digit. */
+/* Reports whether the JSON has a number with a fraction or an exponent. Outside of strings, a
+ * point, or an `e` after a digit, occurs only in such numbers. */
 static bool
 has_reals(const char *text)
 {

@@ -4,8 +4,9 @@
 
 #include <jansson.h>
 
-/* Returns the same string as json_print(value, JSON_COMPACT), but is faster for values without
- * floating-point numbers, such as most answers. The caller releases it with free(). */
+/* Returns the value as compact JSON, which the caller releases with free(). Uses the slower
+ * json_print() (tools/json.h) only if the value has floating-point numbers, which most answers do
+ * not. */
 char *print_json(json_t *value);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * problems: errors as application/problem+json.
  *
- * `title`, `status` and `detail` are those of RFC 9457; `code`, `applied` and the other keys are
- * those of the protocol.
+ * RFC 9457 defines the keys `title`, `status` and `detail`. PROTOCOL.md defines `code`, `applied`
+ * and the other keys.
  *
  * Thread: any. Memory: the caller owns the returned values.
  */
@@ -15,21 +15,22 @@
 
 struct problem {
     unsigned status;
-    unsigned retry_after_s; /* 0: without the header Retry-After. */
+    unsigned retry_after_s; /* If 0, the header Retry-After is omitted. */
     json_t *json;
 };
 
-/* An error of the gateway itself, with `applied` = false. */
+/* Returns an error that the gateway itself has detected. `applied` is false: nothing has
+ * changed. */
 json_t *problem_make(unsigned status, const char *code, const char *why);
 
-/* The error of a call. With `if_match`, the expected version comes from the header If-Match, so a
- * version conflict has status 412 and not 409. */
+/* Converts the error of a call to the cluster. With `if_match`, the expected version comes from the
+ * header If-Match, so a version conflict has status 412 and not 409. */
 void problem_of_result(const struct qo_result *result, bool if_match, struct problem *problem_out);
 
-/* The error of a call that libquorder did not accept. */
+/* Describes why libquorder did not accept a call. */
 void problem_of_code(enum qo_code code, struct problem *problem_out);
 
-/* The `results` of a batch, as in the protocol. */
+/* Returns the `results` of a batch, in the format of the protocol. */
 json_t *problems_results(const struct qo_item *items, size_t count);
 
 #endif

@@ -10,10 +10,10 @@
 
 enum { WAYS = 8, SECOND_US = 1000000 };
 
-/* The requests of a client are counted by a time, `until_us`. Each request moves it forward by
- * `share_us`: one second, divided by the allowed requests per second. A request is rejected if it
- * would move `until_us` more than one second into the future. An `until_us` in the past counts as
- * the current time, so the client then needs no entry. */
+/* A token bucket for one client, stored as a single timestamp, `until_us`. Each request moves it
+ * forward by `share_us`: one second, divided by the allowed requests per second. A request is
+ * rejected if it would move `until_us` more than one second into the future. An `until_us` in the
+ * past counts as the current time, so such an entry can be replaced without any effect. */
 struct entry {
     uint64_t client; /* A hash of its token or address. */
     int64_t until_us;

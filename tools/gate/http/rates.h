@@ -1,9 +1,9 @@
 /*
  * rates: limits the requests per second of each client.
  *
- * A client is a token, or an address if the requests have no token. It may send all its requests of
- * one second at the same time. An IPv6 client usually has a whole network of addresses, so only the
- * first 64 bits of its address count.
+ * A client is a token, or an address if the requests have no token. A client may send a whole
+ * second's allowance in one burst. An IPv6 client usually has a whole network of addresses, so only
+ * the first 64 bits of its address count.
  *
  * Thread: any; there is one mutex.
  */
@@ -22,7 +22,7 @@ struct rates *rates_new(uint32_t requests_per_s);
 void rates_free(struct rates *rates);
 
 /* Counts a request. `client` is a hash of its token or address. Returns 0 if the request is
- * allowed, else the number of seconds until the next one is allowed. */
+ * allowed. Otherwise, returns the number of seconds until the next one is allowed. */
 uint32_t rates_count(struct rates *rates, uint64_t client, int64_t now_us);
 
 #endif

@@ -1,11 +1,13 @@
 /*
- * route: one address of the gateway, and the parameters that its requests take.
+ * route: an HTTP method and path that the gateway serves, and the parameters that its requests
+ * take.
  *
- * A route takes the parameters of the protocol method that it calls (wire/methods.h): in a JSON
- * body with POST and PUT, else in the query. The table of all routes is in routes.c. params.c uses
- * it to read requests, openapi.c to make /openapi.json, and routes_print() to print it for people.
+ * A route takes the parameters of the protocol method that it calls (wire/methods.h). For POST and
+ * PUT they are in a JSON body, otherwise in the query. The table of all routes is in routes.c.
+ * params.c uses it to read requests, openapi.c to make /openapi.json, and routes_print() to print
+ * it for people.
  *
- * Thread: any; constants.
+ * Thread: any; routes are constant.
  */
 #ifndef GATE_HTTP_ROUTE_H
 #define GATE_HTTP_ROUTE_H
@@ -18,37 +20,38 @@
 struct route {
     const char *method, *path; /* `{id}` in a path is the parameter `id`. */
     const char *name;          /* The OpenAPI `operationId`, which names functions of clients. */
-    enum wire_method calls;    /* Or CALLS_NOTHING. */
-    const char *type;          /* Of the answer: a schema of schemas.json, or a media type. */
+    enum wire_method calls;    /* The protocol method, or CALLS_NOTHING. */
+    const char *type;          /* The response: a schema in schemas.json, or a media type. */
     const char *about;         /* One sentence for documentation. */
     /* The following fields are optional. */
     exchange_fn begin;     /* Default: named_call(), which calls the method. */
     exchange_fn answer;    /* Responds with the result of named_call(). Default: named_answer(). */
-    unsigned status;       /* Of a success. Default: 200. */
+    unsigned status;       /* The HTTP status on success. Default: 200. */
     const char *name_is;   /* The parameter that `{name}` stands for. Default: `name`. */
     const char *generated; /* A required parameter that the gateway makes if it is missing. */
-    const struct wire_param *own; /* Parameters of the gateway itself; the last has no name. */
-    bool only_own;                /* Parameters of the method are not accepted. */
-    bool yaml;                    /* The body is a definition in YAML. */
-    bool any_query;               /* The query is ignored. */
-    bool unlimited;               /* --requests-per-second does not count it. */
+    /* Parameters that the gateway handles itself. The list ends with an entry without a name. */
+    const struct wire_param *own;
+    bool only_own;  /* Parameters of the method are not accepted. */
+    bool yaml;      /* The body is a definition in YAML. */
+    bool any_query; /* The query is ignored. */
+    bool unlimited; /* --requests-per-second does not count it. */
 };
 
 /* Returns the route for a method and a path, which is still URL-encoded, or NULL. HEAD uses the
  * route of GET. `routes` ends with a route without a path. `words_out` gets the pieces of `path`
- * for each {name}, still encoded. `methods_out` gets the methods that the path takes, as in the
- * header Allow; "" if no route has the path. */
+ * for each {name}, still encoded. `methods_out` gets the HTTP methods of the path, formatted for
+ * the header Allow, or "" if no route has the path. */
 enum { METHODS_SIZE = 64 };
 const struct route *route_find(const struct route *routes, const char *method, const char *path,
                                struct bytes words_out[PATH_WORDS_MAX],
                                char methods_out[METHODS_SIZE]);
 
-/* Parameter number `index`, or NULL after the last one. Every route also accepts the parameter
- * `times` (`route_times`) in the query. */
+/* Returns the route's parameter number `index`, or NULL after the last one. Every route also
+ * accepts the parameter `times` (`route_times`) in the query. */
 const struct wire_param *route_param(const struct route *route, uint32_t index);
 const struct wire_param *route_param_named(const struct route *route, const char *name);
-/* The parameter for one of the {names} in the path, or NULL after the last one. `index` counts them
- * from 0. */
+/* Returns the parameter for one of the {names} in the path, or NULL after the last one. `index`
+ * counts them from 0. */
 const struct wire_param *route_path_param(const struct route *route, uint32_t index);
 extern const struct wire_param route_times;
 
@@ -63,7 +66,7 @@ bool route_answers_json(const struct route *route);
 bool route_has_times(const struct route *route);
 unsigned route_status(const struct route *route);
 
-/* The header that can also contain the parameter, or NULL. */
+/* Returns the name of the HTTP header that can also set the parameter, or NULL. */
 const char *param_header(const struct wire_param *param);
 
 /* The form of a parameter in JSON. */
@@ -76,8 +79,9 @@ enum json_form {
     FORM_FIRST_OF,
     FORM_OPERATIONS,
 };
-/* The form of a parameter, or of each element if `*is_list_out`. In a query `match` is a list of
- * strings such as `customer_id=c-7`; in a body it is an object. */
+/* Returns the form of a parameter. For a list, sets `*is_list_out` and returns the form of its
+ * elements. In a query `match` is a list of strings such as `customer_id=c-7`; in a body it is an
+ * object. */
 enum json_form param_form(const struct wire_param *param, bool in_body, bool *is_list_out);
 
 /* Prints the table of --routes, in Markdown. */

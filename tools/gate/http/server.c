@@ -1,9 +1,10 @@
 /*
- * See server.h. Thread: those of libmicrohttpd.
+ * See server.h. Thread: requests are handled on the threads of libmicrohttpd.
  *
- * A request is checked twice before the cluster is called. read_head() checks its origin, route,
- * length, path and query, and can reject it without reading the body. begin_route() then checks the
- * body and the parameters in headers.
+ * A request is validated in two stages before the cluster is called. When the request line and the
+ * headers (the head) have arrived, read_head() checks the origin, route, length, path and query,
+ * and can reject it without reading the body. begin_route() then checks the body and the parameters
+ * in headers.
  */
 #include "server.h"
 
@@ -65,7 +66,7 @@ answer_options(struct exchange *exchange, const char *methods)
     return exchange_respond(exchange, MHD_HTTP_NO_CONTENT, response);
 }
 
-/* The declared length of the body, or 0. */
+/* Returns the declared length of the body, or 0. */
 static uint64_t
 content_length(struct MHD_Connection *connection)
 {
@@ -134,8 +135,8 @@ hash_client(const struct exchange *exchange)
     return info != NULL ? rates_hash_address(info->client_addr) : 0;
 }
 
-/* Counts a request of the client. Returns 0, or the number of seconds after which the client may
- * repeat it. */
+/* Applies the rate limit. Returns 0 if the request is allowed. Otherwise, returns the number of
+ * seconds after which the client may retry. */
 static uint32_t
 count_request(const struct exchange *exchange)
 {
@@ -222,7 +223,8 @@ read_body(struct exchange *exchange, const char *data, size_t *size)
         atomic_fetch_add(&gate->bodies_bytes, *size);
     }
     *size = 0;
-    /* A client that was too slow would also read the response slowly, so it gets none. */
+    /* A client that was too slow would also read the response slowly, so its connection is closed
+     * without a response. */
     return exchange->too_slow || exchange->discarded > GATE_DISCARD_BYTES_MAX ? MHD_NO : MHD_YES;
 }
 
@@ -261,8 +263,10 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
         exchange->is_head = strcmp(method, "HEAD") == 0;
         exchange_count(exchange, true);
         *exchange_out = exchange;
-        /* A response in this first call closes the connection. This avoids reading the body of a
-         * rejected request. A request without a body gets its response in the next call. */
+        /* If a response is queued during this first call, libmicrohttpd closes the connection
+         * afterwards. That is useful for a rejected request with a body, which then need not be
+         * read. A request without a body is handled in the next call, so that its connection stays
+         * open. */
         return has_body(connection) ? read_head(exchange, method, path) : MHD_YES;
     }
     if (exchange->given == NULL) {
@@ -331,7 +335,7 @@ open_listener(const char *listen_at)
         return -1;
     }
     const int yes = 1;
-    const int unsent = GATE_UNSENT_BYTES; /* Connections inherit it. */
+    const int unsent = GATE_UNSENT_BYTES; /* Accepted sockets inherit this buffer size. */
     int fd = socket(addresses->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
         setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &unsent, sizeof unsent) != 0 ||
@@ -346,7 +350,7 @@ open_listener(const char *listen_at)
     return fd;
 }
 
-/* The number of connections that the limit of open files allows. */
+/* Raises the limit of open files as far as possible, and returns how many connections it allows. */
 static uint32_t
 connections_max(void)
 {
@@ -394,9 +398,9 @@ server_start(struct gate *gate, uint32_t threads)
         return NULL;
     }
     /* The server uses poll() and not epoll, for two reasons: epoll needs two more system calls to
-     * suspend and resume a connection, and with it, libmicrohttpd 0.9.75 in rare cases stopped
-     * reading a connection. The list for poll() is short even with many streams, because it does
-     * not have the suspended connections. */
+     * suspend and resume a connection, and with epoll, libmicrohttpd 0.9.75 occasionally stops
+     * reading a connection. The list for poll() is short even with many streams, because it omits
+     * suspended connections. */
     struct MHD_Daemon *daemon = MHD_start_daemon(
         MHD_USE_POLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG |
             (is_tls ? MHD_USE_TLS : 0),

@@ -8,7 +8,7 @@
 #include "tools/json.h"
 #include "tools/times.h"
 
-/* The limit of nested levels, which no answer reaches. `attributes` and `resources` do not count,
+/* The maximum nesting depth, which no answer reaches. `attributes` and `resources` do not count,
  * because next_container() skips them. */
 enum { DEPTH_MAX = 16 };
 

@@ -1,11 +1,11 @@
-/* url: values in URLs. Thread: any. */
+/* url: encodes and decodes values in URLs. Thread: any. */
 #ifndef GATE_HTTP_URL_H
 #define GATE_HTTP_URL_H
 
 #include "common/bytes.h"
 
-/* Decodes %XX in `text`. Returns a string for mem_free(), or NULL if the encoding is invalid or
- * contains a NUL. A plus stays a plus. */
+/* Decodes %XX in `text`. Returns a string that the caller releases with mem_free(), or NULL if the
+ * encoding is invalid or contains a NUL. A plus stays a plus. */
 char *url_decode(struct bytes text);
 
 /* Appends `text`, encoded for any part of a URL. */

@@ -11,7 +11,8 @@
 
 enum { POLICY_SIZE = 512, HASH_SIZE = BASE64_SIZE(sizeof(struct sha256)) };
 
-/* The hash of the text between two tags, each of which occurs once in the page. */
+/* Writes the SHA-256, in base64, of the text between two tags, each of which occurs once in the
+ * page. */
 static void
 hash_between(const char *begin, const char *end, char out[HASH_SIZE])
 {

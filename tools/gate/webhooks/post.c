@@ -68,7 +68,8 @@ add_headers(struct post *post, const struct post_options *options, const struct 
     post->headers = curl_slist_append(post->headers, "Expect:");
 }
 
-/* Opens the socket for an address to which libcurl has resolved the host. */
+/* Opens the socket for an address to which libcurl has resolved the host. Rejects an address that
+ * is not public, unless the operator has allowed the origin by name. */
 static curl_socket_t
 open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {

@@ -20,20 +20,21 @@ struct post_options {
     const char *consumer; /* Its name. */
     const char *url;
     uint32_t secret_version;
-    enum target target; /* Not TARGET_REFUSED. */
+    enum target target; /* Must not be TARGET_REFUSED. */
 };
 
 /* The result of a request. */
 struct post_result {
-    bool done, gone;                       /* `done`: status 2xx; `gone`: status 410. */
-    char error[QO_CONSUMER_ERROR_MAX + 1]; /* The status, or why there is none; not the body. */
-    uint64_t retry_after_ms;               /* Requested by the receiver, or 0. */
+    bool done, gone; /* `done`: status 2xx; `gone`: status 410. */
+    /* The HTTP status, or the reason why no response arrived. Never contains the response body. */
+    char error[QO_CONSUMER_ERROR_MAX + 1];
+    uint64_t retry_after_ms; /* Requested by the receiver, or 0. */
 };
 
 /* Starts a request. `context` is returned by post_context(). */
 struct post *post_start(CURLM *multi, const struct post_options *options,
                         const struct qo_event *event, void *context);
-/* The context of a request that libcurl reports as complete. */
+/* Returns the `context` of a request that libcurl reports as complete. */
 void *post_context(CURL *curl);
 /* Reads the result and frees the request. */
 struct post_result post_end(CURLM *multi, struct post *post, CURLcode code);

@@ -103,9 +103,9 @@ is_public_v4(const uint8_t address[4])
     static const struct range special[] = {
         {{0}, 8},             /* This network. */
         {{10}, 8},            /* Private. */
-        {{100, 64}, 10},      /* Shared by the customers of a provider. */
+        {{100, 64}, 10},      /* Carrier-grade NAT. */
         {{127}, 8},           /* Loopback. */
-        {{169, 254}, 16},     /* Link-local, with the metadata of cloud providers. */
+        {{169, 254}, 16},     /* Link-local, including the metadata services of clouds. */
         {{172, 16}, 12},      /* Private. */
         {{192, 0, 0}, 24},    /* Reserved for protocols. */
         {{192, 0, 2}, 24},    /* Documentation. */

@@ -2,7 +2,8 @@
  * targets: the addresses to which the gateway may send webhooks.
  *
  * The operator allows origins, or HTTPS to every host with a public address. Whether an address is
- * public is checked for each connection, because a name can get another address at any time.
+ * public is checked for each connection, because a host name can resolve to another address at any
+ * time.
  *
  * Thread: any, after the last targets_add().
  */
@@ -18,7 +19,7 @@
 enum { ORIGIN_SIZE = 300 }; /* A scheme, a host name of 253 bytes, a port and a NUL. */
 
 struct targets {
-    char origins[GATE_WEBHOOK_ORIGINS_MAX][ORIGIN_SIZE]; /* With a port. */
+    char origins[GATE_WEBHOOK_ORIGINS_MAX][ORIGIN_SIZE]; /* Each as scheme://host:port. */
     uint32_t count;
     bool public_https;
 };

@@ -1,6 +1,6 @@
-/* See webhooks.h. Threads: deliver_webhooks() and its callees run on a separate thread, called the
- * thread of the webhooks. hand_over() runs on libquorder's thread, and the functions of the header
- * on any. */
+/* See webhooks.h, which explains leases. Threads: deliver_webhooks() and its callees run on a
+ * separate thread, the webhook thread. hand_over() runs on libquorder's thread. The header names
+ * the threads of the public functions. */
 #include "webhooks/webhooks.h"
 
 #include <errno.h>
@@ -41,7 +41,7 @@ struct lease {
     const struct qo_event *events;
     size_t count, handled;
     json_t *failed;    /* The failed events, for consumer.done. */
-    struct post *post; /* NULL: no request is in progress. */
+    struct post *post; /* The HTTP request in progress, or NULL. */
     int64_t began_us, renew_us;
     uint32_t calls; /* Calls to the cluster in progress. */
     bool gone;      /* The receiver has answered 410 to an event of this lease. */
@@ -51,7 +51,7 @@ struct lease {
 struct reply;
 typedef void (*reply_fn)(struct webhooks *webhooks, void *subject, struct qo_result *result);
 
-/* A call to the cluster, whose result hand_over() gives to the thread of the webhooks. */
+/* A call to the cluster, whose result hand_over() passes to the webhook thread. */
 struct reply {
     struct reply *next;
     struct webhooks *webhooks;
@@ -72,18 +72,19 @@ struct webhooks {
     pthread_mutex_t mutex;
     struct reply *replies; /* Guarded by the mutex; the latest first. */
 
-    /* Used only by the thread of the webhooks. */
+    /* Only the webhook thread uses the following fields. */
     struct subscriber *subscribers;
     struct lease *leases;
     uint32_t leases_count;
     bool listing;
-    int64_t list_us;        /* When to read the consumers again. */
-    enum qo_code list_code; /* The outcome of the last list, so that an error is printed once. */
+    int64_t list_us; /* When to read the consumers again. */
+    /* The outcome of the last list, so that an error is printed only once. */
+    enum qo_code list_code;
 };
 
 /* -- Calls ----------------------------------------------------------------------------------- */
 
-/* Gives a result to the thread of the webhooks. Thread: libquorder's. */
+/* Passes a result to the webhook thread. Thread: libquorder's. */
 static void
 hand_over(struct qo_result *result, void *context)
 {
@@ -191,8 +192,8 @@ report_lease(struct webhooks *webhooks, struct lease *lease)
     }
 }
 
-/* Returns whether an earlier event of the order `id` has failed in this lease. Then the lease skips
- * the later events of this order: the cluster delivers them after the failed one. */
+/* Returns whether an earlier event of the order `id` has failed in this lease. If so, the gateway
+ * skips the later events of this order. The cluster delivers them again after the failed event. */
 static bool
 waits_for_failed(const struct lease *lease, const char *id)
 {
@@ -234,8 +235,8 @@ continue_lease(struct webhooks *webhooks, struct lease *lease)
     lease->post = post_start(webhooks->multi, &options, &lease->events[lease->handled], lease);
 }
 
-/* Adds the event to the failed ones. If the receiver requests a longer delay than the consumer
- * defines, the receiver's delay is used. */
+/* Records that the event has failed. If the receiver's Retry-After is longer than the consumer's
+ * own retry delay, passes it on to the cluster. */
 static void
 add_failed(struct lease *lease, const struct qo_event *event, const struct post_result *result)
 {

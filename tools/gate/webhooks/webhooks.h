@@ -1,11 +1,13 @@
 /*
- * webhooks: delivers the events of consumers that have a `url`.
+ * webhooks: delivers the events of consumers that have a `url`. A consumer is a named reader of
+ * events, whose progress the cluster tracks.
  *
- * The gateway is a worker like any other. It takes leases, each of which gives it the next events
- * of a consumer for a limited time. For each lease, it sends one event at a time, and then reports
- * the results. So any number of gateways share the work, and the cluster decides about retries. For
- * each consumer, one request for a lease always waits at a node. When this request gets events, the
- * gateway sends another request, so a busy consumer uses several leases.
+ * The gateway uses the same protocol as any other worker of a consumer. It takes leases, each of
+ * which gives it the next events of a consumer for a limited time. For each lease, it sends one
+ * event at a time, and then reports the results. Because the cluster assigns the leases and
+ * schedules retries, any number of gateways can share the work. For each consumer, one request for
+ * a lease always waits at a node. When this request gets events, the gateway sends another request,
+ * so a busy consumer uses several leases.
  *
  * Thread: any, unless stated otherwise. A separate thread does the work.
  */
@@ -18,21 +20,23 @@
 
 struct webhooks;
 
-/* Starts to deliver. Copies the arguments. `options` are those of a client with a token of the
- * gateway. Returns NULL with errno set if the client or the thread cannot start. Thread: main. */
+/* Starts to deliver. Copies the arguments. `options` configure the libquorder client, which uses
+ * the gateway's own token. Returns NULL with errno set if the client or the thread cannot start.
+ * Thread: main. */
 struct webhooks *webhooks_new(const struct signing_key *key, const struct targets *targets,
                               const struct qo_options *options);
 /* Stops taking events, without waiting. Requests in progress continue. Thread: main. */
 void webhooks_end(struct webhooks *webhooks);
-/* Waits for the requests in progress and their reports. Thread: main. */
+/* Waits until the webhooks in progress are complete and reported to the cluster, then frees
+ * `webhooks`. Thread: main. */
 void webhooks_free(struct webhooks *webhooks);
 
 /* Reads the consumers again, because one has changed. Other gateways notice it within seconds.
  * `webhooks` may be NULL. */
 void webhooks_update(struct webhooks *webhooks);
-/* Whether this gateway delivers to the URL. `webhooks` may be NULL. */
+/* Reports whether this gateway delivers to the URL. `webhooks` may be NULL. */
 bool webhooks_allow(const struct webhooks *webhooks, const char *url);
-/* Writes the secret of a consumer. */
+/* Writes the secret with which the consumer's webhooks are signed. */
 void webhooks_secret(const struct webhooks *webhooks, const char *consumer, uint32_t version,
                      char out[SIGNING_SECRET_SIZE]);
 

@@ -18,7 +18,8 @@ function choose(change) {
   location.hash = addressOf(change);
 }
 
-/* Creates a link to an order. A click keeps the rest of the selection as it is at the time of the click. */
+/* Creates a link to an order. A click changes the selected order, and keeps the filters that are active at the time of
+ * the click. */
 function linkTo(id, machine = chosen.machine) {
   const change = { machine, order: id, ...(machine !== chosen.machine && { state: null }) };
   const onclick = (event) => {

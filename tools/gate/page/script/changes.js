@@ -1,4 +1,5 @@
-// Changes of orders. Each one is confirmed in a dialog.
+// Dialogs in which the user confirms a change: sending an event, correcting an order, or creating one. An `outline` is
+// the JSON description of a machine's rules, and its `ways` are the transitions.
 
 /* Creates a form field for an attribute. `text` is the initial value of the field, if it has one. */
 function formField({ attribute, needed, text }) {
@@ -34,7 +35,8 @@ const TYPES = { string: 'text', integer: 'a whole number', number: 'a number', b
   timestamp: 'a time', list: 'a list such as [1, "two"]', map: 'a map such as {"key": "value"}',
   counts: 'a map of names to numbers such as {"mug": 2}' };
 
-/* Describes an error. If a value has the wrong type, the error does not name the right type, so it is taken from `fields`. */
+/* Describes an error. If a value has the wrong type, the error does not name the expected type, so this function looks
+ * it up in `fields`. */
 function describeProblem({ body, message }, fields) {
   const type = fields.find(({ attribute }) => attribute.name === body.attribute)?.attribute.type;
   return body.why === 'type' && TYPES[type] ? `\`${body.attribute}\` must be ${TYPES[type]}.` : message;
@@ -46,9 +48,9 @@ function newRequestId() {
 }
 
 /* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. `attributes` is a
- * JSON object with the values of all fields that are not empty. With `corrects`, it contains only the
- * changed fields, and null for a field that was emptied. Fields with `own` are never in it: `send`
- * reads them from the form. */
+ * JSON object with the values of all fields that are not empty. With `corrects`, `attributes` contains only the changed
+ * fields, and null for a field that was emptied. A field marked `own` is not an attribute of the order, so it is
+ * omitted, and `send` reads it from the form. */
 function confirmChange({ title, text, fields, verb, send, corrects }) {
   const dialog = $('#ask');
   const form = dialog.querySelector('form');
@@ -108,7 +110,7 @@ function confirmEvent(event, outline) {
   });
 }
 
-/* Corrects an order by hand. */
+/* Shows the dialog for a manual correction of the selected order. */
 function confirmCorrection(outline) {
   const { id, version, state, attributes } = order;
   const reason = { name: 'reason for the correction', type: 'string', own: true };

@@ -1,4 +1,4 @@
-// The nodes of the cluster.
+// Shows the status of the cluster's nodes in the header of the page.
 
 const formatSize = (bytes) => (bytes >= 1e9 ? `${(bytes / 1e9).toFixed(0)} GB` : `${(bytes / 1e6).toFixed(0)} MB`);
 

@@ -65,7 +65,7 @@ function formatDuration(seconds) {
   return `${Math.floor(seconds / unit)} ${name}`;
 }
 
-/* Formats the time since or until a date. With `plain`, past and future look the same. */
+/* Formats the time since or until a date. With `plain`, returns only the duration, without "in" or "ago". */
 function formatAge(date, plain) {
   const ago = (Date.now() - date) / 1000;
   const text = formatDuration(Math.abs(ago));
@@ -86,7 +86,8 @@ function refreshAges() {
   }
 }
 
-/* Returns a function that calls `action` after a pause. More calls during the pause have no effect. */
+/* Returns a function that calls `action` after a pause, unless the page is hidden by then. Further calls during the
+ * pause have no effect. */
 function throttle(action, pauseMs) {
   let waiting = false;
   return () => {

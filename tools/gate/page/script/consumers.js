@@ -1,6 +1,6 @@
 // Consumers of events: how far behind they are, and the events that failed.
 
-const PARKED_ROWS = 50; // Failed events of a consumer on the page.
+const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
 let openConsumer = null; // The name of the consumer whose failed events are shown.
 
 function describeConsumer(one) {
@@ -73,7 +73,7 @@ async function drawConsumers() {
   markConsumers(consumers);
 }
 
-/* Shows the tab if there are consumers, with a mark if one of them needs an operator. */
+/* Shows the tab if there are consumers, with a red dot if one of them needs an operator's attention. */
 function markConsumers(consumers) {
   $('#view-consumers').hidden = consumers.length === 0;
   $('#view-consumers').classList.toggle('alert', consumers.some((one) => one.stopped !== null || one.blocked || one.dead > 0));

@@ -1,6 +1,7 @@
-// Machines: the tabs, the picture, and the numbers of orders.
+// State machines: their tabs, the state diagram (the picture), and the number of orders in each state.
 
-const machines = new Map(); // By name: { counts, outline }. The outline has the rules of the latest version.
+// By name: { counts, outline }. The outline describes the rules of the latest version as JSON.
+const machines = new Map();
 
 const total = (name) => machines.get(name)?.counts?.total || 0;
 let newest = null; // The order that had the latest event when the page was opened. The page selects it at first.
@@ -30,20 +31,21 @@ const mayCreate = (outline) => can('write') && (!outline?.creations?.length || o
 async function countOrders(name) {
   machines.get(name).counts = await callGateway(`/machines/${path(name)}/counts`).catch((error) => {
     if (error.body.reason !== 'level') throw error;
-    return { states: {}, total: 0, applied_seq: 0 }; // A cluster cannot count orders during an update.
+    // The cluster's feature level is too low to count orders, as during a rolling update.
+    return { states: {}, total: 0, applied_seq: 0 };
   });
 }
 
 const outlines = new Map(); // By machine and version. A version never changes.
 
-/* The outline of the version that an order follows. */
+/* Returns the outline of the machine version that an order uses. */
 async function outlineOf({ machine, machine_version: version }) {
   const key = `${machine}@${version}`;
   if (!outlines.has(key)) outlines.set(key, (await callGateway(`/machines/${path(machine)}?version=${version}`)).outline);
   return outlines.get(key);
 }
 
-/* The outlines of the latest versions of all machines, by machine. */
+/* Returns a map from each machine's name to the outline of its latest version. */
 async function findOutlines() {
   await Promise.all([...machines].map(async ([name, machine]) => {
     if (machine.outline === undefined) machine.outline = (await callGateway(`/machines/${path(name)}`)).outline;
@@ -73,7 +75,8 @@ async function drawMachine() {
     callGateway(`/machines/${path(name)}/graph.svg?direction=${direction}&conditions=false`),
   ]);
   machines.get(name).outline = machine.outline;
-  if (name !== chosen.machine || direction !== wanted()) return; // Another call draws the new choice.
+  // The selection or the layout has changed meanwhile, and a later call draws it.
+  if (name !== chosen.machine || direction !== wanted()) return;
   drawTabs();
   drawFilters();
   const plain = picture.replace(/<style>[^]*?<\/style>/, ''); // The page has its own style.
@@ -119,7 +122,7 @@ function scrollToOrder() {
   if (here) picture.scrollLeft += here.left + here.width / 2 - picture.getBoundingClientRect().left - picture.clientWidth / 2;
 }
 
-const changed = new Set(); // Machines whose numbers are outdated.
+const changed = new Set(); // Machines whose counts of orders are outdated.
 const recount = throttle(async () => {
   const names = [...changed];
   changed.clear();

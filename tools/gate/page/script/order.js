@@ -1,8 +1,9 @@
-// The selected order.
+// Shows the selected order: its state, attributes, related orders and history.
 
 let order = null;
 
-/* Reports whether `quorderctl order import` has sent the event. The time of such an event is that of the import. */
+/* Reports whether `quorderctl order import` has sent the event. Such an event has the time of the import, not the time
+ * at which it originally happened. */
 const isImported = (event) => /^import-[0-9a-f]{32}$/.test(event.request_id);
 
 /* Events that the cluster itself defines, not a machine. */
@@ -40,7 +41,7 @@ const REFERRING_MAX = 24; // The maximum number of indexed attributes in which t
 const stringsIn = (value) => (typeof value === 'string' ? [value]
   : value !== null && typeof value === 'object' ? Object.values(value).flatMap(stringsIn) : []);
 
-/* Returns the orders whose ids are in the attributes of an order, by id. */
+/* Looks up the strings in an order's attributes as order ids. Returns the orders that exist, in a map by id. */
 async function findMentioned({ id, attributes }) {
   const isId = (text) => text !== '' && text !== id && new TextEncoder().encode(text).length <= ID_BYTES_MAX && !/[\n\t]/.test(text);
   const ids = [...new Set(stringsIn(attributes))].filter(isId).slice(0, IDS_MAX);
@@ -49,7 +50,8 @@ async function findMentioned({ id, attributes }) {
   return new Map(orders.filter(Boolean).map((one) => [one.id, one]));
 }
 
-/* Returns the orders that have the id of an order in an indexed attribute, with the name of the attribute. */
+/* Returns the orders that have the given order's id in an indexed attribute. Each result has that attribute's name in
+ * `name`. */
 async function findReferring({ id }) {
   const places = [...await findOutlines()].filter(([machine]) => total(machine) > 0).flatMap(([machine, outline]) =>
     searchable(outline).filter(({ type }) => type === 'string').map(({ name }) => ({ machine, name })));
@@ -98,7 +100,7 @@ function drawPlace() {
   if (sentence.textContent !== $('#place').textContent) $('#place').replaceChildren(...sentence.childNodes);
 }
 
-/* The events that the state accepts and that the user may send. */
+/* Returns the events that the order's state accepts and that the user may send. */
 function eventsToSend(outline) {
   const ways = (event) => (outline?.ways || []).filter((way) => way.from === order.state && way.event === event);
   return can('write') ? order.allowed.filter((event) => ways(event).length === 0 || ways(event).some(hasRole)) : [];

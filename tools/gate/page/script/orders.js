@@ -6,7 +6,8 @@ const EXPORT_ROWS_MAX = 100000;
 
 // -- Filters ------------------------------------------------------------------------------------
 
-/* Converts a time filter, `1h`, `24h`, `7d` or `FROM/TO`, to the two times between which orders entered their state. */
+/* Converts a time filter (`1h`, `24h`, `7d` or `FROM/TO`) to the query's `entered_after` and `entered_before`. An empty
+ * string means no bound. */
 function timeRange(time) {
   const [, amount, unit] = /^(\d+)([hd])$/.exec(time || '') || [];
   if (amount) return [(Date.now() - amount * (unit === 'h' ? 3600000 : 86400000)) * 1000, ''];
@@ -53,7 +54,8 @@ function useFilters() {
 
 const searchable = (outline) => (outline?.attributes || []).filter(({ indexed, unique }) => indexed || unique);
 
-/* Reports whether the text can be a value of the attribute. A search for another text would be an error. */
+/* Reports whether the text can be a value of the attribute. The gateway rejects a search for a value of the wrong
+ * type. */
 function fitsType({ type, values }, text) {
   switch (type) {
     case 'integer': return /^-?\d{1,18}$/.test(text);
@@ -101,7 +103,7 @@ async function findOrders(text) {
 let listed = null; // The query of the list.
 let cursor = null;
 
-/* Sorts attributes for a short line: first those by which people can search, last lists and maps. */
+/* Sorts attributes for the one-line summary of an order. Searchable attributes come first, and lists and maps last. */
 function sortAttributes({ machine, attributes }) {
   const names = new Set(searchable(machines.get(machine)?.outline).map(({ name }) => name));
   const rank = ([name, value]) => (names.has(name) ? 0 : typeof value === 'object' ? 2 : 1);
@@ -176,14 +178,14 @@ async function listOrders(more) {
 let outdated = false; // The list was not drawn again because the mouse is over it.
 const relist = throttle(async () => {
   const list = $('#orders ul');
-  outdated = matchMedia('(hover: hover)').matches && list.matches(':hover'); // A row that moves is hard to hit.
+  outdated = matchMedia('(hover: hover)').matches && list.matches(':hover'); // A row that moves is hard to click.
   if (!outdated && list.children.length <= ROWS) await listOrders();
 }, 1000);
 
 // -- Export: the whole list as a table, in the form that `quorderctl order import` reads --------
 
-/* Puts an apostrophe before text that a spreadsheet would run as a formula, before empty text, and before text that
- * has such an apostrophe already. `quorderctl order import` removes one apostrophe. */
+/* Puts an apostrophe before text that a spreadsheet would run as a formula, and before empty text. `quorderctl order
+ * import` removes one apostrophe, so text that already looks escaped in this way gets a second one. */
 const forSheet = (text) => (/^'*([=+\-@\t\r\n＝＋－＠]|$)/.test(text) ? `'${text}` : text);
 const forCsv = (text) => (/^ | $|[",;\t|\r\n\u00a0]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
 const isoTime = (us) => {
@@ -204,7 +206,7 @@ function makeTable(orders, outline) {
     .map((row) => `${row.map(forCsv).join(',')}\n`).join('');
 }
 
-/* Adds the orders of a list to `found`, by id. Returns false if it stopped at EXPORT_ROWS_MAX. */
+/* Adds the orders that match `query` to the map `found`, by id. Returns false if it stopped at EXPORT_ROWS_MAX. */
 async function collectOrders(query, found) {
   let next = null;
   do {
@@ -217,8 +219,8 @@ async function collectOrders(query, found) {
 }
 
 /* An order that changes its state during the export moves to the newest end of the list. If the newest orders
- * come first, the export has already read that end. So this function reads it again. With `match`, the list is
- * sorted by creation, so no order moves. */
+ * come first, the export has already read that end, and would miss the order. So this function reads that end again.
+ * With `match`, the list is sorted by creation, so no order moves. */
 async function collectMoved(query, found) {
   const [first] = found.values();
   if (!first || !query.has('descending') || query.has('match')) return;

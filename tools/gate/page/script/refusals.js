@@ -1,4 +1,4 @@
-// Refused operations and the reason of each one.
+// Lists the operations that the cluster has refused, with the reasons.
 
 const WHY = { missing: 'is missing', type: 'has the wrong type', enum: 'is not one of the allowed values', immutable: 'cannot be changed',
   not_accepted: 'is not accepted by this event', undeclared: 'is unknown', has: 'is needed by the next state', min: 'is too low', max: 'is too high' };

@@ -1,6 +1,6 @@
 // Resources, such as the stock of goods, and the orders that hold them.
 
-const HOLDERS_SEARCHED = 1000; // Orders of each machine among which the page looks for holders.
+const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each machine for holders of a resource.
 let resourcesCursor = null;
 let openResource = null; // The name of the resource whose holders are shown.
 let chosenKind = null;   // The kind that the user has chosen. If null, the page shows a kind of the selected machine.

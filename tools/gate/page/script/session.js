@@ -1,7 +1,7 @@
 // Errors, the token of the user, and the rights that it gives.
 
 const ANSWER_MS = 10000; // Without a response for this time, the connection counts as lost.
-const ERROR_MS = 8000;   // How long the reason of a failed request is shown.
+const ERROR_MS = 8000;   // How long the error of a failed request is shown.
 let errorUntil = 0;
 
 function showError(error) {
@@ -58,7 +58,7 @@ async function logOut() {
 
 // -- Rights -------------------------------------------------------------------------------------
 
-let rights = { may: null, roles: null, machines: null }; // Null while access control is off.
+let rights = { may: null, roles: null, machines: null }; // The members are null while access control is off.
 
 async function readRights() {
   rights = await callGateway('/principal');

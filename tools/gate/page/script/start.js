@@ -20,7 +20,8 @@ async function start() {
   try {
     await readRights();
     await findMachines();
-    // During an update, the cluster may not support the search for the newest order. Then none is selected.
+    // During a rolling update, the cluster may not support the search for the newest order yet. In that case, no order
+    // is selected.
     if (!chosen.machine && !location.hash) newest = await findNewest().catch(() => null);
     if (chosen.machine) await Promise.all([listOrders(), drawOrder()]);
     else readAddress();
@@ -58,7 +59,8 @@ const drawView = () => VIEWS[shown()]().catch(showError);
 /* Shows the tabs of resources and consumers if there are any. */
 async function findViews() {
   const orNothing = (error) => {
-    if (!error.status) throw error; // A status means that the cluster is too old, or that the user has too few rights.
+    // An error with an HTTP status only hides the tab: the cluster is too old, or the user has too few rights.
+    if (!error.status) throw error;
     return [];
   };
   const [kinds, consumers] = await Promise.all([findKinds().catch(orNothing), callGateway('/consumers').then((page) => page.consumers, orNothing)]);
@@ -68,7 +70,8 @@ async function findViews() {
 
 // -- Controls -----------------------------------------------------------------------------------
 
-/* A browser opens at most six connections to a server, for all tabs together. So hidden tabs close theirs. */
+/* A browser opens at most six connections to a server, for all tabs together. So a hidden tab closes its event
+ * stream. */
 addEventListener('visibilitychange', () => {
   if (document.hidden) source?.close();
   else start();

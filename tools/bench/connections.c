@@ -20,8 +20,8 @@
 #include "wire/cut.h"
 
 enum { RETRY_MS = 10, RECONNECT_MS = 10 };
-/* The message id of `hello`. The ids of other requests are higher, because they contain the slot's
- * generation, which is above 0. */
+/* The message id of `hello`. Other requests have higher ids, because their upper bits are the
+ * slot's generation (state.h), which starts at 1. */
 enum { HELLO_ID = 0 };
 
 /* -- Sockets --------------------------------------------------------------------------------- */
@@ -115,8 +115,8 @@ expected_host(const struct connection *connection, struct host_port *parts)
     return server_name != NULL && server_name[0] != '\0' ? server_name : parts->host;
 }
 
-/* Receives data into `room`, and decrypts it if the connection uses TLS. The result is that of
- * recv(). */
+/* Receives data into `room`, and decrypts it if the connection uses TLS. The return value and errno
+ * have the same meaning as for recv(). */
 static ssize_t
 receive_data(struct load *load, struct connection *connection, uint8_t *room, size_t size)
 {
@@ -257,17 +257,18 @@ record_op(struct load *load, const struct slot *slot)
     }
 }
 
-/* Ends an op that was refused or has a wrong answer. The state of its order is then unknown, so the
- * slot reads the order (OP_REFRESH) before the slot becomes free. After a creation, this is not
- * necessary: no later op uses the new order. */
+/* Ends an operation (op.h) that was refused or got a wrong answer. The state of its order is then
+ * unknown, so the slot reads the order (OP_REFRESH) before it starts another op. After a creation,
+ * this is not necessary: no later op uses the new order. */
 static void
 handle_unexpected(struct load *load, struct connection *connection, struct slot *slot)
 {
     if (slot->op.kind == OP_CREATE) {
         slot_finish(load, connection, slot);
     } else if (slot->op.kind == OP_REFRESH) {
-        /* Even the read failed, so no other op may use the order. slot_finish() marks the order of
-         * an op as free, except after a creation. So this op ends as a creation. */
+        /* The read has failed too, so the order must stay busy, and no other op may use it.
+         * slot_finish() clears `is_busy` for every kind except OP_CREATE, so this op is ended as a
+         * creation. */
         slot->op.kind = OP_CREATE;
         slot_finish(load, connection, slot);
     } else {

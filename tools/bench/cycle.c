@@ -75,7 +75,7 @@ find_steps(struct cycle *cycle, struct buf *scratch)
         cycle->steps[state] = find_step(cycle->machine, state, note, &arena, scratch);
     }
     /* Follows the steps from the initial state. After as many steps as there are states, the order
-     * has returned to an earlier state. */
+     * must have returned to an earlier state, so all states that it can reach have been checked. */
     uint16_t state = cycle->initial;
     for (uint16_t i = 0; is_suitable && i < states; i++) {
         is_suitable = cycle->steps[state].exists;

@@ -3,8 +3,8 @@
  *
  * The events lead an order through its states forever. A machine is suitable if its orders can be
  * created without attributes, and if each state that they reach has an event that leads to another
- * state and can be sent with the string attribute `note` alone. The built-in machine is
- * cluster/machines/bench.yaml.
+ * state. The event must accept the string attribute `note`, and require no other attribute. The
+ * built-in machine is cluster/machines/bench.yaml.
  *
  * Thread: main.
  */
@@ -24,15 +24,15 @@ struct machine;
 struct cycle_step {
     bool exists; /* The state has a suitable event. */
     uint16_t to;
-    struct bytes event, from_name, to_name; /* Memory of `cycle.machine`. */
+    struct bytes event, from_name, to_name; /* These point into `cycle.machine`. */
 };
 
 struct cycle {
     struct machine *machine;
-    struct bytes source; /* The definition; memory of the caller. */
+    struct bytes source; /* The definition, which the caller owns. */
     struct bytes name;
     uint16_t initial;
-    struct cycle_step steps[QO_STATES_MAX]; /* By state. */
+    struct cycle_step steps[QO_STATES_MAX]; /* Indexed by state. */
 };
 
 /* Returns the built-in definition. */

@@ -1,10 +1,11 @@
 /*
  * histogram: counts values of many orders of magnitude with a precision of 1 %.
  *
- * The buckets are log-linear, as in HdrHistogram, which is not in Debian 12: each power of two has
- * HISTOGRAM_SUB equal buckets, so the width of a bucket is at most 1/128 of its values. Recording
- * needs only the position of the leading bit and one increment. Values up to 255 are exact. Values
- * above HISTOGRAM_MAX (4.9 hours in nanoseconds) count as HISTOGRAM_MAX.
+ * The buckets are log-linear, as in HdrHistogram, which is not used because Debian 12 does not
+ * package it. Each power of two has HISTOGRAM_SUB equal buckets, so the width of a bucket is at
+ * most 1/128 of its values. Recording needs only the position of the leading bit and one increment.
+ * Values up to 255 are exact. Values above HISTOGRAM_MAX (4.9 hours in nanoseconds) count as
+ * HISTOGRAM_MAX.
  *
  * Thread: any, one at a time. Memory: the struct, 38 KiB.
  */

@@ -1,4 +1,4 @@
-/* See load.h. Thread: main. */
+/* See load.h, which explains ops, slots, the closed loop and the fixed rate. Thread: main. */
 #include "load.h"
 
 #include <errno.h>
@@ -20,7 +20,7 @@
 
 enum {
     EVENTS_MAX = 256,
-    GRACE_MS = 1000, /* Time for an answer after the timeout of its request. */
+    GRACE_MS = 1000, /* Extra time to wait for an answer after its request's timeout. */
 };
 #define TICK_NS UINT64_C(5000000)
 #define CHECK_NS UINT64_C(250000000) /* Interval of checks for connections that do not answer. */
@@ -115,8 +115,8 @@ is_stalled(const struct load *load, const struct connection *connection)
     return false;
 }
 
-/* Opens a closed connection again if it is time. Closes a connection that does not answer. Sends
- * requests again whose waiting time is over. */
+/* Reopens a closed connection after its reconnect delay. Closes a connection that does not answer.
+ * Resends requests whose retry delay has expired. */
 static void
 maintain_connection(struct load *load, struct connection *connection, bool checks_answers)
 {
@@ -166,7 +166,7 @@ begin_measured_time(struct load *load)
     load->phase = PHASE_MEASURED;
 }
 
-/* Counts the ops that are due and have not started, with the time for which they have waited. */
+/* Counts the ops that are due but have not started, and records their waiting time as latency. */
 static void
 record_unstarted_ops(struct load *load)
 {
@@ -316,8 +316,8 @@ environment(const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-/* Returns the context for TLS with the same settings as libquorder, or NULL for plain connections.
- */
+/* Returns a TLS context that is configured by the same environment variables as libquorder, or NULL
+ * for plain connections. */
 static struct tls_context *
 open_tls(void)
 {

@@ -1,10 +1,10 @@
 /*
  * load: sends operations (ops, see op.h) over many connections and measures them.
  *
- * One thread with epoll. Each connection has as many slots as the option `outstanding` allows
- * requests in flight. A slot carries one op until its outcome is known: after a lost connection or
- * a failover it sends the request again with the same request id. There is never more than one
- * request in flight for an order.
+ * One thread serves all connections with epoll. Each connection has `options->outstanding` slots. A
+ * slot holds one op until the op's outcome is known. After a lost connection or a failover, the
+ * slot sends the request again with the same request id. There is never more than one request in
+ * flight for an order.
  *
  * Closed loop: a slot starts its next op as soon as the previous one is done.
  * Fixed rate: op k is due at start + k / rate, and starts in the slot that has been free for
@@ -26,7 +26,8 @@ struct load;
  * two orders for each slot. */
 struct load *load_open(const struct run_options *options, struct op_world *world,
                        struct watch *watch);
-/* Runs once: warm-up, measured time, and up to 60 s for the requests that are still in flight. */
+/* Performs one run: the warm-up, then the measured time. At the end, waits up to 60 s for the
+ * requests that are still in flight. */
 void load_run(struct load *load, struct run_result *result_out);
 void load_close(struct load *load);
 

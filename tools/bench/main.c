@@ -1,7 +1,7 @@
 /*
  * quorder-bench: measures the speed of a cluster and checks every answer.
  *
- * The requests that are measured go through sockets of this program instead of libquorder, which
+ * The measured requests are written directly to sockets, because the client library, libquorder,
  * would need more CPU time. The program often runs on the same machine as the nodes, and must leave
  * the processors to them. Thread: main.
  */
@@ -295,7 +295,8 @@ make_nonce(char nonce[OP_NONCE_SIZE])
     uint64_t random = 0;
     ssize_t got = getrandom(&random, sizeof random, 0);
     QO_ASSERT(got == (ssize_t)sizeof random);
-    /* Takes the nonce from the second half of a request id, which encodes 48 bits of `random`. */
+    /* The nonce is the random prefix of all request ids. To make it printable, reuse
+     * op_request_id(), which encodes 48 bits of `random` in the second half of its result. */
     op_request_id(&world, random, request_id);
     memcpy(nonce, request_id + OP_NONCE_SIZE, OP_NONCE_SIZE);
 }

@@ -87,8 +87,8 @@ read_cpu_us(int32_t pid)
     return (int64_t)used.tv_sec * 1000000 + used.tv_nsec / 1000;
 }
 
-/* Reads stime, the 15th field of /proc/PID/stat. The 2nd field is in brackets and can contain
- * spaces. */
+/* Reads stime, the 15th field of /proc/PID/stat. The 2nd field is in parentheses and can contain
+ * spaces, so counting starts after the last ')'. */
 static int64_t
 read_system_us(int32_t pid)
 {

@@ -16,17 +16,18 @@ struct nodes {
     int32_t pids[NODES_MAX];
 };
 
-/* Totals, or the difference between two totals, in the order of `pids`. -1 is unknown. */
+/* Totals of each process, or the differences between two totals. The arrays are indexed like
+ * `pids`. An unknown value is -1. */
 struct nodes_usage {
-    int64_t cpu_us[NODES_MAX];        /* Of all threads, in user mode and in the kernel. */
-    int64_t system_us[NODES_MAX];     /* The part in the kernel, at a resolution of 10 ms. */
-    int64_t written_bytes[NODES_MAX]; /* To block devices. */
+    int64_t cpu_us[NODES_MAX];        /* User and system time of all threads. */
+    int64_t system_us[NODES_MAX];     /* System time alone, at a resolution of 10 ms. */
+    int64_t written_bytes[NODES_MAX]; /* Bytes written to block devices. */
 };
 
 /* Reads a list such as "12,13,14". Returns false after printing a message. */
 bool nodes_parse(struct nodes *nodes_out, const char *pids);
-/* Reads the files node-N.pid that cluster/local writes. If there are none, prints a message and
- * returns false. */
+/* Reads the files node-N.pid that the script cluster/local writes. If there are none, prints a
+ * message and returns false. */
 bool nodes_read_directory(struct nodes *nodes_out, const char *directory);
 
 struct nodes_usage nodes_usage(const struct nodes *nodes);

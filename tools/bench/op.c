@@ -62,7 +62,8 @@ make_id(const struct op_world *world, const struct op *op, char out[QO_ID_MAX])
 }
 static_assert(PREFIX_MAX + 1 + OP_REQUEST_ID_SIZE <= QO_ID_MAX, "the id of a new order fits");
 
-/* Appends `[0, msgid, method, [{`. The caller appends `pairs` keys and values. */
+/* Appends the beginning of a MessagePack-RPC request: `[0, msgid, method, [{`. The caller appends
+ * `pairs` keys and values. */
 static void
 put_request_header(struct buf *out, uint32_t msgid, struct bytes method, uint32_t pairs)
 {
@@ -142,7 +143,8 @@ op_encode(const struct op_world *world, const struct op *op, uint32_t msgid, str
     }
 }
 
-/* Rejects an answer. The caller must then read the order, because its state is unknown. */
+/* Marks an answer as wrong. The caller of op_check() must then read the order again, because its
+ * state is unknown. */
 static void
 reject_answer(struct op_verdict *verdict, const char *what, struct bytes id, uint64_t got,
               uint64_t want)

@@ -1,5 +1,5 @@
 /*
- * op: one operation of the load: a transition, a creation or a read of one order.
+ * op: one operation of the benchmark: a transition, a creation or a read of one order.
  *
  * Encodes the request and checks the answer. The request id and the attribute `note` are calculated
  * from the op's `number`, so that a request that is sent again differs only in its message id.
@@ -36,7 +36,7 @@ struct op_world {
     struct orders *orders;
     char nonce[OP_NONCE_SIZE]; /* Makes the request ids of this process unique. */
     uint64_t seed;
-    uint32_t timeout_ms; /* 0 is the default of the server. */
+    uint32_t timeout_ms; /* If 0, the server's default applies. */
     enum wire_consistency consistency;
     struct arena arena; /* Temporary memory of op_check(). */
 };
@@ -55,7 +55,7 @@ void op_encode_hello(uint32_t msgid, const char *token, struct buf *out);
 
 enum op_outcome {
     OP_DONE,    /* The answer is correct; world->orders is up to date. */
-    OP_RETRY,   /* Overloaded, no leader, unknown outcome ...: send again after `retry_after_ms`. */
+    OP_RETRY,   /* A temporary error, such as overload. Resend after `retry_after_ms`. */
     OP_REFUSED, /* The cluster refused the request, although it should be valid. */
     OP_WRONG,   /* The answer is incorrect. */
 };
@@ -65,7 +65,7 @@ struct op_verdict {
     enum qo_error error; /* For OP_RETRY and OP_REFUSED. */
     uint32_t retry_after_ms;
     bool replayed; /* For OP_DONE: an earlier copy of the request had been executed. */
-    char why[160]; /* For OP_WRONG the problem, for OP_REFUSED the message of the server. */
+    char why[160]; /* The problem (OP_WRONG), or the server's message (OP_REFUSED). */
 };
 
 /* Checks an answer. `body` is its result or error. Only the members of `verdict` that belong to the

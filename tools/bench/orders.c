@@ -14,8 +14,8 @@ struct preparation {
     struct qo_client *client;
     char machine[QO_NAME_MAX + 1];
     uint64_t created;
-    /* The current batch: the ids of all its orders, and for each missing order its creation and its
-     * number. */
+    /* The current batch. `ids` has all its orders. For each order that does not exist yet,
+     * `creations` has the operation that creates it, and `numbers` has its index in `orders`. */
     char ids[QO_OPERATIONS_MAX][QO_ID_MAX + 1];
     struct qo_operation creations[QO_OPERATIONS_MAX];
     uint32_t numbers[QO_OPERATIONS_MAX];
@@ -41,9 +41,9 @@ report_problem(const char *what, const char *text)
     return false;
 }
 
-/* Reads up to `count` orders from `first` on, as many as fit one request; missing ones keep version
- * 0. Returns the number of orders that it has read or found missing, or 0 after printing a message.
- */
+/* Reads up to `count` orders with one request, starting at index `first`. Orders that do not exist
+ * keep version 0. Returns the number of orders that it has read or found missing, or 0 after
+ * printing a message. */
 static uint32_t
 read_bench_orders(struct preparation *preparation, uint32_t first, uint32_t count)
 {

@@ -1,5 +1,5 @@
 /*
- * orders: the orders that the load changes, with their expected state.
+ * orders: the orders that the benchmark changes, with their expected state.
  *
  * They are created before the load begins. Order n has the id `<prefix>-<n as 8 digits>`, so that a
  * later run continues with the orders of an earlier one.
@@ -21,8 +21,8 @@ enum { ORDERS_MAX = 99999999, ORDERS_DIGITS = 8, PREFIX_MAX = 64 };
 static_assert(PREFIX_MAX + 1 + ORDERS_DIGITS <= QO_ID_MAX, "the longest id fits");
 
 struct order {
-    uint64_t seq;     /* Of its last known event. */
-    uint64_t version; /* After this event. */
+    uint64_t seq;     /* The seq of the order's last known event. */
+    uint64_t version; /* The order's version after that event. */
     uint16_t state;
     bool is_busy; /* A request is in flight. */
 };

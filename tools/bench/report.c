@@ -13,7 +13,8 @@ ops_per_second(const struct run_result *run)
     return run->seconds > 0 ? (double)run->ops / run->seconds : 0;
 }
 
-/* Returns -1 if the value is unknown. */
+/* Returns `value` per operation, or -1 if `value` is unknown (negative) or there were no
+ * operations. */
 static double
 per_op(int64_t value, uint64_t ops)
 {
@@ -115,8 +116,8 @@ find_value_before(const struct run_result *run, const struct watch_node *node, c
 
 enum { FIGURE_SIZE = 32 };
 
-/* Formats a number. Returns "?" for a negative one: the value is unknown, for example because the
- * process has ended. */
+/* Formats a number. Returns "?" for a negative number, which marks an unknown value, such as the
+ * CPU time of a process that has ended. */
 static const char *
 format_figure(double value, int digits, char out[FIGURE_SIZE])
 {

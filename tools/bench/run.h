@@ -22,9 +22,9 @@ struct run_options {
     uint32_t connections;
     uint32_t outstanding;   /* Requests in flight on each connection. */
     uint32_t mix[OP_KINDS]; /* Percentages that add up to 100. */
-    uint32_t rate; /* Ops per second; 0: each op follows an answer (closed loop, load.h). */
+    uint32_t rate;          /* Ops per second, or 0 for a closed loop (load.h). */
     uint32_t warmup_s, seconds;
-    bool spread; /* Connect to all nodes in turn instead of only to the leader. */
+    bool spread; /* Distribute the connections over all nodes, not only the leader. */
     bool quiet;  /* Print no progress. */
     const struct nodes *nodes;
 };
@@ -49,11 +49,11 @@ enum {
 };
 
 struct run_result {
-    double seconds; /* Length of the measured time. */
+    double seconds; /* Length of the measured time, which follows the warm-up. */
     uint64_t ops;   /* Completed during the measured time. */
     uint64_t ops_by_kind[OP_KINDS];
-    /* In nanoseconds, of the ops that were due during the measured time. An op that was due but not
-     * started counts with the time from when it was due to the end of the measured time. */
+    /* Latencies, in nanoseconds, of the ops that were due during the measured time. If an op never
+     * started, its latency is the time from when it was due to the end of the measured time. */
     struct histogram latency[OP_KINDS];
     struct histogram all;
     uint64_t longest_pause_ns; /* The longest part of the measured time without a completed op. */
@@ -65,14 +65,14 @@ struct run_result {
     uint64_t not_begun;               /* At a fixed rate: ops that were due but not started. */
     char messages[MESSAGES_MAX][sizeof((struct op_verdict *)0)->why]; /* The first errors. */
     uint32_t messages_count;
-    struct nodes_usage usage; /* Of the nodes during the measured time. */
+    struct nodes_usage usage; /* CPU time and disk writes of the nodes in the measured time. */
     int64_t own_cpu_us;
     struct watch_sample before, after;
     bool interrupted;
 };
 
 /* Returns the name of errors[kind]. The first RUN_CODES kinds are the error codes of the cluster,
- * followed by those of enum run_error. */
+ * and the remaining kinds are the values of enum run_error. */
 const char *run_error_name(uint32_t kind);
 uint64_t run_errors_total(const struct run_result *result);
 

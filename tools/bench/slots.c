@@ -32,7 +32,7 @@ pick_kind(struct load *load)
 
 /* Picks a random order without a request in flight. load_open() requires two orders for each slot,
  * so normally at most half of the orders are busy, and a few attempts are enough. After PICKS_MAX
- * attempts, the next order that is not busy is used. */
+ * attempts, falls back to a linear search. */
 static uint32_t
 pick_order(struct load *load)
 {

@@ -1,9 +1,9 @@
 /*
- * slots: starts and ends the ops of a load (load.h).
+ * slots: starts and ends the operations (ops, see op.h) of a benchmark run.
  *
- * A connection has as many slots as the option `outstanding` allows requests in flight. Each slot
- * carries one op at a time. There is never more than one request in flight for an order, so that
- * each answer can be checked against the previous one.
+ * A connection has `options->outstanding` slots. Each slot holds one op at a time. There is never
+ * more than one request in flight for an order, so that each answer can be checked against the
+ * previous one.
  *
  * Thread: main.
  */
@@ -21,7 +21,7 @@ void slot_start(struct load *load, struct connection *connection, struct slot *s
 void slot_send(struct load *load, struct connection *connection, struct slot *slot);
 void slot_send_later(struct load *load, struct connection *connection, struct slot *slot,
                      uint64_t delay_ms);
-/* Ends the op and frees the slot. In a closed loop the next op starts immediately. */
+/* Ends the op and frees the slot. In a closed loop (load.h), the next op starts immediately. */
 void slot_finish(struct load *load, struct connection *connection, struct slot *slot);
 
 #endif

@@ -33,7 +33,7 @@ struct slot {
     uint64_t sent_ns;     /* When its request was last appended to `out` of the connection. */
     uint64_t due_ns;      /* For SLOT_WAITING. */
     struct op op;
-    uint32_t generation; /* Upper bits of the message id; increases with each request. */
+    uint32_t generation; /* Counts the slot's requests. Forms the upper bits of the message id. */
     uint8_t state;       /* enum slot_state */
 };
 
@@ -45,13 +45,13 @@ struct connection {
     char endpoint[ENDPOINT_SIZE];
     uint32_t index;      /* In load->connections. */
     uint32_t waiting;    /* Slots in SLOT_WAITING. */
-    bool polls_out;      /* epoll reports when the socket is writable. */
-    uint64_t retry_ns;   /* CLOSED: when to connect again. CONNECTING: when to give up. */
+    bool polls_out;      /* The socket is registered for EPOLLOUT. */
+    uint64_t retry_ns;   /* When to reconnect (if closed), or when to give up (if connecting). */
     struct buf received; /* The beginning of an incomplete answer. */
     struct buf out;      /* Requests; the first `out_sent` bytes have been sent. */
     size_t out_sent;
     bool greets;            /* The answer to hello is outstanding. */
-    struct tls_stream *tls; /* NULL: a plain connection. */
+    struct tls_stream *tls; /* NULL for a plain connection. */
     struct buf sealed;      /* With TLS: encrypted requests. `out_sent` then counts these bytes. */
     struct slot *slots;
 };
@@ -65,16 +65,16 @@ struct load {
     int epoll_fd, timer_fd;
     struct connection *connections;
     uint8_t *input;          /* Buffer for reading, shared by all connections. */
-    const char *token;       /* "": none. */
-    struct tls_context *tls; /* NULL: plain connections. */
+    const char *token;       /* The access token, or "" if there is none. */
+    struct tls_context *tls; /* NULL for plain connections. */
     struct buf plain;        /* Decrypted answers, on their way to `input`. */
     char leader[ENDPOINT_SIZE];
     uint64_t leader_generation;
     uint64_t random;
-    uint64_t next_number; /* Of the next op; never repeated. */
+    uint64_t next_number; /* The `number` of the next op. Numbers are never reused. */
     uint64_t now_ns;
     uint64_t next_check_ns; /* When to check next for connections that do not answer. */
-    uint64_t next_tick_ns;  /* When handle_tick() in load.c runs next; 0: immediately. */
+    uint64_t next_tick_ns;  /* When handle_tick() in load.c runs next; 0 means immediately. */
 
     /* Only for loads with a fixed rate: a queue of the free slots. */
     uint32_t *free_slots;

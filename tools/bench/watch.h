@@ -1,7 +1,7 @@
 /*
  * watch: finds the leader and reads the counters of the nodes.
  *
- * Requests `cluster.status` from all nodes every 250 ms, and sooner after the load has lost a
+ * Requests `cluster.status` from all nodes every 250 ms, and sooner after the benchmark has lost a
  * connection. The answer with the highest term determines the leader, so that a new leader replaces
  * one that stopped responding.
  *
@@ -41,9 +41,9 @@ struct watch *watch_open(const struct endpoints *endpoints, struct qo_client *cl
 void watch_close(struct watch *watch);
 
 /* Copies the address of the leader and returns a number that increases with each change. If no
- * leader is known, they are "" and 0. */
+ * leader is known yet, the address is "" and the number is 0. */
 uint64_t watch_leader(struct watch *watch, char endpoint_out[ENDPOINT_SIZE]);
-/* Sends the next requests if it is time. */
+/* Sends the next status requests if they are due. */
 void watch_tick(struct watch *watch);
 /* Shortens the interval until the next requests to 10 ms. */
 void watch_hurry(struct watch *watch);

@@ -4,11 +4,11 @@
   The list of an order consists of the notes of its `add` events, in the order of its history. Quorder has
   no transactions that read and write, so a transaction is one of these:
 
-    [[:r k nil] ...]            One linearizable order.get_many, which returns the version of each
-                                order; then the histories up to these versions, which can no longer change.
+    [[:r k nil] ...]            One linearizable order.get_many returns the version of each order. The
+                                client then reads each history up to that version, which can no longer change.
     [[:append k v] ...]         One atomic order.batch.
-    [[:r k nil] [:append k v]]  Such reads, then one atomic order.batch that expects each order's version
-    (once or twice)             to be the one that was read. Otherwise the transaction fails.
+    [[:r k nil] [:append k v]]  Reads as in the first form, then one atomic order.batch. The batch fails if
+    (once or twice)             an order no longer has the version that was read.
 
   A write is repeated with its request id until its outcome is known."
   (:require [clojure.java.shell :refer [sh]]
@@ -34,7 +34,7 @@
        (mapv (comp parse-long :note :attributes))))
 
 (defn- read!
-  "Returns a map from each key to the :version and :list of its order, all at the same time."
+  "Returns a map from each key to the :version and :list of its order. All values are from the same point in time."
   [node ks]
   (when (seq ks)
     (let [{:keys [orders applied_seq]} (rpc/ask! node "order.get_many" {:ids (map id ks)})]
@@ -42,9 +42,9 @@
                    {:version version, :list (values! node k version applied_seq)})))))
 
 (defn- append!
-  "Appends to all of these lists or to none. Fails if a list that was read has changed. The padding only makes
-  the log longer. It is written to another order, so that the events of the lists, which are read often, stay
-  short."
+  "Performs all `appends` atomically. Fails if one of the `lists` that the transaction has read has changed. The
+  padding only makes the Raft log longer. It is written to another order, so that the events of the lists, which are
+  read often, stay short."
   [nodes request-id appends lists padding]
   (when (seq appends)
     (rpc/insist! nodes "order.batch"
@@ -93,8 +93,8 @@
     (catch IOException _ false)))
 
 (defn- checker
-  "Elle draws the cycles of an invalid history with Graphviz. If that is missing, this turns the pictures off,
-  because a failed picture makes the verdict unknown."
+  "Elle draws the cycles of an invalid history with Graphviz. If Graphviz is missing, this checker disables the
+  plots, because a failed plot makes the verdict unknown."
   []
   (append/checker (cond-> {:consistency-models [:strict-serializable]}
                     (not (graphviz?)) (assoc :max-plot-bytes 0))))

@@ -17,7 +17,7 @@
     (if (zero? exit) :backed-up :failed)))
 
 (defn- restore!
-  "Restores the cluster from a backup. Ends all nodes before it restores the first one."
+  "Restores the cluster from a backup. Kills all nodes before it restores the first one."
   [db test file]
   (if (.exists (io/file file))
     (do (c/on-nodes test (partial jepsen.db/kill! db))

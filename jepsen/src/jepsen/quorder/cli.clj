@@ -113,7 +113,8 @@
     :default 4000, :parse-fn parse-long]])
 
 (defn- with-verdict
-  "Jepsen's `analyze` prints no verdict and always exits with 0. This makes it end like `test`."
+  "Jepsen's `analyze` prints no verdict and always exits with 0. This wrapper makes it print the verdict and exit
+  like `test`."
   [run]
   (fn [parsed]
     (let [{:keys [results]} (jepsen/log-results (run parsed))]
@@ -131,8 +132,8 @@
       :broken)))
 
 (defn- repeatedly-run
-  "Runs the test until there are --test-count verdicts, also after an invalid run, and prints the number of each.
-  Gives up after --test-count broken runs. Jepsen's `test` ends after the first invalid run."
+  "Runs the test until there are --test-count verdicts, and prints how often each verdict occurred. Unlike Jepsen's
+  `test`, it continues after an invalid run. Gives up after --test-count runs without a verdict."
   [{:keys [options]}]
   (let [wanted   (:test-count options)
         verdicts (loop [counts {}]

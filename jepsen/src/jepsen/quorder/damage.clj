@@ -1,8 +1,8 @@
 (ns jepsen.quorder.damage
-  "The disks of a minority damage their data: a bit flips, or a block gets its old content back.
+  "Corrupts files on a minority of the nodes: flips a bit, or reverts a block to its old content.
 
-  A member with a damaged log rebuilds itself from the others. One with a damaged store ends, and is rebuilt as
-  an operator would do it."
+  A member with a damaged log rebuilds itself from the others. A member with a damaged store exits, and the nemesis
+  runs `quorderd rebuild`, as an operator would."
   (:require [clojure.string :as str]
             [jepsen [control :as c]
                     [nemesis :as n]
@@ -12,8 +12,8 @@
   (:import (clojure.lang ExceptionInfo)))
 
 (defn- repair!
-  "Starts a node that has ended, after a rebuild if its store is damaged. Returns whether the node counts for the
-  majority again."
+  "Restarts the node if it has exited, and first rebuilds it if its store is damaged. Returns :repaired if the node
+  counts towards a majority again within 30 s, otherwise :not-repaired."
   [db node]
   (when-not (db/running? node)
     (when (db/ended-by-damage? node)
@@ -32,7 +32,7 @@
   (let [rolls-back? (< (rand) 0.5)]
     (when rolls-back?
       (db/copy-files! node)
-      (Thread/sleep 2000)) ; The files must change, or a copied block damages nothing.
+      (Thread/sleep 2000)) ; Lets the files change, so that they differ from the copy.
     (jepsen.db/kill! db nil node)
     (let [place (when (db/has-log? node) (db/damage-file! node rolls-back?))]
       (jepsen.db/start! db nil node)

@@ -1,11 +1,11 @@
 (ns jepsen.quorder.db
-  "Creates, starts, kills and pauses a node of Quorder, fills its disk and sets its clock. Processes are
-  ended by their ids.
+  "Creates, starts, kills and pauses a node of Quorder, fills its disk and sets its clock. Processes are killed by
+  pid, never by name.
 
-  With lost-writes, a killed node loses its unsynced writes, as in a power cut: it runs with a preloaded
-  library of ../tests/support. Before the kill, the library holds back the writes to the Raft log for a
-  moment. So if a node acknowledges a write before it has synced it, this write is certain to be lost.
-  Another preloaded library sets wrong clocks."
+  With the fault lost-writes, a killed node loses its unsynced writes, as in a power cut. A preloaded library from
+  ../tests/support simulates this. Before the kill, the library holds back the writes to the Raft log for a moment.
+  So if a node acknowledges a write before it has synced it, this write is certain to be lost. Another preloaded
+  library sets wrong clocks."
   (:require [clojure.java.io :as io]
             [clojure.string :as str]
             [jepsen [control :as c]
@@ -32,7 +32,7 @@
 (defn- runner    [node] (str (directory node) "/run-node"))
 (defn- runner-pidfile [node] (str (directory node) "/run-node.pid"))
 
-;; The damager is the script `damage`. `copy` has older versions of files, which the script can restore.
+;; `damager` is the path of the script `damage`. The directory `copy` has older versions of files for it to restore.
 (defn- damager   [node] (str (directory node) "/damage"))
 (defn- copy      [node] (str (directory node) "/copy"))
 (defn- library   [node name] (str (directory node) "/" name ".so"))
@@ -43,20 +43,21 @@
 (defn address [node] (str node ":" rpc/port))
 
 (defn- first-member
-  "The arguments of init and restore: the id of this node, and all members."
+  "Returns the arguments of `quorderd init` and `quorderd restore`: the id of this node, and all members."
   [nodes node]
   [:--data (data node) :--cluster "jepsen" :--id (inc (.indexOf ^java.util.List nodes node))
    (map-indexed (fn [i member] [:--member (str (inc i) "=" (address member))]) nodes)])
 
 (defn- signal!
-  "Sends a signal to the process whose id is in this file. Returns false if it does not run."
+  "Sends a signal to the process whose id is in this file. Returns false if the process is not running."
   [pidfile signal]
   (c/su
     (= "sent" (c/exec :bash :-c (str "kill -" signal " $(cat " pidfile ") 2>/dev/null"
                                      " && echo sent || echo absent")))))
 
 (defn- await-end!
-  "Waits for run-node, which ends after the node. Until then the node cannot be started."
+  "Waits until the wrapper script run-node has exited, which it does after the node. Until then the node cannot be
+  started again."
   [node]
   (while (signal! (runner-pidfile node) 0)
     (Thread/sleep 20)))
@@ -88,7 +89,7 @@
 (def disk "160m")
 (def disk-flags [:--cache-bytes 16777216])
 
-;; The smallest logs and memtables, so that nodes truncate their logs and write tables during a run.
+;; The smallest logs and memtables, so that nodes truncate their logs and write SST files during a run.
 (def small-flags [:--log-bytes 1048576 :--memtable-bytes 1048576])
 
 (defn- move-to-small-disk! [node]
@@ -114,24 +115,24 @@
 
 (defn- write-clock!
   "Sets the node's clock `ahead-s` seconds ahead, while it runs. The file keeps its size, because the node has
-  mapped it."
+  memory-mapped it."
   [node ahead-s]
   (c/exec :bash :-c (format "echo -n %+04d | dd of=%s conv=notrunc status=none" ahead-s (clock node))))
 
 (def held-ms
   "How long the writes to the Raft log are held back before a kill. Nodes that are killed together do not end
-  at exactly the same time, so this is much longer than the difference."
+  at exactly the same time, so the delay is much longer than the time between their kills."
   1000)
 
 (defn- hold-writes!
-  "Holds back the writes to the Raft log, so that the following kill hits them."
+  "Holds back the writes to the Raft log, so that the following kill loses them."
   [node]
   (when (signal! (pidfile node) 0)
     (c/su (c/exec :touch (held node)))
     (Thread/sleep (long held-ms))))
 
-;; `faults` are those of --nemesis. `clocks` maps a node to the seconds that its clock is ahead. `joins`
-;; maps a node that joined later to the nodes that it contacts.
+;; `faults` is the value of --nemesis. `clocks` maps a node to the seconds that its clock is ahead. `joins` maps a
+;; node that joined later to the nodes that it contacts.
 (defrecord Quorder [program old libraries flags faults clocks joins]
   db/DB
   (setup! [this {:keys [nodes]} node]
@@ -207,7 +208,8 @@
   (db/start! db nil node))
 
 (defn fill-disk!
-  "Fills the node's disk completely, or so far that the node stops accepting writes."
+  "Fills the node's disk. In half of the calls, leaves 4 MiB free, which is little enough that the node stops
+  accepting writes."
   [_ node]
   (c/su
     (c/exec :bash :-c (str "cat /dev/zero >" (filler node) " 2>/dev/null || true"))
@@ -225,8 +227,9 @@
   (signal! (pidfile node) 0))
 
 (defn complete?
-  "Returns whether the node runs and counts for the majority. A member that has lost its log does not count: it
-  abstains until it has received all entries that it may have acknowledged."
+  "Returns whether the node is running and counts towards a majority. A member that has lost its log does not count:
+  it abstains from voting until it has received all entries that it may have acknowledged. The file `silent` exists
+  during that time."
   [node]
   (let [{:keys [state]} (self node)]
     (and state
@@ -234,7 +237,7 @@
          (= "complete" (c/su (c/exec :bash :-c (str "[ -e " (data node) "/silent ] || echo complete")))))))
 
 (defn has-log?
-  "Returns false while a new member fetches its first state."
+  "Returns whether the node has a Raft log. A new member has none while it fetches its first state."
   [node]
   (= "yes" (c/su (c/exec :bash :-c (str "[ ! -e " (data node) "/log/vote ] || echo yes")))))
 
@@ -254,12 +257,12 @@
   (c/su (c/exec (damager node) :--copy (data node) (copy node))))
 
 (defn damage-file!
-  "Damages a file of the node, which does not run. Returns the file and the position, or an empty string."
+  "Damages a file of the node, which must be stopped. Returns the file and the position, or an empty string."
   [node rolls-back?]
   (c/su (c/exec (damager node) (data node) (when rolls-back? (copy node)))))
 
 (defn- clock-ahead-ms
-  "Returns how far the node's clock is ahead, according to the node. 0 if another fault keeps it from
+  "Returns how far the node's clock is ahead, according to the node. Returns 0 if another fault keeps the node from
   answering."
   [host]
   (let [node (rpc/node host)]
@@ -280,7 +283,7 @@
         {:clock-ahead-ms (clock-ahead-ms node)})))
 
 (defn- wipe!
-  "Ends the node and deletes its data."
+  "Kills the node and deletes its data."
   [db node]
   (db/kill! db nil node)
   (c/su
@@ -304,8 +307,9 @@
       (c/exec (binary node) :restore :--from copy (first-member nodes node)))))
 
 (defn db
-  "program: quorderd on this machine. old: the one before an update. libraries: the directory of the preloaded
-  libraries. flags: more arguments for quorderd. nemesis: the requested faults."
+  "Returns the Jepsen database. `program` is the path of quorderd on this machine, and `old` is the path of an
+  earlier release, for the fault `update`. `libraries` is the directory of the preloaded libraries. `flags` has more
+  arguments for quorderd, and `nemesis` has the requested faults."
   [{:keys [program old libraries flags nemesis]}]
   (map->Quorder {:program program, :old old, :libraries libraries, :faults nemesis
                  :clocks  (atom {}), :joins (atom {})

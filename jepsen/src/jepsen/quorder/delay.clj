@@ -8,10 +8,10 @@
                             [rpc :as rpc]])
   (:import (clojure.lang ExceptionInfo)))
 
-(def least-ms "An answer that takes longer proves the delay." 40)
+(def least-ms "An answer slower than this proves that the delay was in effect." 40)
 
 (defn- set-netem!
-  "Replaces the queue of the interface that has the node's address."
+  "Sets a netem qdisc with this delay on the interface that has the node's address. If `ms` is 0, removes it."
   [node ms]
   (let [interface (c/exec :bash :-c (str "ip -brief address | grep -F '" node "/' | cut -d ' ' -f 1"))]
     (if (zero? ms)

@@ -1,9 +1,10 @@
 (ns jepsen.quorder.feed
   "Each watcher receives every event once and in order.
 
-  Some threads write. The others watch the feed for short times, with feed.read or with a subscription that
-  is cut. Each continues from its last position, often on another node. Some watch only events that lead to
-  state B. At the end one more event is written, and all watchers continue until they are past it."
+  Some threads write. The others watch the feed for short times, with feed.read or with a subscription whose
+  connection they then close. Each watcher continues from its last position, often on another node. Some watch only
+  events that lead to state B. At the end one more event is written, and all watchers continue until they are past
+  it."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
@@ -31,7 +32,7 @@
             (recur next_seq)))))))
 
 (defn- subscribe!
-  "Like read-feed!, but with a subscription, on a separate connection that is cut at the end."
+  "Like read-feed!, but with a subscription, on a separate connection that is closed at the end."
   [{:keys [host]} params from for-ms got]
   (let [node (rpc/node host)
         end  (+ (System/currentTimeMillis) for-ms)]
@@ -49,7 +50,8 @@
       (finally (rpc/close! node)))))
 
 (defn- watch!
-  "Watches for `for-ms`, from the last position of this thread. Returns the events, also after an error."
+  "Watches for `for-ms`, from the last position of this thread. Returns the events received, even if an error ended
+  the watch."
   [node positions thread for-ms]
   (let [events (atom [])
         from   (get @positions thread 1)
@@ -64,7 +66,7 @@
     {:from from, :next (get @positions thread from), :events @events, :host (:host node), :error error}))
 
 (defn- catch-up!
-  "Watches one node after the other until the event with the seq `mark` has arrived, for half a minute at
+  "Watches randomly chosen nodes until the event with the seq `mark` has arrived, for half a minute at
   most."
   [nodes positions thread mark]
   (loop [parts [], tries 60]
@@ -77,7 +79,7 @@
                             {:id (id order), :event event, :request_id note, :attributes {:note note}}
                             5000)))
 
-;; `positions` maps a thread to its next position; `mark` is the seq of the last event.
+;; `positions` maps a thread to its next position; `mark` is the seq of the test's final write.
 (defrecord Client [nodes orders positions mark]
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.judged
-  "Jepsen checkers for the models. The models themselves do not need Jepsen."
+  "Wraps the functions in models/ as Jepsen checkers. The models themselves do not depend on Jepsen."
   (:require [jepsen.checker :as checker]
             [jepsen.quorder.models.final :as final]))
 

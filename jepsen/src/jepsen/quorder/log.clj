@@ -1,5 +1,6 @@
 (ns jepsen.quorder.log
-  "Reads all events of the cluster. Histories contain only some keys of each event, see `brief`."
+  "Reads all events of the cluster from its feed. The workloads call this list the log. The Jepsen history records
+  only the keys of each event that `brief` selects."
   (:require [jepsen.generator :as gen]
             [jepsen.quorder.rpc :as rpc]))
 
@@ -19,8 +20,8 @@
           (recur {:epoch epoch, :events (into (:events whole) (map brief) events)} next_seq))))))
 
 (def last-read
-  "One thread reads the log until it succeeds. Gives up after a minute, because the cluster may have
-  crashed."
+  "A generator for the end of a test, with which one thread tries to read the log until it succeeds. Gives up after
+  a minute, because the cluster may have crashed."
   (->> (gen/repeat {:f :log, :final :log})
        (gen/delay 0.5)
        gen/until-ok

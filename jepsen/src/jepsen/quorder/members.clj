@@ -10,7 +10,7 @@
                             [rpc :as rpc]])
   (:import (clojure.lang ExceptionInfo)))
 
-;; `places` has a value for each node:
+;; `places` maps each node to its membership status:
 ;;   {:id ID}                 the node is member ID
 ;;   {:id ID, :leaving true}  its removal was requested, but the outcome is unknown
 ;;   :joining                 it joins the cluster
@@ -29,7 +29,7 @@
       (finally (run! rpc/close! nodes)))))
 
 (defn- take-out!
-  "Removes the member on `node`. `params` has the action: to remove or to replace it."
+  "Removes the member on `node`. The :action in `params` is either remove or replace."
   [places test node params]
   (let [outcome (change! test (assoc params :id (:id (@places node))))]
     (case outcome
@@ -73,7 +73,7 @@
      by   (await-vote! places by 3000)}))
 
 (defn- one-of
-  "Returns the leader in half of the calls, otherwise the first member."
+  "Chooses the member to remove: the leader in half of the calls, otherwise the first of `members`."
   [members]
   (or (when (< (rand) 0.5)
         (some #(when (= "leader" (:state (db/self %))) %) members))

@@ -1,6 +1,6 @@
 (ns jepsen.quorder.nemesis
-  "The faults. Uses only some of Jepsen's packages: the others change the clock that all local nodes share,
-  need netem, or download programs."
+  "Injects the faults, and checks that they really happened. Uses only some of Jepsen's nemesis packages, because
+  the others change the clock that all local nodes share, need netem, or download programs."
   (:require [clojure.java.io :as io]
             [clojure.string :as str]
             [jepsen [checker :as checker]
@@ -25,7 +25,8 @@
 ;; Cuts in the network ----------------------------------------------------------------------------
 
 (defn- one-way
-  "Returns two cuts for each node: it receives nothing from the others, or they receive nothing from it."
+  "Returns two one-way partitions (cuts) for each node. In the first, the node receives nothing from the others. In
+  the second, the others receive nothing from it."
   [nodes]
   (mapcat (fn [node]
             (let [others (remove #{node} nodes)]
@@ -68,14 +69,14 @@
   (nc/db-package
     (assoc opts
            :faults (cond-> nemesis (:lost-writes nemesis) (conj :kill))
-           :kill   {:targets (if (:lost-writes nemesis) ; Mostly all nodes: one that survives keeps the writes.
+           :kill   {:targets (if (:lost-writes nemesis) ; Usually all: a surviving node would keep the writes.
                                [:one :all :all :all]
                                [:one :one :primaries :primaries :majority :all])}
            :pause  {:targets [:one :primaries :primaries :majority]})))
 
 (defn- node-package
-  "Returns a fault that starts on some nodes with `(hurt test node)` and ends on all with `(heal test
-  node)`."
+  "Returns a nemesis package for a fault that starts on some nodes with `(hurt test node)` and ends on all with
+  `(heal test node)`."
   [{:keys [db interval]} [start stop] targets hurt heal]
   (let [stop-all {:type :info, :f stop, :value :all}]
     {:nemesis         (reify
@@ -185,7 +186,7 @@
      :leaders         (count (logged test #"( leading )"))}))
 
 (def evidence
-  "The count that proves that a fault happened."
+  "Maps each fault to the counter of `happened` that proves that the fault took effect."
   {:kill :kills, :pause :pauses, :partition :cuts, :one-way :cuts, :ring :cuts, :delay :delays
    :lost-writes :log-bytes-lost, :damage :damages
    :clock :wrong-clocks, :disk-full :disks-low, :members :joins

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.once
-  "A request id has one effect and one receipt.
+  "Checks idempotency: all requests with the same request id have one effect, and get the same receipt.
 
   Each request is sent to several nodes at the same time, and again later, sometimes with other content and
   the same id. At the end all requests are repeated until their outcome is known, and the histories of the

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.order-cas
-  "All clients create, move and read the same orders. Each order must be linearizable.
+  "All clients create, read and move (send events to) the same orders. Each order must be linearizable.
 
   A missing order has the value :absent, because Knossos accepts a read of nil in any state."
   (:require [jepsen [checker :as checker]
@@ -67,8 +67,8 @@
 (defn- operation [versions notes k]
   (let [note   (str "n" (swap! notes inc))
         seen   (get versions k 0)
-        ;; Most moves expect a version, so that an unanswered one cannot take effect after the order has
-        ;; changed.
+        ;; Most moves expect a version, so that an unanswered move cannot take effect after the order has changed.
+        ;; This keeps the search of Knossos small.
         expect (when (< (rand) 0.9)
                  (max 0 (+ seen (rand-nth [0 0 0 0 1 -1]))))]
     (condp > (rand)

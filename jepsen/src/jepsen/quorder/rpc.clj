@@ -1,5 +1,5 @@
 (ns jepsen.quorder.rpc
-  "A client for MessagePack-RPC, which converts outcomes to those of a Jepsen history.
+  "A MessagePack-RPC client for Quorder. It also converts errors to Jepsen's outcomes, :fail and :info.
 
   Errors are thrown as ex-info with the keys of the protocol's error details. :applied is false if the
   request certainly had no effect, and nil if that is unknown."
@@ -11,7 +11,7 @@
            (java.util.concurrent LinkedBlockingQueue TimeUnit)))
 
 (def port 7400)
-(def timeout-ms "The timeout in a request." 1000)
+(def timeout-ms "The `timeout_ms` that requests send to the node." 1000)
 (def patience-ms "How long the client waits for an answer." 2500)
 
 ;; One connection ---------------------------------------------------------------------------------
@@ -114,14 +114,14 @@
   (false? (:applied (ex-data e))))
 
 (defn passing?
-  "Returns whether the same request may succeed later or on another node."
+  "Returns whether the error is transient: the same request may succeed later or on another node."
   [e]
   (contains? #{:not_leader :unavailable :unknown_outcome :timeout :overloaded
                :no_connection :connection_lost :silence}
              (:code (ex-data e))))
 
 (defn ask!
-  "Returns the result of a method of this node. A failed connection is not used again."
+  "Calls a method on this node and returns the result. A failed connection is not used again."
   ([node method params]
    (ask! node method params patience-ms))
   ([node method params wait-ms]
@@ -133,9 +133,9 @@
        (throw e)))))
 
 (defn insist!
-  "Repeats a write, which has a request id, on one node after the other until its outcome is known, for
-  about `for-ms`. If the outcome of an attempt is unknown, a later refusal does not make it known: the
-  earlier attempt may still arrive."
+  "Retries a write, which must have a request id, on one node after the other until its outcome is known. Gives up
+  after about `for-ms`. If the outcome of an attempt is unknown, a later refusal does not make it known: the earlier
+  attempt may still arrive."
   [nodes method params for-ms]
   (let [end (+ (System/currentTimeMillis) for-ms)]
     (loop [[node & others] (cycle nodes), unknown? false]
@@ -159,12 +159,12 @@
 ;; Functions for several workloads ----------------------------------------------------------------
 
 (defn nodes
-  "Returns all nodes, first the one at `host`."
+  "Returns all nodes, beginning with the node at `host`."
   [test host]
   (mapv node (cons host (remove #{host} (:nodes test)))))
 
 (defn history!
-  "Returns all events of an order. `params` are those of order.history."
+  "Returns all events of an order. `params` are passed to order.history."
   [node params]
   (loop [events []]
     (let [from                        (inc (:version (peek events) 0))

@@ -2,11 +2,11 @@
   "order.list and order.count return exactly the orders that match.
 
   Clients create orders, and change their state and their indexed tag. Other clients list and count the orders
-  with a tag or in some states, in one page or in small ones. models/search.clj compares all answers with the
-  whole log.
+  with a tag or in some states, in one page or in small ones. models/search.clj compares all answers with the list
+  of all events (log.clj).
 
-  A node adds new events to its stored indexes only once in 4,096 events. Until then, it searches these events
-  themselves. Some writes change many orders at once, so that the test covers both."
+  A node updates its stored indexes only once every 4,096 events, and scans the newer events directly. Some writes
+  change many orders at once, which produces enough events for the test to cover both paths."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]

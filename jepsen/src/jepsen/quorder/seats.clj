@@ -1,7 +1,7 @@
 (ns jepsen.quorder.seats
   "Orders never hold more of a resource than its capacity, and release everything at the end.
 
-  Orders hold scarce seats, change them, and release them themselves or by a timeout. Other clients read
+  Orders hold scarce seats and change their number. An event or a timeout releases the seats. Other clients read
   the number of free seats. models/seats.clj compares all answers with all events."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
@@ -71,7 +71,7 @@
     {:client          (->Client nil orders)
      :generator       (fn [] (operation (swap! counter inc) orders))
      :final-generator (gen/phases
-                        (gen/sleep 4) ; Longer than the timeout of a seat and an election.
+                        (gen/sleep 4) ; Longer than the timeout of a seat plus an election.
                         (final/reads [{:f :look, :final :look}])
                         log/last-read)
      :checker         (judged/by-all {:seats (judged/by model/judge)})}))

@@ -16,7 +16,7 @@
   (edn/read-string {:default (fn [_ value] value)} (slurp (io/file directory "results.edn"))))
 
 (defn- condition
-  "Returns the verdict, faults and seconds of a run. Runs that have these in common share a row."
+  "Returns the verdict, the faults and the duration of a run. Runs that have these in common share a row."
   [{:keys [valid? run]}]
   (let [faults (disj (set (:nemesis run)) :restore)] ; The workload `restore` adds it.
     [(case valid? true "valid", false "invalid", "unknown")

@@ -31,7 +31,7 @@
        (mapv #(select-keys % [:id :version]))))
 
 (defn- finish!
-  "Finishes the orders and returns the receipts of those that the worker still had."
+  "Finishes the orders, and returns the receipts. An order that has meanwhile returned to the queue has no receipt."
   [nodes taken]
   (when (seq taken)
     (try

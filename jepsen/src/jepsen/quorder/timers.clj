@@ -1,10 +1,10 @@
 (ns jepsen.quorder.timers
   "A timer fires once, never early, and not after its order has changed its state.
 
-  To arm an order is to move it to a state with a timeout, of half a second or of three. The clients arm
-  orders, arm them again, touch them (which must not start the timeout again) and disarm them. They often do
-  this just at the deadline, when the timer may already be in the log. At the end, models/timers.clj checks
-  the histories of the orders."
+  To arm an order is to move it to a state with a timeout of half a second or of three seconds. The clients arm
+  orders, arm them again, touch them (which must not restart the timeout) and disarm them. They often do
+  this just at the deadline, when the timer's event may already be in the Raft log. At the end, models/timers.clj
+  checks the histories of the orders."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
@@ -56,8 +56,8 @@
                                       :note        (str "n" (swap! notes inc))
                                       :last-moment (< (rand) 0.5)}})
      :final-generator (gen/phases
-                        ;; Until all timers have fired: the longest timeout, an election, and the
-                        ;; difference between clocks.
+                        ;; Waits until all timers have fired. This covers the longest timeout, an election, and the
+                        ;; clock skew.
                         (gen/sleep (if (:clock nemesis) 12 5))
                         (final/reads (for [k (range orders)]
                                        {:f :history, :value {:order k}, :final k})))

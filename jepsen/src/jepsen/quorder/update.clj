@@ -1,6 +1,7 @@
 (ns jepsen.quorder.update
-  "Updates the cluster under load: the nodes begin with the program of an earlier release (--old), and are
-  restarted with the new one, one after the other. Then the cluster gets the newest level."
+  "Performs a rolling update under load. The nodes begin with the program of an earlier release (--old), and are
+  restarted with the new one, one after the other. Then `cluster.upgrade` raises the cluster's level, which enables
+  the features of the new release."
   (:require [jepsen [control :as c]
                     [nemesis :as n]
                     [util :as util]]
@@ -9,7 +10,7 @@
   (:import (clojure.lang ExceptionInfo)))
 
 (defn- upgrade!
-  "Raises the level of the cluster. This fails until all members have reported that they know the new level,
+  "Raises the level of the cluster. This fails until all members have reported that they support the new level,
   which takes a moment after the start of a member."
   [{:keys [nodes]} wait-ms]
   (let [nodes (mapv rpc/node nodes)]

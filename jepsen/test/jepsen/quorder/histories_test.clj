@@ -28,7 +28,8 @@
    "timers"    timers/judge})
 
 (defn- history
-  "Returns a recorded history of this workload, from a correct server (valid) or from one with a mistake."
+  "Returns a recorded history of this workload, from a correct server if `kind` is valid, or from a server with a
+  deliberate bug if it is invalid."
   [kind workload]
   (->> (slurp (io/file "histories" kind (str workload ".edn")))
        str/split-lines

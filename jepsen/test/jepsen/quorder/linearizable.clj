@@ -1,8 +1,9 @@
 (ns jepsen.quorder.linearizable
   "Checks histories of the workload order-cas without the checker Knossos.
 
-  Each operation takes effect at one moment between its call and its return. The check keeps all possible
-  states: pairs of an order and the set of pending operations that have taken effect on it."
+  Each operation takes effect at one moment between its call and its return. The check tracks all states that are
+  still possible. A state is a pair: the value of the order, and the set of pending operations that have already
+  taken effect on it."
   (:require [jepsen.quorder.models.order :as order]))
 
 (defn- steps
@@ -38,8 +39,8 @@
     [after (conj effective id)]))
 
 (defn- returned
-  "Returns the possible states after an operation has returned. It must have taken effect before, possibly
-  after other pending operations."
+  "Returns the possible states after an operation has returned. The operation must have taken effect by now,
+  possibly after other pending operations."
   [possible under-way id]
   (loop [seen possible, new possible, found #{}]
     (let [done?     (fn [[_ effective]] (effective id))

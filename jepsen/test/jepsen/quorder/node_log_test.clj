@@ -1,6 +1,6 @@
 (ns jepsen.quorder.node-log-test
-  "Lines of nodes' logs that make a run invalid, and lines that do not. The lines about signals are compared
-  with those that `run-node` writes about a real process."
+  "Tests which lines in a node's log make a run invalid. Also checks that `run-node` really writes the expected
+  lines when a signal kills a process."
   (:require [clojure.java.io :as io]
             [clojure.java.shell :refer [sh]]
             [clojure.test :refer [deftest are is]]

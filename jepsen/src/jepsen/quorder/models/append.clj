@@ -12,7 +12,8 @@
        (apply merge-with (partial max-key count))))
 
 (defn judge
-  "Ignores keys without a final read. These make the run unknown (final.clj), but show no loss."
+  "Returns the verdict for a history. Ignores keys without a final read, because they cannot show a loss. final.clj
+  makes the verdict of such a run unknown."
   [history]
   (let [lists    (lists history)
         appended (for [{:keys [type value]} history

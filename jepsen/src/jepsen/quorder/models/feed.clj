@@ -1,12 +1,13 @@
 (ns jepsen.quorder.models.feed
   "Each watcher receives every event once and in order.
 
-  The first watcher receives the whole log. The events of the others, and the answers to writes, must agree
-  with it. The mark is the last write of a test, and all watchers continue until they have received it."
+  A watcher is a thread that reads the feed. The events that the first watcher receives are the reference, called
+  the whole log. The events of the other watchers, and the answers to writes, must agree with it. The mark is the
+  last write of a test, and all watchers continue until they have received it."
   (:require [jepsen.quorder.models.log :as log]))
 
 (def watchers "Number of threads that watch: two on each of three nodes." 6)
-(def filtering "This watcher and the following ones have a filter." 4)
+(def filtering "Watchers from this index on use a filter." 4)
 
 (defn select
   "Returns the filter of a watcher."

@@ -3,7 +3,8 @@
   without these reads proves nothing.")
 
 (defn reads
-  "Returns each of these operations three times. Their :final identifies the data that they read."
+  "Returns each of these operations three times, in case an attempt fails. The key :final of an operation identifies
+  the data that it reads."
   [operations]
   (apply concat (repeat 3 operations)))
 

@@ -1,5 +1,6 @@
 (ns jepsen.quorder.models.log
-  "Checks a whole log, and compares it with the answers to writes.")
+  "Checks the log, which here means all events of the cluster in the order of their seqs, and compares it with the
+  answers to writes. Each write has a unique :note, which identifies its event.")
 
 (defn of
   "Returns the whole log that was read after all faults, with :epoch and :events, or nil."
@@ -7,14 +8,14 @@
   (some #(when (= [:ok :log] [(:type %) (:f %)]) (:value %)) history))
 
 (defn- gaps
-  "Returns neighbours in the log whose seqs are not consecutive."
+  "Returns adjacent events in the log whose seqs are not consecutive."
   [log]
   (for [[a b] (partition 2 1 (cons {:seq 0} log))
         :when (not= (:seq b) (inc (:seq a)))]
     {:fault :gap-or-repeat, :at [a b]}))
 
 (defn- broken-chains
-  "Returns neighbours in an order's history whose versions or states do not fit."
+  "Returns adjacent events of an order where the second does not continue from the version and state of the first."
   [log]
   (for [events (vals (group-by :id log))
         [a b]  (partition 2 1 events)
@@ -22,7 +23,7 @@
     {:fault :broken-chain, :at [a b]}))
 
 (defn faults
-  "Returns the faults inside a log."
+  "Returns the inconsistencies within a log."
   [log]
   (concat (gaps log) (broken-chains log)))
 

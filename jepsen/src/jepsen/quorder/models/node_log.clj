@@ -1,21 +1,22 @@
 (ns jepsen.quorder.models.node-log
-  "Patterns for the logs of nodes. The syntax is common to Java and to Perl, which Jepsen uses on files."
+  "Patterns for the logs of nodes. They must be valid in both Java and Perl syntax, because Jepsen searches log
+  files with Perl regular expressions."
   (:require [clojure.string :as str]))
 
 (def ended-by-disk
-  "A node's last line when it ends because its disk is full. Debian's RocksDB is built with assertions, one of
-  which may fail before the node reports the full disk."
+  "Matches the last line of a node that exits because its disk is full. Debian's RocksDB is built with assertions,
+  one of which may fail before the node reports the full disk."
   " status=12 |AssertFalseAndGetStatusForPrevError")
 
 (def ended-by-damage
-  "A node's last line when it ends because its data is damaged."
+  "Matches the last line of a node that exits because its data is damaged."
   " status=13 ")
 
 (defn- allowed
   "Patterns of the lines that these faults explain."
   [faults]
   (cond-> []
-    ;; The log waits for room. A failed assertion of RocksDB ends the node with SIGABRT, 6.
+    ;; log_no_room: the Raft log waits for disk space. A failed assertion of RocksDB ends the node with SIGABRT, 6.
     (:disk-full faults) (conj ended-by-disk " log_no_room " "ended by signal 6$")
     (:members faults)   (conj " status=19 ")  ; The node was removed.
     (:damage faults)    (conj " log_damaged " ended-by-damage)
@@ -31,7 +32,7 @@
          "( error |Assertion |ended by signal (?!9$))")))
 
 (def lost-log-bytes
-  "The bytes that a killed node was about to write to its Raft log, as lost_writes.so reports at the next
-  start. They prove that writes were lost. Bytes of other files do not, because RocksDB never syncs its text
-  log."
+  "Matches the number of bytes that a killed node was about to write to its Raft log, which lost_writes.so reports
+  at the next start. These bytes prove that the fault took effect. Lost bytes of other files prove nothing: RocksDB
+  never syncs its info log, so any kill can lose some."
   #"lost_writes: (\d+) bytes were about to be written to the log")

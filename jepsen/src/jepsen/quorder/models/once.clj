@@ -1,5 +1,5 @@
 (ns jepsen.quorder.models.once
-  "A request id has one effect and one receipt.
+  "Checks idempotency: all requests with the same request id have one effect, and get the same receipt.
 
   The answers to all copies of a request must agree with the events that have its id. The
   test reads these events from the histories of the orders at the end.")
@@ -10,7 +10,7 @@
   (select-keys x [:id :seq :version :event :from :to :at]))
 
 (defn- faults-of
-  "Returns the faults of one request, from the answers to its copies and the events with its id."
+  "Returns the anomalies of one request, given the answers to its copies and the events with its id."
   [outcomes events]
   (let [answered (filter :receipts outcomes)
         effects  (distinct (map #(set (map effect (:receipts %))) answered))

@@ -1,8 +1,9 @@
 (ns jepsen.quorder.models.restore
-  "The guarantees of a backup to writers and to consumers of the feed.
+  "Checks what a restore from a backup guarantees to writers and to consumers of the feed.
 
-  An acknowledged write remains, with the same receipt, unless the cluster was restored from an older
-  backup. No consumer can continue at a position of the old cluster."
+  An acknowledged write remains, with the same receipt, unless the cluster was restored from a backup that is older
+  than the write. A restore begins a new epoch of the feed, and no consumer can continue at a position from an
+  earlier epoch."
   (:require [jepsen.quorder.models.log :as log]))
 
 (defn- acknowledge [{:keys [receipts restoring] :as sum} {:keys [note got] :as write}]
@@ -14,8 +15,8 @@
       :else                            (assoc-in sum [:receipts note] got))))
 
 (defn- follow
-  "Updates the guarantees with one line of the history. :receipts has the receipts by request. A restore resets
-  them to those at the start of the backup."
+  "Updates the model with one operation of the history. :receipts maps each write that must survive to its receipt.
+  A restore resets :receipts to the writes that were acknowledged when the backup began."
   [{:keys [receipts begun backup before] :as sum} {:keys [type f value]}]
   (case [f (:cluster value)]
     [:back-up nil]        (assoc sum :begun receipts)

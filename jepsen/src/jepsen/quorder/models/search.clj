@@ -1,8 +1,8 @@
 (ns jepsen.quorder.models.search
   "Lists and counts of orders are complete and correct.
 
-  The whole log shows the state and the tag of each order after each event. An answer names the last event that
-  it includes, which must not be older than the writes that were acknowledged before the request."
+  The log, the list of all events, shows the state and the tag of each order after each event. An answer names the
+  last event that it includes, which must not be older than the writes that were acknowledged before the request."
   (:require [clojure.set :as set]
             [jepsen.quorder.models.log :as log]))
 
@@ -23,8 +23,8 @@
     id))
 
 (defn- right-list?
-  "Returns whether the pages have each order that matched all the time, and only orders that matched when their
-  page was read."
+  "Returns whether a paged list is correct. It must have every order that matched from the first page to the last,
+  and each page may have only orders that matched when the page was read."
   [history {:keys [got] :as value}]
   (let [at     (fn [seq] (set (matching value (history seq))))
         listed (set (mapcat :ids got))
@@ -43,7 +43,8 @@
              (= (reduce + (vals numbers)) (:total got))))))
 
 (defn- with-least-seq
-  "Adds the :least seq that the answer to each read must include."
+  "Returns the successful operations. Adds :least to each: the seq of the newest write that was acknowledged before
+  the operation began, which its answer must include."
   [history]
   (first
     (reduce (fn [[done calls newest] {:keys [type f process value] :as op}]
@@ -57,7 +58,7 @@
             history)))
 
 (defn- fault
-  "Returns the fault of an answer, or nil."
+  "Returns what is wrong with an answer, or nil."
   [history {:keys [f least value]}]
   (let [{:keys [got]} value
         pages         (if (= :list f) got [got])

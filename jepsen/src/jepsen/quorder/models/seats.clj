@@ -1,8 +1,9 @@
 (ns jepsen.quorder.models.seats
   "Orders never hold more of a resource than its capacity, and release everything at the end.
 
-  The whole log shows the holders after each event. A lookup returns the last event that it includes, and a
-  rejection must have been right at some time during its request."
+  The log, the list of all events, shows which orders hold seats after each event. A lookup of the free seats
+  returns the seq of the last event that it includes, and must agree with the log at that event. A rejection must
+  have been correct at some time during its request."
   (:require [jepsen.quorder.models.log :as log]))
 
 (def capacity "The capacity of each kind of seat." {:front 3, :middle 5, :back 7})
@@ -30,7 +31,7 @@
     {:fault :wrong-event, :event event, :left after}))
 
 (defn- under-way
-  "Returns the completed operations, each with the index of its :call."
+  "Returns the completed operations, each with the history index of its invocation as :call."
   [history]
   (:done (reduce (fn [sum {:keys [type process index] :as op}]
                    (if (= :invoke type)
@@ -40,16 +41,16 @@
                  history)))
 
 (defn- moments
-  "Returns the first and the last event after which the cluster may have decided an operation: the decision
-  came after all writes that had ended before the operation's call, and before all writes that were called
-  after its end."
+  "Returns the range of seqs at which an operation may have been linearized. That point is after all writes that
+  completed before the operation was invoked, and before all writes that were invoked after it completed."
   [writes {:keys [call index]} last-seq]
   (let [seqs (fn [when?] (keep #(when (when? %) (:seq (:got (:value %)))) writes))]
     [(reduce max 0 (seqs #(< (:index %) call)))
      (reduce min last-seq (map dec (seqs #(< index (:call %)))))]))
 
 (defn- right-refusal?
-  "Returns whether the order asked for more seats than were free or already its own."
+  "Returns whether the order asked for more seats than were available to it: the free seats plus those that it
+  already held."
   [{:keys [id seats got]} holders]
   (let [seat      (keyword (subs (:resource got) (count "seat/")))
         available (+ (seat (left holders)) (seat (holders id) 0))]

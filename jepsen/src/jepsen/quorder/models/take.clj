@@ -1,7 +1,8 @@
 (ns jepsen.quorder.models.take
   "In a queue, no two workers get the same order, and every order is finished.
 
-  The whole log shows which worker took which order, and the answers to the workers must agree with it."
+  The log, the list of all events, shows which worker took which order, and the answers to the workers must agree
+  with it."
   (:require [jepsen.quorder.models.log :as log]))
 
 (defn- wrong-takes

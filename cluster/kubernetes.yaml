@@ -5,15 +5,16 @@
 #   kubectl rollout status statefulset/quorder
 #   kubectl delete configmap quorder-birth
 #
-# After that, a node that has lost its volume does not start; this is deliberate (README.md, "The node
-# directory is lost"). Programs in Kubernetes connect to quorder-0.quorder:7401,quorder-1.quorder:7401.
+# The config map allows nodes to initialize empty volumes. Once it is deleted, a node that has lost its
+# volume deliberately does not start (README.md, "The node directory is lost"). Programs in Kubernetes
+# connect to quorder-0.quorder:7401,quorder-1.quorder:7401.
 apiVersion: v1
 kind: Service
 metadata:
   name: quorder
   labels: {app: quorder}
 spec:
-  clusterIP: None # Gives each member its own name.
+  clusterIP: None # Gives each member its own DNS name.
   publishNotReadyAddresses: true # Members must find each other before any of them is ready.
   selector: {app: quorder}
   ports:
@@ -63,8 +64,8 @@ spec:
                 configMapKeyRef: {name: quorder-birth, key: birth, optional: true}
           ports:
             - {name: quorder, containerPort: 7401}
-          # A node opens its port after it has executed its log. With a long log and a slow disk, that
-          # can take many minutes. The other probes begin afterwards.
+          # A node opens its port after it has replayed its Raft log. With a long log and a slow disk,
+          # that can take many minutes. The other probes begin afterwards.
           startupProbe:
             httpGet: {path: /livez, port: quorder}
             periodSeconds: 5

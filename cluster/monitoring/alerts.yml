@@ -1,4 +1,5 @@
-# Severity "page": orders are affected now. "ticket": they will be if the problem is not solved.
+# Prometheus alerts for a Quorder cluster. The severity "page" means that orders are affected now. The
+# severity "ticket" means that they will be affected if the problem is not solved.
 groups:
   - name: quorder
     rules:
@@ -10,7 +11,8 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: "The cluster works while a majority of its members runs. If the node stopped by itself, its last log line and its exit status have the reason."
 
-      # A node reports this metric only while it is connected to a majority of the members.
+      # A node reports quorder_clock_offset_seconds only while it is connected to a majority of the
+      # members.
       - alert: QuorderMemberCutOff
         expr: up{job="quorder"} == 1 unless on (job, instance) quorder_clock_offset_seconds
         for: 1m
@@ -19,7 +21,8 @@ groups:
           summary: "{{ $labels.instance }} runs, but is not connected to a majority of the members"
           description: "It does not count for the majority. The other members are down or reject it (different `secret_file`, wrong address), or the network is interrupted. `link_refused` and `link_down` in its log have the reason."
 
-      # Nodes that are down have no series, and service discovery also removes them from `up`.
+      # Nodes that are down report no metrics, and service discovery may remove them from `up` too.
+      # absent() makes the alert fire even if no node is left.
       - alert: QuorderNoLeader
         expr: >
           (count by (job) (up{job="quorder"}) or absent(up{job="quorder"}))
@@ -30,8 +33,9 @@ groups:
           summary: "No node accepts writes"
           description: "A majority of the members must run and reach each other. /readyz of each node returns the reason why it is not ready. If Prometheus has no targets for the job `quorder`, all nodes are down or its configuration is wrong."
 
-      # The window is shorter than `for`, and the time without a leader does not count. Otherwise the
-      # failures of a short outage, which QuorderNoLeader reports, would page again after its end.
+      # The window of rate() is shorter than `for`, and the time without a leader does not count.
+      # Otherwise the failures of a short outage, which QuorderNoLeader reports, would page again after
+      # its end.
       - alert: QuorderWritesFail
         expr: >
           sum by (job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded"}[90s]))
@@ -53,7 +57,8 @@ groups:
           summary: "One in a hundred writes takes {{ $value | humanizeDuration }} or longer"
           description: "Look at the disks first: every write waits until a majority has synced it."
 
-      # A leader with a full disk transfers its leadership. It keeps it only if no other member has room.
+      # A leader with a full disk transfers its leadership. It remains the leader only if no other
+      # member has free space.
       - alert: QuorderWritesRefused
         expr: sum by (job) (quorder_leader * on (job, instance) quorder_disk_low) > 0
         for: 1m
@@ -103,8 +108,9 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} committed log entries to execute"
           description: "Until it has caught up, it is not ready (/readyz), its reads are old or slow, and another member should lead. If the number does not fall, the node is too slow for the load."
 
-      # Each planned restart may move the leader away and back. increase() extrapolates, so that three
-      # changes can count as 3.1.
+      # Fires after more than three changes of the leader, plus two for each recently restarted node,
+      # because a planned restart may move the leadership away and back. The threshold is 3.5 because
+      # increase() extrapolates, so that three changes can count as 3.1.
       - alert: QuorderLeaderChanges
         expr: >
           sum by (job) (increase(quorder_reigns_total[15m]))
@@ -205,7 +211,8 @@ groups:
           summary: "The consumer {{ $labels.consumer }} is {{ $value | humanizeDuration }} behind"
           description: "It has too few workers, or none."
 
-      # Removal is at most 10 seconds late, unless a hold delays it or no leader has room on its disk.
+      # Expired data is removed within 10 seconds, unless a hold (`quorderctl keep status`) delays the
+      # removal or the leader's disk is full.
       - alert: QuorderOverdue
         expr: max by (job, machine) (quorder_keep_overdue_seconds) > 86400
         for: 5m

@@ -6,14 +6,15 @@ set(QUORDER_MAINTAINER "Quorder packages <packages@quorder.invalid>" CACHE STRIN
 
 # -- Contents --------------------------------------------------------------------------------------
 
-# The other folders install programs and example definitions without a component.
+# The other folders install programs and example definitions without naming a component, so these files
+# are in the component `Unspecified`.
 set(CPACK_COMPONENTS_ALL Unspecified service library development)
 set(CPACK_COMPONENT_UNSPECIFIED_GROUP quorder)
 set(CPACK_COMPONENT_SERVICE_GROUP quorder)
 
 foreach(unit quorderd.service quorder-gate.service)
     file(READ ../${unit} service)
-    if(unit STREQUAL quorderd.service) # Removes its first comment: the package does these steps itself.
+    if(unit STREQUAL quorderd.service) # Removes the setup steps at the top: the package does them.
         string(REGEX REPLACE "^(#[^\n]*\n)+" "" service "${service}")
     endif()
     string(REPLACE /usr/local /usr service "${service}")
@@ -23,7 +24,7 @@ foreach(unit quorderd.service quorder-gate.service)
 endforeach()
 install(FILES ../quorderd.yaml DESTINATION /etc/quorder COMPONENT service EXCLUDE_FROM_ALL)
 
-# Manual pages, from the help of the programs.
+# Manual pages, generated from the --help output of the programs.
 find_program(HELP2MAN help2man)
 function(install_manual_page program folder section description)
     set(page "${CMAKE_CURRENT_BINARY_DIR}/${program}.${section}")
@@ -76,7 +77,7 @@ endforeach()
 # -- Packages --------------------------------------------------------------------------------------
 
 set(CPACK_GENERATOR DEB)
-set(CPACK_SET_DESTDIR ON) # For /etc.
+set(CPACK_SET_DESTDIR ON) # Allows files in /etc, outside the prefix.
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_DEB_COMPONENT_INSTALL ON)

@@ -1,5 +1,5 @@
-/* See machine/machine.h: compiles the source of a definition. Thread: any except the loop, because
- * compiling takes milliseconds. */
+/* See machine/machine.h: compiles the source of a definition. Thread: any except the server's event
+ * loop, because compiling takes milliseconds. */
 #include <stdlib.h>
 
 #include "checks/check.h"
@@ -8,9 +8,9 @@
 #include "machine/diagram.h"
 #include "machine/machine.h"
 
-/* Appends the compiled form. If it is too large, adds an error and returns false. Only definitions
- * with expressions can be too large, because a number in an expression can take more bytes when
- * compiled than in the source. */
+/* Appends the compiled form. If it is too large, adds an error and returns false. The size of the
+ * source is limited, so this can only happen with expressions: a number in an expression can take
+ * more bytes when compiled than in the source. */
 static bool
 encode_draft(struct draft *draft, struct buf *compiled_out)
 {

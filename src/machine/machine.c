@@ -245,7 +245,8 @@ machine_deadline(const struct machine *machine, uint16_t state, struct bytes hel
             return 0;
         }
         since = value_integer(attribute.value);
-        since = since > 0 ? since : 1; /* 0 would mean that it never expires. */
+        /* A result of 0 would mean that the timeout never expires. */
+        since = since > 0 ? since : 1;
         if (found->timeout_us < 0) {
             return since > -found->timeout_us ? since + found->timeout_us : 1;
         }

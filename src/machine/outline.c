@@ -9,7 +9,8 @@
 
 /* -- Conditions and actions in a few words --------------------------------------------------- */
 
-/* Appends `name` to a list of names. The first one follows `title`, the others a comma. */
+/* Appends `name` to a list of names. The first name is preceded by `title`, and each later name by
+ * a comma. */
 static void
 append_name(struct buf *out, const char *title, bool *first, struct bytes name)
 {
@@ -70,7 +71,7 @@ append_actions(struct buf *out, const struct definition *definition,
     }
 }
 
-/* `is_first`: no other rule of the same event is tried before this one. */
+/* `is_first` is set if no other rule of the same event is tried before this one. */
 static struct machine_note
 describe_rule(const struct definition *definition, const struct definition_rule *rule,
               bool is_first)

@@ -151,7 +151,8 @@ draft_check(struct draft *draft)
     if (all_reached) { /* For unreachable states, `held` has no meaning. */
         check_events(draft, held);
     }
-    if (draft->findings->errors_count == 0) { /* Many warnings would only follow from an error. */
+    /* After an error, many warnings would merely be its consequences. */
+    if (draft->findings->errors_count == 0) {
         warn_of_all(draft, held, reach);
     }
 }

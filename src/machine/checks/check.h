@@ -5,8 +5,8 @@
  * If the machine is `acyclic`, no order returns to a state that it has left. Every order has the
  * attributes that its state lists under `has`. The event of a timeout leads to another state and
  * requires no attributes. In definitions with rules (conditions, `set`, resources and others: see
- * definition_uses_rules()), this event can never be refused. A valid definition may get warnings
- * about parts that the author probably did not intend.
+ * definition_uses_rules()), it must also be impossible for this event to be refused. A valid
+ * definition may get warnings about parts that the author probably did not intend.
  *
  * Thread: any.
  */

@@ -21,8 +21,8 @@ find_immutable(const struct draft *draft, const struct attribute_set *one,
     return -1;
 }
 
-/* Definitions without rules (definition_uses_rules()) get only a warning: they were valid before
- * this check existed. */
+/* Definitions without rules (definition_uses_rules()) get a warning instead of an error, because
+ * earlier releases accepted them and they must remain valid. */
 void
 check_events(struct draft *draft, const struct attribute_set *held)
 {

@@ -1,10 +1,10 @@
 /*
  * See parts.h: rejects definitions in which a timeout may be refused. Thread: any.
  *
- * A timeout sends its event without a client that could add a missing attribute or repeat a refused
- * event. An event has one or more entries: maps with `from`, `to` and other keywords. Each entry
- * that a timeout can use must lead to another state and require no attributes. In definitions with
- * rules (definition_uses_rules()), nothing else that the entry does may be refused either.
+ * When a timeout sends its event, there is no client that could add a missing attribute or repeat a
+ * refused event. An event has one or more entries: maps with `from`, `to` and other keywords. Each
+ * entry that a timeout can use must lead to another state and require no attributes. In definitions
+ * with rules (definition_uses_rules()), nothing else that the entry does may be refused either.
  */
 #include "held.h"
 #include "language/code.h"
@@ -33,8 +33,8 @@ is_bound_by(const struct definition_attribute *attribute, uint16_t other)
            (attribute->max.kind == BOUND_ATTRIBUTE && attribute->max.attribute == other);
 }
 
-/* Returns the property of the attribute because of which another order may already use its new
- * value, or NULL if there is no such property. */
+/* Returns why a new value of the attribute can conflict with another order, as a phrase for an
+ * error message. Returns NULL if no conflict is possible. */
 static const char *
 conflict_with_others(const struct definition *definition, uint16_t attribute)
 {
@@ -158,21 +158,22 @@ check_condition(const struct timeout_entry *entry)
 
 /* -- `then` ---------------------------------------------------------------------------------- */
 
-/* Returns whether the attribute may be absent when the effects of the entry are collected. It
- * must be an attribute for which conflict_with_others() returns a reason. */
+/* Returns whether the attribute may be absent when the effects of the entry are collected. Call it
+ * only for an attribute for which conflict_with_others() returns a reason. */
 static bool
 may_be_absent(const struct timeout_entry *entry, uint16_t attribute)
 {
     const struct definition *definition = &entry->draft->definition;
     struct attribute_set sets = definition_sets(definition, entry->rule);
-    /* If the entry sets it, the value is nil: check_sets() rejects other values because of the
-     * conflict. */
+    /* If the entry sets the attribute, the value must be nil, because check_sets() rejects any
+     * other value for an attribute that can conflict with another order. */
     return set_contains(&sets, attribute) || (!definition->attributes[attribute].required &&
                                               !set_contains(&entry->from->has, attribute));
 }
 
-/* Checks an effect that creates an order. If the effect's attribute is absent, it receives the id
- * of the new order. Another order must not be able to prevent that. */
+/* Checks an effect that creates an order. The effect names an attribute for the id of the new
+ * order. If this attribute is absent, the cluster generates an id and stores it there. Storing the
+ * id must not be able to fail because of a conflict with another order. */
 static void
 check_new_id(const struct timeout_entry *entry, const struct definition_effect *effect,
              const struct node *item)

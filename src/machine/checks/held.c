@@ -83,8 +83,8 @@ held_after(const struct draft *draft, uint32_t entry, struct attribute_set befor
 
 /* -- Following all edges --------------------------------------------------------------------- */
 
-/* Follows an edge: updates the set of the state that it leads to, from the set of the state that it
- * leaves. Returns whether the set has changed. */
+/* Follows an edge: updates the attribute set of its `to` state from the set of its `from` state.
+ * Returns whether the set of `to` has changed. */
 typedef bool (*follow_fn)(const struct draft *draft, const struct draft_edge *edge,
                           struct attribute_set *sets);
 
@@ -136,7 +136,7 @@ follow_held(const struct draft *draft, const struct draft_edge *edge, struct att
     return remove_others(&held[edge->to], held_after(draft, edge->rule, held[edge->from]));
 }
 
-/* follow_edges() ends, because every change removes an attribute from a set. */
+/* follow_edges() terminates, because every change removes an attribute from a set. */
 void
 held_solve(const struct draft *draft, struct attribute_set *held)
 {
@@ -156,9 +156,9 @@ held_solve(const struct draft *draft, struct attribute_set *held)
 
 /* -- Attributes that no order has lost ------------------------------------------------------- */
 
-/* Like follow_held(), but assumes that commands remove with nil the optional attributes that the
- * event accepts. The attributes that the next state lists under `has` remain: without them, the
- * event is refused. */
+/* Like follow_held(), but assumes that the command sends nil for every optional attribute that the
+ * event accepts, and so removes it. The attributes that the next state lists under `has` remain:
+ * without them, the event is refused. */
 static bool
 follow_kept(const struct draft *draft, const struct draft_edge *edge, struct attribute_set *kept)
 {
@@ -183,8 +183,8 @@ held_solve_kept(const struct draft *draft, struct attribute_set *held)
 
 /* -- Attributes that some order may have ----------------------------------------------------- */
 
-/* Like held_after(), but returns the attributes that an order may have, if it may have had those in
- * `before`. */
+/* Like held_after(), but for attributes that an order may have instead of must have. `before` has
+ * the attributes that the order may have before the event. */
 static struct attribute_set
 possible_after(const struct draft *draft, uint32_t entry, struct attribute_set before)
 {
@@ -217,7 +217,7 @@ follow_possible(const struct draft *draft, const struct draft_edge *edge,
     return add_others(&possible[edge->to], possible_after(draft, edge->rule, possible[edge->from]));
 }
 
-/* follow_edges() ends, because every change adds an attribute to a set. */
+/* follow_edges() terminates, because every change adds an attribute to a set. */
 void
 held_solve_possible(const struct draft *draft, struct attribute_set *possible)
 {

@@ -1,10 +1,11 @@
 /*
- * held: the attributes that an order in a state has, whichever events led there.
+ * held: computes the attributes that an order in a state has, whichever events led there.
  *
- * An order has the attributes that are required, and those that events on its way require or set.
- * If an event only accepts an attribute, a command can remove the attribute with nil. held_solve()
- * ignores such removals, because they cannot violate `has`: an event is refused if an attribute
- * would be missing that the next state lists under `has`. held_solve_kept() considers them.
+ * An order has the attributes that are required, and those that its earlier events required or set.
+ * If an event lists an attribute under `accepts`, a command can remove the attribute by sending
+ * nil. held_solve() ignores such removals, because they cannot violate `has`: at run time, an event
+ * is refused if the order would not have an attribute that the next state lists under `has`.
+ * held_solve_kept() takes the removals into account.
  *
  * Thread: any; pure.
  */
@@ -13,8 +14,8 @@
 
 #include "language/draft.h"
 
-/* Fills the tables of the draft that the other functions need. Call it when all entries are read.
- */
+/* Fills the tables of the draft that the other functions need. Call it after all events have been
+ * read. */
 void held_prepare(struct draft *draft);
 
 /* The attributes with `required: true`. */
@@ -27,12 +28,12 @@ struct attribute_set held_after(const struct draft *draft, uint32_t entry,
                                 struct attribute_set before);
 
 /* Finds the attributes that every order in a state has, and stores them in `held`, by state. Begins
- * with all attributes, and removes those that some sequence of events to the state does not
- * provide. */
+ * with all attributes, and removes each attribute that is missing on at least one path to the
+ * state. */
 void held_solve(const struct draft *draft, struct attribute_set *held);
 
-/* Finds the attributes that some order in a state may have. Begins with none, and adds those that
- * some sequence of events to the state provides. */
+/* Finds the attributes that some order in a state may have. Begins with none, and adds each
+ * attribute that is provided on at least one path to the state. */
 void held_solve_possible(const struct draft *draft, struct attribute_set *possible);
 
 /* Removes from the result of held_solve() the attributes that some order in the state may no longer

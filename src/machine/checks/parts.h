@@ -13,12 +13,12 @@
 /* The name of a state, event, attribute or kind of resource in a message. */
 #define CHECK_NAME(draft, names, index) QUOTE((draft)->names.sorted[index].name)
 
-/* Checks that the event of each timeout leads to another state and requires no attributes, and in
- * definitions with rules, that it can never be refused (check_timeout.c). */
+/* Checks that the event of each timeout leads to another state and requires no attributes, and, in
+ * definitions with rules, that the event can never be refused (check_timeout.c). */
 void check_timeouts(struct draft *draft);
 
-/* Report events that can never happen, or only once (check_event.c). `held`: by state, the
- * attributes that every order there has. Every state must be reachable. */
+/* Report events that can never happen, or only once (check_event.c). held[s] has the attributes
+ * that every order in state s has. Every state must be reachable. */
 void check_events(struct draft *draft, const struct attribute_set *held);
 void warn_of_events(struct draft *draft, const struct attribute_set *held,
                     const struct reach *reach);

@@ -3,7 +3,8 @@
 #include "held.h"
 #include "parts.h"
 
-/* `kept`: by state, the attributes that no order there can have lost. */
+/* Warns if the edge belongs to a timeout that may be refused because the order has lost an
+ * attribute. kept[s] has the attributes that no order in state s can have lost. */
 static void
 warn_of_timeout(struct draft *draft, const struct draft_edge *edge,
                 const struct attribute_set *kept)

@@ -1,5 +1,5 @@
-/* See parts.h: conflicts with the other machines of the cluster, and with live orders. Thread: any.
- */
+/* See parts.h: warns about conflicts with the other machines of the cluster, and with live orders
+ * (those that have not ended). Thread: any. */
 #include <inttypes.h>
 
 #include "language/code.h"
@@ -64,8 +64,8 @@ missing_for_all_rules(const struct definition *definition, const struct definiti
     return found;
 }
 
-/* Whether the rule probably sends an event to an order of `machine`: the attribute with the id of
- * the receiving order has the name of this machine. */
+/* Whether the rule probably sends an event to an order of `machine`. This is assumed if the
+ * attribute that holds the id of the receiving order is named after `machine`. */
 static bool
 sends_event_to(const struct definition *other, const struct definition_rule *rule,
                struct bytes machine)
@@ -149,7 +149,7 @@ warn_of_effects(struct draft *draft)
 /* -- Orders of older versions ---------------------------------------------------------------- */
 
 /* Whether orders of the previous version hold resources of the kind in the state. If that version
- * does not have the state, whether they do so in any state. */
+ * does not have the state, returns whether they do so in any state. */
 static bool
 held_in_version(const struct definition *before, struct bytes kind, struct bytes state)
 {

@@ -43,8 +43,9 @@ warn_of_unused_kinds(struct draft *draft)
 }
 
 /* In a state with `holds`, an order holds the resource that one of its attributes names. Warns if
- * an order may be in such a state without this attribute. Absent counts and lists are no reason for
- * a warning: an order may well use nothing from the stock. */
+ * an order may be in such a state without this attribute. There is no warning for an absent
+ * attribute of type counts or list, because it is normal for an order to use none of these
+ * resources. */
 static void
 warn_of_absent_names(struct draft *draft, const struct attribute_set *held)
 {

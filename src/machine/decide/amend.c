@@ -1,4 +1,5 @@
-/* See machine_amend() in machine/machine.h. Thread: any; pure. */
+/* See machine_amend() in machine/machine.h: decides the manual correction of an order. Thread: any;
+ * pure. */
 #include "machine/machine.h"
 #include "opened.h"
 #include "result.h"

@@ -22,12 +22,13 @@ struct counts {
  * to QO_COUNT_MAX. */
 bool counts_valid(struct bytes map);
 
-/* Iterates over a valid map, sorted by name. */
+/* Starts to iterate over a valid map, in the order of the names. */
 struct counts counts_begin(struct bytes map);
 /* Returns false at the end. */
 bool counts_next(struct counts *counts);
 
-/* Iterates over two maps at the same time: every name of either, with both counts. */
+/* Iterates over two maps at the same time. Visits every name that is in either map, with its count
+ * in both. */
 struct counts_pair {
     struct counts a, b;
     bool has_a, has_b;

@@ -2,9 +2,9 @@
  * See machine/machine.h: machine_create() and machine_transition(). Thread: any; pure.
  *
  * This file decides for definitions without conditions, `set`, resources and the other keywords
- * that definition_uses_rules() lists. decide_rules.c decides for all others. A transition costs a
- * binary search among the events of the state, one for each attribute that is sent, and the merge
- * of two sorted lists. It allocates only room in the caller's buffer.
+ * that definition_uses_rules() lists. decide_rules.c decides for all others. A transition costs one
+ * binary search among the events of the state, one binary search for each attribute that is sent,
+ * and the merge of two sorted lists. It allocates only room in the caller's buffer.
  */
 #include "common/attributes.h"
 #include "decide_rules.h"
@@ -25,8 +25,8 @@ machine_why_text(enum machine_why why)
     return texts[why];
 }
 
-/* A command with the demands that it must satisfy. A command *brings* the attributes that it sends,
- * and an order *holds* its attributes. */
+/* A command with the requirements that it must satisfy. A command *brings* the attributes that it
+ * sends, and an order *holds* its attributes. */
 struct request {
     const struct machine *machine;
     const struct definition_rule *rule; /* NULL for a creation, which accepts every attribute. */
@@ -55,7 +55,8 @@ may_change(const struct request *request, uint16_t index, const struct attribute
 {
     const struct definition_attribute *attribute = &request->machine->definition.attributes[index];
     struct attribute unused;
-    /* The order always has a required attribute, so attributes_find() is not called for it. */
+    /* An immutable attribute cannot be changed once the order has it. The order always has a
+     * required attribute, so the search with attributes_find() is skipped in that case. */
     if (attribute->immutable && request->rule != NULL &&
         (brought->type == VALUE_NIL || attribute->required ||
          attributes_find(request->held, brought->name, &unused))) {
@@ -71,7 +72,8 @@ may_change(const struct request *request, uint16_t index, const struct attribute
 
 /* The results of one pass over the brought attributes. */
 struct survey {
-    struct attribute_set given, removed; /* Brought with a value, and with nil. */
+    /* The attributes brought with a value, and those brought as nil. */
+    struct attribute_set given, removed;
     bool needs_normalising;
 };
 
@@ -148,8 +150,9 @@ check_missing(const struct request *request, const struct survey *survey)
     }
 }
 
-/* Appends the brought attributes as the event records them: without nil at a creation, and with
- * integers as binary64 for type `number`. Returns their size. */
+/* Appends the brought attributes as the event records them: a creation omits attributes that are
+ * nil, and an integer becomes a binary64 if the declared type is `number`. Returns the number of
+ * bytes appended. */
 static size_t
 normalise(const struct request *request, struct buf *out)
 {

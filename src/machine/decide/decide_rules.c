@@ -1,10 +1,11 @@
 /*
  * See decide_rules.h. Thread: any; pure.
  *
- * The checks come in the order that the protocol promises, from top to bottom in this file: each
- * attribute that the command brings, by itself; the conditions, which select the rule; the roles of
- * the sender; the attributes that the rule requires and accepts; the values that it sets; the
- * resulting order.
+ * A command *brings* the attributes that it sends, and an order *holds* its attributes. A *rule* is
+ * one alternative of an event, with its conditions and actions. The checks run in the sequence that
+ * the protocol promises: (1) each brought attribute by itself, (2) the conditions, which select the
+ * rule, (3) the roles of the sender, (4) the attributes that the rule requires and accepts, (5) the
+ * values that the rule sets, (6) the resulting order.
  */
 #include "decide_rules.h"
 
@@ -20,8 +21,9 @@ struct decision {
     const struct definition_rule *rule;
     uint16_t to; /* The next state. */
     bool creates;
-    struct attribute_values held; /* Before the command. */
-    /* `held` with the changes that the command brings, and at the end also those of the rule. */
+    struct attribute_values held; /* The order's attributes before the command. */
+    /* `held` with the changes that the command brings. set_attributes() later adds the changes that
+     * the rule makes. */
     struct attribute_values values;
     struct attribute_set brought, changed;
     struct evaluation evaluation;
@@ -169,7 +171,8 @@ is_same_value(struct value a, struct value b)
     return a.type == b.type && (a.type == VALUE_NIL || bytes_equal(a.encoded, b.encoded));
 }
 
-/* Computes all values from the attributes before any of them is set. */
+/* Applies the rule's `set`. Every expression sees the attributes as they were before the rule
+ * changed any of them. */
 static bool
 set_attributes(struct decision *decision)
 {
@@ -201,8 +204,8 @@ set_attributes(struct decision *decision)
 
 /* -- The step -------------------------------------------------------------------------------- */
 
-/* Returns the changed attributes, which the event records. Removed ones are nil, but omitted at a
- * creation. */
+/* Returns the changed attributes, which the event records. A removed attribute is listed as nil,
+ * except in a creation, which omits it. */
 static struct bytes
 list_changes(const struct decision *decision)
 {

@@ -11,8 +11,8 @@
 
 /* Returns the id of a new order as MessagePack, such as `o-1.parcel.3`: the id of the order that
  * creates it, the attribute that stores the new id, and the version of the creating order. If this
- * is longer than QO_ID_MAX, 128 bits of a hash replace the id of the creating order. Otherwise the
- * ids would become too long in a chain in which each order creates the next. */
+ * is longer than QO_ID_MAX, 128 bits of a hash replace the id of the creating order. Without the
+ * hash, the ids would keep growing in a chain in which each order creates the next. */
 static struct bytes
 make_order_id(const struct machine_command *command, struct bytes attribute)
 {
@@ -111,8 +111,8 @@ collect_effect(struct evaluation *evaluation, const struct definition_effect *ef
         struct wire_token token;
         bool read = wire_next(&at, &token) && wire_skip(&reader, NULL);
         QO_ASSERT(read);
-        /* Copied, since the id may be in the record of the order that sends the effect. This record
-         * may be overwritten before the effect is executed. */
+        /* The id is copied, since it may point into the record of the order that sends the effect.
+         * This record may be overwritten before the effect is executed. */
         made.order = token.kind == WIRE_STR ? arena_copy(evaluation->command->arena, token.bytes)
                                             : bytes_make("", 0);
         effects[(*count)++] = made;

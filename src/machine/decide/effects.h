@@ -17,9 +17,9 @@ void effects_name_orders(const struct machine *machine, const struct definition_
                          const struct machine_command *command, struct attribute_values *values,
                          struct attribute_set *changed);
 
-/* Fills the effects of `step_out`. `evaluation` has the values before the rule has set any, and
- * computes from them the attributes that an effect sends. `after` has the values after the rule,
- * with the ids of the orders that receive the effects. */
+/* Fills the effects of `step_out`. The attributes that an effect sends are computed with
+ * `evaluation`, which must have the values from before the rule's `set`. `after` has the values
+ * after the rule, and provides the ids of the orders that receive the effects. */
 void effects_collect(struct evaluation *evaluation, const struct definition_rule *rule,
                      const struct attribute_values *after, struct machine_step *step_out);
 

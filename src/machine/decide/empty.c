@@ -1,4 +1,5 @@
-/* See machine_read_empty() in machine/machine.h. Thread: any; pure. */
+/* See machine_read_empty() in machine/machine.h: corrects an empty list that a client sent in place
+ * of an empty map, and the reverse. Thread: any; pure. */
 #include "common/arena.h"
 #include "common/attributes.h"
 #include "machine/machine.h"

@@ -19,7 +19,7 @@ struct operand {
     bool boolean;
     int64_t integer;
     double number;
-    struct bytes text; /* The characters of a string; for nil, the name of the absent value. */
+    struct bytes text; /* The characters of a string. For nil, the name of the absent value. */
     /* The value in MessagePack. Always set for lists and maps. For other types, set only if the
      * value was loaded from an attribute. */
     struct bytes encoded;
@@ -346,7 +346,7 @@ run_and_locate(struct evaluation *evaluation, struct bytes code)
     struct operand result = run_code(evaluation, code);
     if (evaluation->failed && !failed) {
         int32_t first = code_first_attribute(definition, code);
-        /* Without an attribute, a sum usually adds a duration to `now`. */
+        /* A sum that contains no attribute usually adds a duration to `now`. */
         evaluation->at = first < 0 ? bytes_text("now") : definition->attributes[first].name;
     }
     return result;

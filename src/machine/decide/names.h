@@ -16,7 +16,7 @@ struct names {
     struct bytes sorted[QO_COUNTS_MAX];
 };
 
-/* Returns false unless the list has at most QO_COUNTS_MAX different names, each of 1 to
+/* Returns false unless the list has at most QO_COUNTS_MAX names, all distinct, each of 1 to
  * QO_RESOURCE_NAME_MAX bytes. */
 bool names_read(struct bytes list, struct names *names_out);
 

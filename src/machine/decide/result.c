@@ -54,8 +54,8 @@ exceeds(const struct attribute_values *values, const struct definition_bound *bo
     }
     struct value other = values->of[bound->attribute];
     if (other.type == VALUE_NIL) {
-        /* The attribute that is the bound is absent. It is required, so another check refuses the
-         * command. */
+        /* The attribute that serves as the bound is absent. Such an attribute is always `required`,
+         * so result_check() refuses the command for that reason. */
         return false;
     }
     if (value.type == VALUE_MAP) {

@@ -1,5 +1,5 @@
-/* result: checks whether an order may be in a state, whatever command has led there. Thread: any;
- * pure. */
+/* result: checks whether an order may be in a state, regardless of the command that led there.
+ * Thread: any; pure. */
 #ifndef MACHINE_DECIDE_RESULT_H
 #define MACHINE_DECIDE_RESULT_H
 

@@ -6,11 +6,13 @@
 #include "machine/machine.h"
 
 /* Reports whether the sender may use a rule, which has the conditions and actions of an event's
- * entry. It may if the rule has no `roles`, or one of the sender's. Otherwise fills `refusal`. */
+ * entry. This is allowed if the rule has no `roles` key, or lists one of the sender's roles.
+ * Otherwise the function fills `refusal`. */
 bool roles_admit_sender(const struct definition *definition, const struct definition_rule *rule,
                         const struct machine_sender *sender, struct machine_refusal *refusal);
 
-/* The same for the sender of a command. A command without a sender needs no role. */
+/* Like roles_admit_sender(), for the sender of a command. A command without a sender needs no
+ * role. */
 static inline bool
 roles_admit(const struct definition *definition, const struct definition_rule *rule,
             const struct machine_command *command, struct machine_refusal *refusal)

@@ -72,12 +72,12 @@ code_type_after(enum expression_operation operation, enum code_type left, enum c
 
 struct operation {
     enum expression_operation operation;
-    uint16_t attribute; /* Of EXPRESSION_ATTRIBUTE, _THERE and _MISSING. */
+    uint16_t attribute; /* For EXPRESSION_ATTRIBUTE, _THERE and _MISSING. */
     struct bytes text;
 };
 
-/* Reads the next operation. Returns false at the end of the code, and if the operation is invalid:
- * then it also sets `code->failed`. */
+/* Reads the next operation. Returns false at the end of the code. If the operation is invalid, sets
+ * `code->failed` and returns false. */
 static bool
 next_operation(const struct definition *definition, struct cursor *code, struct operation *out)
 {
@@ -92,7 +92,7 @@ next_operation(const struct definition *definition, struct cursor *code, struct 
         uint64_t bits = cursor_le64(code);
         double number;
         memcpy(&number, &bits, sizeof number);
-        /* No infinity, no NaN, and no -0, since 0 has one encoding. */
+        /* Rejects infinity and NaN. Also rejects -0, so that zero has only one encoding. */
         code->failed = code->failed || number - number != 0 || bits == UINT64_C(1) << 63;
     } else if (operation == EXPRESSION_TEXT) {
         out->text = cursor_bytes16(code);
@@ -157,7 +157,7 @@ code_subtracts_counts(const struct definition *definition, struct bytes code)
 }
 
 /* Returns whether an expression of type CODE_TEXT always has a value of the enum `target`: it must
- * be a string from that enum, or an attribute whose own enum has no other values. */
+ * be a string from that enum, or an attribute of type enum whose values all belong to `target`. */
 static bool
 is_enum_value(const struct definition *definition, struct bytes code,
               const struct definition_attribute *target)

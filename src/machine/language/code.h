@@ -1,6 +1,6 @@
 /*
- * code: checks the types in the code of expressions (expression.h), and finds the attributes and
- * operations that it contains.
+ * code: checks the types in *code*, the compiled form of an expression (expression.h), and finds
+ * the attributes and operations that the code contains.
  *
  * The compiler (formula.c) and the decoder accept only code that passes these checks, so that
  * evaluation cannot fail on a type. A value of type counts is a map from names to positive
@@ -10,7 +10,7 @@
  *   = !=                two numbers (integer or binary64), strings, booleans or counts
  *   < <= > >=           two numbers (integer or binary64)
  *   not, and, or        booleans
- *   nil                 alone: removes the attribute that is set to it
+ *   nil                 valid only as a whole expression; setting an attribute to nil removes it
  *
  * Thread: any; pure.
  */

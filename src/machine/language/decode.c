@@ -230,9 +230,9 @@ get_rules(struct cursor *cursor, struct definition *definition)
     return true;
 }
 
-/* An event may have a list of entries, of which only the last may have no condition. Returns
- * whether another entry may follow the one with the rule `before`. `position` is the number of
- * earlier entries of the same event. */
+/* An event may have a list of entries (alternatives that are tried in turn), of which only the last
+ * may have no condition. Returns whether another entry may follow the one with the rule `before`.
+ * `position` is the number of earlier entries of the same event. */
 static bool
 may_follow(const struct definition_rule *before, uint32_t position)
 {
@@ -300,7 +300,7 @@ get_edges_of_state(struct cursor *cursor, struct definition *definition, uint16_
     }
     bool timeout_leaves = !state_has_timeout(state);
     const struct definition_edge *before = NULL;
-    uint32_t position = 0; /* Among the entries of the same event. */
+    uint32_t position = 0; /* The position among the entries of the same event. */
     for (uint16_t i = 0; i < count; i++) {
         struct definition_edge edge = {.from = from};
         if (!get_edge(cursor, definition, &edge) ||

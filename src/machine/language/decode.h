@@ -1,7 +1,7 @@
 /*
  * decode: functions for reading a compiled definition, which decode.c, decode_rule.c and
- * additions.c share. They return false for bytes that the encoder never writes. Also encode_set(),
- * which encode.c and additions.c share.
+ * additions.c share. They return false for bytes that the encoder never writes. This header also
+ * declares encode_set(), which encode.c and additions.c share. definition.h describes the format.
  *
  * Thread: any.
  */
@@ -15,14 +15,15 @@ void encode_set(struct buf *out, const struct attribute_set *set, uint16_t attri
 /* Reads a sorted set of attributes. */
 bool decode_set(struct cursor *cursor, uint16_t attributes_count, struct attribute_set *set_out);
 
-/* Reads a valid name. It must sort after `last`, unless that has no data. */
+/* Reads a valid name. It must sort after `last`, unless `last` has no data. */
 bool decode_name(struct cursor *cursor, struct bytes last, struct bytes *name_out);
 
 /* Reads sorted names and adds them to the definition's `texts`. */
 bool decode_texts(struct cursor *cursor, struct definition *definition, uint32_t *first_out,
                   uint32_t *count_out);
 
-/* Reads an attribute whose type is one of `types`, which are bits of enum code_type. */
+/* Reads the index of an attribute, and checks its type. `types` has a bit set for each allowed enum
+ * code_type. */
 bool decode_attribute_of(struct cursor *cursor, const struct definition *definition, uint32_t types,
                          uint16_t *attribute_out);
 

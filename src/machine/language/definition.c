@@ -19,7 +19,8 @@ definition_name_valid(struct bytes name)
     return true;
 }
 
-/* Returns the table with one more element. Its capacity is always a power of two. */
+/* Appends an element and returns the table, which may have moved. Its capacity is always a power of
+ * two. */
 static void *
 append_element(void *table, uint32_t *count, const void *element, size_t size)
 {

@@ -1,11 +1,11 @@
 /*
  * definition: the tables of a machine, and their compiled form.
  *
- * A compiler fills the tables from the source (read.c, finish.c) and encodes them (encode.c). A
- * node decodes them (decode.c) and decides with them (machine.c, decide/). An *edge* is an event
- * that leads from one state to one state. Everything is sorted: attributes, states and events by
- * name, edges by state and event, rules by their encoding. So definitions with the same meaning
- * have the same bytes.
+ * The compiler fills the tables from the source (read.c, finish.c) and encodes them (encode.c). A
+ * node decodes them (decode.c) and uses them to decide commands (machine.c, decide/). An *edge* is
+ * an event that leads from one state to one state. A *rule* is the set of conditions and actions of
+ * an edge. Everything is sorted: attributes, states and events by name, edges by state and event,
+ * rules by their encoding. So definitions with the same meaning have the same bytes.
  *
  *   compiled  = format:u8 line:le32 column:le32 content
  *   content   = name:bytes8 version:le32 flags:u8 (1 acyclic) description:bytes32
@@ -21,8 +21,8 @@
  *   edge      = event:le16 to:u8 rule:le16, sorted by event
  *   set       = count:u8 attribute:u8*, ascending
  *
- * A definition with rules (definition_uses_rules()) has format 2, with the additions below. All
- * others have format 1, whose bytes and checksum never change.
+ * A definition with rules (definition_uses_rules()) has format 2, which differs as shown below. All
+ * other definitions have format 1, whose bytes and checksum never change.
  *
  *   content   = … attribute*  count:u8 kind*  count:le16 state*  initial:le16  count:le16 event*
  *               count:le16 rule*  count:u8 creation*  (count:le16 edge*) for each state
@@ -42,11 +42,11 @@
  *   edge      = as above; the edges of one event keep the sequence of the source
  *   code      = bytes16: expression.h
  *
- * Format 3 has the layout of format 2. A definition has it if a timeout expires before the time in
- * an attribute (flag 4 and a negative `after_us`), if a creation has roles, or if a list names the
- * resources of a kind.
+ * Format 3 has the layout of format 2. A definition has format 3 if a timeout expires before the
+ * time in an attribute (flag 4 and a negative `after_us`), if a creation has roles, or if a list
+ * names the resources of a kind.
  *
- * Format 4 has the content of another format, and additions (additions.c):
+ * Format 4 wraps the content of another format, and appends additions (additions.c):
  *
  *   content   = format:u8 (1, 2 or 3) content of that format, addition*, 0:u8
  *   addition  = 1:u8 keep:bytes8, as in the source | 2:u8 personal:set
@@ -146,15 +146,17 @@ struct definition_attribute {
     enum machine_type type;
     bool required, immutable, unique, indexed;
     bool personal;                 /* order.forget erases the value. */
-    uint32_t values, values_count; /* Of an enum: a sorted range of `texts`. */
+    uint32_t values, values_count; /* For an enum: its values, a sorted range of `texts`. */
     struct definition_bound min, max;
 };
 
 /* A kind of resources that orders use or supply. */
 struct definition_kind {
     struct bytes name;
-    bool counts; /* `attribute` counts the resources; otherwise it names one, or a list. */
-    /* Orders can hold the kind. If not set, orders only supply it, and `attribute` is unused. */
+    /* If set, `attribute` has type counts. Otherwise it holds one name or a list of names. */
+    bool counts;
+    /* Set if orders can hold resources of this kind. Otherwise orders only supply them, and
+     * `attribute` is unused. */
     bool used;
     uint16_t attribute;
 };
@@ -165,12 +167,12 @@ struct definition_state {
     /* If set, the timeout expires `timeout_us` after the time in `timeout_attribute`, or before
      * that time if `timeout_us` is negative. */
     bool timeout_at;
-    /* Without `timeout_at`: the time in the state after which the timeout expires; 0: no
-     * timeout. */
+    /* If `timeout_at` is not set: how long an order may be in the state before the timeout expires,
+     * or 0 if the state has no timeout. */
     int64_t timeout_us;
     uint16_t timeout_event, timeout_attribute;
     struct attribute_set has;
-    uint32_t holds; /* Bits of kinds. */
+    uint32_t holds; /* The kinds of resources that an order holds here, one bit for each. */
 };
 
 static inline bool
@@ -183,12 +185,13 @@ state_has_timeout(const struct definition_state *state)
  * of an entry. Entries with equal conditions and actions share a rule. */
 struct definition_rule {
     bool restart, roles_given;
-    bool accepts_given; /* Of a creation: if not set, it accepts all attributes. */
+    bool accepts_given; /* For a creation: it has `accepts`. Otherwise it accepts all attributes. */
     struct attribute_set requires, accepts; /* Disjoint. */
     uint32_t roles, roles_count;            /* A sorted range of `texts`. */
     struct bytes when_text, when;           /* Source and code of the condition; may be empty. */
-    uint32_t spends;                        /* Bits of kinds. */
-    /* Ranges of the definition's tables with these names: the first element and the number. */
+    uint32_t spends; /* The kinds of resources that are spent, one bit for each. */
+    /* Each pair is a range in the definition's table of the same name: the index of the first
+     * element, and the number of elements. */
     uint32_t supplies, supplies_count;
     uint32_t sets, sets_count;
     uint32_t effects, effects_count;
@@ -200,7 +203,7 @@ struct definition_supply {
 
 struct definition_set {
     uint16_t attribute;
-    struct bytes value; /* Code. */
+    struct bytes value; /* A compiled expression (expression.h). */
 };
 
 /* An event for other orders, or the creation of one. */
@@ -212,9 +215,10 @@ struct definition_effect {
 };
 
 struct definition_with {
-    /* An attribute of the other order. The first field, as definition_find() requires. */
+    /* An attribute of the other order. It must be the first field, as definition_find()
+     * requires. */
     struct bytes name;
-    struct bytes value; /* Code. */
+    struct bytes value; /* A compiled expression (expression.h). */
 };
 
 struct definition_edge {
@@ -229,9 +233,10 @@ struct definition {
     struct bytes name, description;
     uint32_t version, line, column;
     bool acyclic;
-    struct bytes keep; /* As in the source; no data: everything is kept. */
-    int64_t keep_us;   /* In microseconds; 0: everything is kept. */
-    bool rules_used;   /* definition_uses_rules(). If set, decide_rules.c decides commands. */
+    struct bytes keep; /* As written in the source; no data if everything is kept forever. */
+    int64_t keep_us;   /* `keep` in microseconds, or 0 if everything is kept forever. */
+    /* The result of definition_uses_rules(). If set, decide_rules.c decides commands. */
+    bool rules_used;
     uint16_t initial;
     uint16_t attributes_count, states_count, events_count, rules_count;
     uint32_t edges_count, texts_count;
@@ -265,8 +270,8 @@ void definition_add_with(struct definition *definition, struct definition_with w
 
 /* Whether the tables need format 2: they contain conditions, `set`, `then`, `create`, resources, a
  * timeout `at` a time, counts, `indexed`, `min` or `max`, or a `unique` attribute that is not both
- * required and immutable. `rules` is a separate argument, because the compiler has the rules in its
- * draft (draft.h) at first. */
+ * required and immutable. `rules` is a separate argument, because the compiler calls this function
+ * while the rules are still in its draft (draft.h). */
 bool definition_uses_rules(const struct definition *definition, const struct definition_rule *rules,
                            uint32_t rules_count);
 
@@ -288,7 +293,7 @@ struct attribute_set definition_sets(const struct definition *definition,
 bool definition_has_value(const struct definition *definition,
                           const struct definition_attribute *attribute, struct bytes value);
 
-/* Appends the encoding of one rule, by which rules are sorted and compared. */
+/* Appends the encoding of one rule. Rules are sorted and compared by this encoding. */
 void definition_encode_rule(struct buf *out, const struct definition *definition,
                             const struct definition_rule *rule);
 

@@ -9,7 +9,8 @@ is_word_character(uint8_t c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
 }
 
-/* Whether `line` starts with `word`. A colon after the word makes it a key of YAML instead. */
+/* Whether `line` starts with `word`. A word that is followed by a colon does not count, because it
+ * is a YAML key. */
 static bool
 line_starts_with(struct bytes line, const char *word)
 {

@@ -1,5 +1,5 @@
 /*
- * draft: a definition between its source and its compiled form.
+ * draft: the compiler's intermediate form of a definition.
  *
  * draft_read() (read.c) interprets the source. It fills the tables, in which every name is an index
  * and every value has a type. Then checks/check.h examines the definition as a whole: every state
@@ -9,7 +9,7 @@
  * Reading continues after an error. The wrong part is skipped or corrected, so that other parts
  * that refer to it cause no further errors.
  *
- * Thread: any. Memory: the arena's, except the tables of `definition`.
+ * Thread: any. Memory: everything is in the arena, except the tables of `definition`.
  */
 #ifndef MACHINE_LANGUAGE_DRAFT_H
 #define MACHINE_LANGUAGE_DRAFT_H
@@ -37,8 +37,8 @@ draft_find(const struct draft_names *names, struct bytes name)
     return definition_find(names->sorted, names->count, sizeof names->sorted[0], name);
 }
 
-/* The keywords of an entry. An entry is a map under an event, which has one entry or a list of
- * them. */
+/* The keywords of an entry. An entry is a YAML map with `from`, `to` and so on. An event consists
+ * of one entry or a list of entries. */
 enum entry_word {
     ENTRY_FROM,
     ENTRY_TO,
@@ -92,27 +92,27 @@ struct draft {
     struct definition_rule *rules;
     struct draft_entry *entries;
     uint32_t edges_count, creations_count, rules_count;
-    /* held_prepare() (checks/held.h) fills these fields. set_needs[i] has the attributes without
-     * which the value of the definition's sets[i] may be absent. `edges_by_state` has all edges,
-     * sorted by the state that they leave: those of state s begin at first_edge[s] and end before
-     * first_edge[s + 1]. */
+    /* held_prepare() (checks/held.h) fills these fields. set_needs[i] has the attributes that must
+     * be present for the expression in the definition's sets[i] to have a value. `edges_by_state`
+     * has all edges, sorted by the state that they leave: those of state s begin at first_edge[s]
+     * and end before first_edge[s + 1]. */
     struct attribute_set *set_needs;
     uint32_t *first_edge;
     const struct draft_edge **edges_by_state;
-    /* An edge or a set of attributes could not be read: checks that need all of them are skipped.
-     */
+    /* Set if an edge, or a set of attributes, could not be read. Checks that need all edges, or all
+     * sets, are then skipped. */
     bool edges_unknown, sets_unknown;
 };
 
 /* Fills a draft from the YAML in `root` (tree.h). The draft must be zeroed except source, arena,
- * findings and others. Returns false if too little could be read to check the whole. The caller
- * frees the definition in both cases. */
+ * findings and others. Returns false if too little could be read to check the definition as a
+ * whole. The caller frees the definition in both cases. */
 bool draft_read(struct draft *draft, const struct node *root);
 
 /* Sorts rules and edges into the definition's tables. Requires a draft without errors. */
 void draft_finish(struct draft *draft);
 
-/* Add an error or a warning about a node. Both have the value false. */
+/* Add an error or a warning about a YAML node. Both macros evaluate to false. */
 #define DRAFT_ERROR(draft, node, ...)                                                              \
     findings_error((draft)->source, (node)->at, (draft)->findings, __VA_ARGS__)
 #define DRAFT_WARNING(draft, node, ...)                                                            \

@@ -1,10 +1,10 @@
 /*
- * expression: the code of conditions and computed values.
+ * expression: the compiled form (*code*) of conditions and computed values.
  *
  * The compiler (formula.c) resolves names, types and precedence. The code is postfix: each
  * operation pops its operands from a stack and pushes its result, and one value remains at the end.
- * The stack never holds more than EXPRESSION_DEPTH_MAX values. Types: code.h. Evaluation:
- * decide/evaluate.h.
+ * The stack never holds more than EXPRESSION_DEPTH_MAX values. code.h checks the types, and
+ * decide/evaluate.h runs the code.
  *
  *   code = operation*
  *   operation = u8, followed by a le64 (EXPRESSION_INTEGER), binary64:le64 (_NUMBER), bytes16

@@ -14,8 +14,8 @@
 #include "machine/types.h"
 
 /* Adds an error or a warning about the byte at offset `at`. Only the first error about a place is
- * kept: the others probably follow from it. Both return false, so that a function can report an
- * error and return false in one statement. */
+ * kept: the others probably follow from it. Both functions return false, so that a function can
+ * report an error and return false in one statement. */
 bool findings_error(struct bytes source, size_t at, struct machine_findings *findings,
                     const char *format, ...) __attribute__((format(printf, 4, 5)));
 bool findings_warning(struct bytes source, size_t at, struct machine_findings *findings,
@@ -26,7 +26,8 @@ bool findings_warning(struct bytes source, size_t at, struct machine_findings *f
 bool findings_odd_character(struct bytes source, const struct source_odd *odd,
                             struct machine_findings *findings);
 
-/* Part of a source for a message: valid UTF-8 without control characters, cut if it is long. */
+/* Part of a source for a message: valid UTF-8 without control characters, truncated if it is
+ * long. */
 struct quoted {
     char text[84];
 };

@@ -5,7 +5,7 @@
 
 struct encoded_rule {
     struct bytes encoded; /* The first field, as definition_compare() requires. */
-    uint32_t index;       /* In the draft's rules. */
+    uint32_t index;       /* The index in the draft's rules. */
 };
 
 /* Edges with the same state and the same event keep their sequence in the source. */
@@ -40,7 +40,8 @@ sort_rules(struct draft *draft, uint16_t *place_out)
     definition->rules = mem_zalloc(count * sizeof definition->rules[0]);
     for (uint32_t i = 0; i < count; i++) {
         if (i == 0 || !bytes_equal(order[i - 1].encoded, order[i].encoded)) {
-            /* The size of the source is limited, and each rule takes at least ten bytes of it. */
+            /* The size of the source is limited, and each rule takes at least ten bytes of the
+             * source, so the number of rules fits into 16 bits. */
             QO_ASSERT(definition->rules_count < UINT16_MAX);
             definition->rules[definition->rules_count++] = draft->rules[order[i].index];
         }

@@ -55,9 +55,9 @@ enum_of_term(const struct draft *draft, const struct term *term)
 }
 
 /* Whether `term` means a value of an enum. `values` is the enum attribute with which the term is
- * compared or to which it is assigned, or NULL. A quoted string always means a value. A name means
- * a value if no attribute has this name. If an attribute has it, the name means a value only if the
- * enum has this value and the attribute does not hold strings. */
+ * compared or to which it is assigned, or NULL. A quoted string always means a value. An unquoted
+ * name means a value if no attribute has this name. If there is such an attribute, the name means a
+ * value only if the enum has this value and that attribute is neither a string nor an enum. */
 static bool
 means_enum_value(const struct draft *draft, const struct term *term,
                  const struct definition_attribute *values)
@@ -152,7 +152,8 @@ write_name(struct writer *writer, const struct term *term,
         buf_put_u8(&writer->code, EXPRESSION_ATTRIBUTE);
         buf_put_u8(&writer->code, (uint8_t)attribute);
         enum code_type type = code_type_of(writer->draft->definition.attributes[attribute].type);
-        writer->failed = writer->failed || type == CODE_WRONG; /* Its declaration has an error. */
+        /* The attribute's declaration has an error. */
+        writer->failed = writer->failed || type == CODE_WRONG;
         return type;
     }
     buf_put_u8(&writer->code, EXPRESSION_TEXT);
@@ -171,7 +172,8 @@ write_presence(struct writer *writer, const struct term *term)
         buf_put_u8(&writer->code, missing ? EXPRESSION_MISSING : EXPRESSION_THERE);
         buf_put_u8(&writer->code, (uint8_t)attribute);
     } else if (tested->operation == EXPRESSION_ACTOR) {
-        /* Compares the actor with itself, which is false only if there is no actor. */
+        /* Compares the actor with itself. A comparison with an absent value is false, so the result
+         * is false only if there is no actor. */
         static const uint8_t code[] = {EXPRESSION_ACTOR, EXPRESSION_ACTOR, EXPRESSION_EQUAL,
                                        EXPRESSION_NOT};
         buf_append(&writer->code, code, missing ? sizeof code : sizeof code - 1);

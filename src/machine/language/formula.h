@@ -2,8 +2,8 @@
  * formula: compiles expressions to code, and checks their types.
  *
  * term.c parses the source. formula.c finds the attributes and enum values that the source names,
- * checks types, and writes the code that expression.h describes. All attributes must have been read
- * before.
+ * checks types, and writes the code that expression.h describes. All attributes of the draft
+ * (draft.h) must already have been read.
  *
  * Thread: any. Memory: code is in the draft's arena.
  */
@@ -13,7 +13,7 @@
 #include "words.h"
 
 /* Each of these functions compiles the value of `pair`, a key of the YAML with its value. After an
- * error, it returns empty code. */
+ * error, the function returns empty code. */
 
 /* A condition. */
 struct bytes formula_condition(struct draft *draft, struct pair pair);
@@ -22,7 +22,7 @@ struct bytes formula_value(struct draft *draft, struct pair pair, uint16_t attri
 /* A value for an attribute of another order, whose type only the other machine knows. */
 struct bytes formula_any(struct draft *draft, struct pair pair);
 
-/* Returns the code for the value of an attribute. */
+/* Returns the code of an expression that consists only of the attribute. */
 struct bytes formula_attribute(struct draft *draft, uint16_t attribute);
 
 #endif

@@ -14,12 +14,10 @@
 /* Parses a duration from 1ms to 3650d: a whole number without leading zeros, and ms, s, m, h or d.
  */
 bool quantity_duration(struct bytes text, int64_t *us_out);
-/* The same for `keep`, from 1s to 36500d. */
+/* Like quantity_duration(), but with the range of `keep`: 1s to 36500d. */
 bool quantity_keep(struct bytes text, int64_t *us_out);
 
-/* Whether `text` consists of digits, with an optional minus before and an optional fraction after
- * them.
- */
+/* Whether `text` consists of an optional minus, digits, and an optional fraction. */
 bool quantity_looks_like_number(struct bytes text);
 /* Parses a signed whole number of 64 bits without leading zeros. */
 bool quantity_integer(struct bytes text, int64_t *integer_out);

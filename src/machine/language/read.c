@@ -72,8 +72,8 @@ read_heading(struct draft *draft, const struct pair *pairs)
 
 /* -- Names ----------------------------------------------------------------------------------- */
 
-/* Returns whether `key` is different from the first `count` names. An invalid name is an error, but
- * stays in use, so that references to it cause no further errors. */
+/* Returns whether `key` differs from the first `count` names. If the name is invalid, adds an error
+ * but still accepts the name, so that references to it cause no further errors. */
 static bool
 check_new_name(struct draft *draft, const struct draft_names *names, uint32_t count,
                const struct node *key, const char *what)
@@ -119,7 +119,7 @@ read_names(struct draft *draft, struct pair pair, const char *what, uint32_t max
     for (const struct node *key = pair.value->first; key != NULL; key = key->next->next) {
         int32_t index = draft_find(names, key->text);
         QO_ASSERT(index >= 0);
-        if (names->sorted[index].key == key) { /* Otherwise a duplicate. */
+        if (names->sorted[index].key == key) { /* A duplicate key is not in `sorted`. */
             names->in_source[next++] = (uint16_t)index;
         }
     }
@@ -127,8 +127,8 @@ read_names(struct draft *draft, struct pair pair, const char *what, uint32_t max
     return true;
 }
 
-/* Moves `create` from the events to a separate field: it creates an order and is no event of the
- * machine. */
+/* Moves `create` from the events to a separate field: it describes the creation of an order, and is
+ * not an event between states. */
 static void
 separate_create(struct draft *draft)
 {
@@ -213,7 +213,8 @@ draft_read(struct draft *draft, const struct node *root)
     }
     read_events(draft);
     draft->definition.rules_used =
-        draft->creations_count > 0 || /* The definition gets them only in draft_finish(). */
+        /* The definition's own count is set only in draft_finish(). */
+        draft->creations_count > 0 ||
         definition_uses_rules(&draft->definition, draft->rules, draft->rules_count);
     return true;
 }

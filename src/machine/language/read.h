@@ -1,6 +1,6 @@
 /*
- * read: the functions with which draft_read() reads the parts of a definition. There is a file for
- * each of its maps: `attributes`, `resources`, `states` and `events`.
+ * read: the functions with which draft_read() reads the parts of a definition. There is one file
+ * for each top-level map: `attributes`, `resources`, `states` and `events`.
  *
  * Every function adds an error for each wrong part, and then continues as if that part were missing
  * or correct.
@@ -25,14 +25,14 @@ bool read_name(struct draft *draft, const struct node *node, const struct node *
 /* Reads `true` or `false`. A missing key means false. */
 void read_boolean(struct draft *draft, struct pair pair, bool *out);
 
-/* Reads a list of different names, and appends them, sorted, to the definition's `texts`. */
+/* Reads a list of distinct names, and appends them, sorted, to the definition's `texts`. */
 void read_texts(struct draft *draft, struct pair pair, const char *what, uint32_t *first_out,
                 uint32_t *count_out);
 
-/* Reads a list of different attributes. A missing key means the empty set. */
+/* Reads a list of distinct attributes. A missing key means the empty set. */
 void read_set(struct draft *draft, struct pair pair, struct attribute_set *set_out);
 
-/* Reads a list of different kinds of resources that orders can hold. Each kind is a bit of the
+/* Reads a list of distinct kinds of resources that orders can hold. Each kind is a bit of the
  * result. A missing key means 0. */
 void read_kinds(struct draft *draft, struct pair pair, uint32_t *kinds_out);
 
@@ -44,16 +44,16 @@ bool read_index(struct draft *draft, const struct draft_names *names, const stru
 bool read_report_undeclared(struct draft *draft, const struct draft_names *names,
                             const struct node *blamed, struct bytes name);
 
-/* Returns the first key of a map. Returns NULL if the map is empty, and also after an error: the
- * value is not a map, or has more than `max` keys. `example` is for the error. */
+/* Returns the first key of a map. Returns NULL if the map is empty. If the value is not a map or
+ * has more than `max` keys, adds an error that shows `example`, and returns NULL. */
 const struct node *read_map(struct draft *draft, struct pair pair, uint32_t max,
                             const char *example);
 
-/* Returns whether no earlier key of the map has the same name. */
+/* Adds an error and returns false if an earlier key of the map has the same name. */
 bool read_first_use(struct draft *draft, const struct node *map, const struct node *key);
 
-/* Returns whether the value of a name is a map. `what` ("a state") and `example` ("{}") are for the
- * error. */
+/* Returns whether `name->value` is a map, and adds an error if it is not. `what` ("a state") and
+ * `example` ("{}") appear in the error. */
 bool read_is_map(struct draft *draft, const struct draft_name *name, const char *what,
                  const char *example);
 

@@ -126,7 +126,8 @@ read_bound(struct draft *draft, struct pair pair, uint16_t index, struct definit
 {
     enum machine_type type = draft->definition.attributes[index].type;
     struct bytes text = pair.key == NULL ? BYTES_NONE : pair.value->text;
-    if (pair.key == NULL || type == 0) { /* 0: the type is wrong, which is an error already. */
+    /* The type is 0 if it was invalid, which has already been reported. */
+    if (pair.key == NULL || type == 0) {
         return;
     }
     if (type != MACHINE_INTEGER && type != MACHINE_NUMBER && type != MACHINE_TIMESTAMP &&

@@ -8,7 +8,7 @@ static const struct vocabulary entry_vocabulary = {"an event",
                                                     "set", "spends", "supplies", "then", "restart",
                                                     "roles"}};
 
-/* The entries of one event out of one state that were read so far. */
+/* The entries that have been read so far for one event and one state in `from`. */
 struct earlier_entries {
     uint32_t count;
     bool unconditional; /* The last one has no `when`: later ones would never apply. */
@@ -21,7 +21,7 @@ static void
 add_edge(struct draft *draft, const struct draft_edge *edge)
 {
     uint32_t count = draft->edges_count;
-    if ((count & (count - 1)) == 0) { /* Full: the capacity is a power of two. */
+    if ((count & (count - 1)) == 0) { /* The capacity is a power of two, so the array is full. */
         struct draft_edge *more =
             arena_zalloc(draft->arena, (count == 0 ? 1 : 2 * (size_t)count) * sizeof more[0]);
         if (count > 0) {
@@ -32,7 +32,8 @@ add_edge(struct draft *draft, const struct draft_edge *edge)
     draft->edges[draft->edges_count++] = *edge;
 }
 
-/* Checks that one more entry of the event can apply in the state. */
+/* Checks that this entry of the event can apply in the state: no earlier entry for the state may be
+ * unconditional, and the number of entries is limited. */
 static bool
 check_entry_order(struct draft *draft, const struct draft_edge *edge,
                   const struct earlier_entries *earlier, const struct node *blamed)
@@ -214,7 +215,7 @@ read_creations(struct draft *draft)
 void
 read_events(struct draft *draft)
 {
-    uint32_t entries = 1 + QO_ENTRIES_OF_EVENT_MAX; /* Room for those of `create`. */
+    uint32_t entries = 1 + QO_ENTRIES_OF_EVENT_MAX; /* Room for the entries of `create`. */
     for (uint16_t i = 0; i < draft->events.count; i++) {
         const struct node *value = draft->events.sorted[i].value;
         entries += value->kind == NODE_LIST ? value->count : 1;

@@ -50,7 +50,8 @@ read_boolean(struct draft *draft, struct pair pair, bool *out)
     bool is_text = pair.key != NULL && value->kind == NODE_TEXT && value->plain;
     *out = is_text && bytes_equal(value->text, bytes_text("true"));
     if (pair.key != NULL && !*out && !(is_text && bytes_equal(value->text, bytes_text("false")))) {
-        draft->edges_unknown = true; /* If the key is `final`, the state may be final. */
+        /* The key may be `final`. Then it is unknown whether the state needs an edge out of it. */
+        draft->edges_unknown = true;
         (void)DRAFT_ERROR(draft, read_blame(pair), "`%s` must be true or false, without quotes",
                           QUOTE(pair.key->text));
     }
@@ -94,8 +95,9 @@ read_texts(struct draft *draft, struct pair pair, const char *what, uint32_t *fi
     }
     struct bytes *texts = definition->texts + *first_out;
     qsort(texts, *count_out, sizeof texts[0], definition_compare);
-    /* Finding the place of a duplicate compares every pair of items, which takes long for a long
-     * list. So this is done only if there is a duplicate. */
+    /* Finding the position of a duplicate in the source compares every pair of items, which is slow
+     * for a long list. So that search runs only if the sorted list shows that there is a
+     * duplicate. */
     bool duplicate = false;
     for (uint32_t i = 1; i < *count_out; i++) {
         duplicate = duplicate || bytes_equal(texts[i - 1], texts[i]);
@@ -196,8 +198,8 @@ read_report_undeclared(struct draft *draft, const struct draft_names *names,
     }
     struct nearest nearest = {.typed = name};
     for (uint16_t i = 0; i < names->count; i++) {
-        /* `names` also has kinds that are only in `supplies` of an event. They are not declared, so
-         * they have no value. */
+        /* `names` also contains the kinds that appear only under `supplies` of an event. These
+         * kinds are not declared, so their `value` is NULL and they are not suggested. */
         if (names->sorted[i].value != NULL) {
             nearest_try(&nearest, names->sorted[i].name);
         }

@@ -7,7 +7,8 @@ is_digit(uint8_t c)
     return c >= '0' && c <= '9';
 }
 
-/* Compares without case, in ASCII only, so that no locale matters. `word` is in lower case. */
+/* Compares case-insensitively, in ASCII only, so that the locale does not matter. `word` is in
+ * lower case. */
 static bool
 equals_word(struct bytes text, const char *word)
 {
@@ -60,7 +61,8 @@ is_number(struct bytes text)
             break;
         }
     }
-    /* Digits, with `_` or `:` between them; a point; digits; an exponent. */
+    /* Accepts digits with `_` or `:` between them, then an optional point with more digits, then an
+     * optional exponent. */
     size_t i = 0, digits = 0;
     for (; i < rest.size &&
            (is_digit(rest.data[i]) || (i > 0 && (rest.data[i] == '_' || rest.data[i] == ':')));

@@ -18,12 +18,12 @@ struct parser {
     size_t at, next; /* Offsets of the current lexeme and of its end. */
     enum lexeme_kind kind;
     struct bytes lexeme;
-    uint32_t depth; /* Of nested brackets and `not`. */
+    uint32_t depth; /* The nesting depth of brackets and `not`. */
 };
 
-/* Returns the place in the source of the byte at offset `at` of the expression. Escapes and line
- * breaks in the YAML shift the offsets: if there is one before this byte, returns the start of the
- * expression. */
+/* Returns the position in the source of the byte at offset `at` of the expression. Escapes and line
+ * breaks in the YAML shift the offsets. If one of them comes before this byte, the function returns
+ * the start of the expression instead. */
 static struct node
 lexeme_place(const struct parser *parser, size_t at)
 {
@@ -68,8 +68,8 @@ read_quoted(struct parser *parser, uint8_t quote)
     return true;
 }
 
-/* The signs of expressions, and signs of other languages with their replacement. Longer signs come
- * first, such as `<=` before `<`. */
+/* The operators and brackets of expressions, and symbols of other languages with the replacement to
+ * suggest. Longer symbols come first, such as `<=` before `<`. */
 static const struct {
     const char *sign, *instead;
 } signs[] = {{"!=", NULL},   {"<=", NULL},   {">=", NULL},   {"==", "`=`"},
@@ -152,7 +152,7 @@ next_lexeme(struct parser *parser)
     return true;
 }
 
-/* Whether the current lexeme is this keyword or sign, without quotes. */
+/* Whether the current lexeme is this keyword or operator, without quotes. */
 static bool
 is_at(const struct parser *parser, const char *word)
 {

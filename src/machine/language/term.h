@@ -15,11 +15,11 @@
 struct term {
     /* A name without quotes is an EXPRESSION_ATTRIBUTE, though it may be a value of an enum. */
     enum expression_operation operation;
-    struct bytes text;               /* The name, string or sign. */
-    int64_t integer;                 /* Of EXPRESSION_INTEGER. */
-    double number;                   /* Of EXPRESSION_NUMBER. */
-    const struct term *left, *right; /* Of operations. EXPRESSION_NOT has only `left`. */
-    struct node place;               /* For errors. Only `at` is set. */
+    struct bytes text;               /* The name, the string or the operator. */
+    int64_t integer;                 /* For EXPRESSION_INTEGER. */
+    double number;                   /* For EXPRESSION_NUMBER. */
+    const struct term *left, *right; /* The operands. EXPRESSION_NOT has only `left`. */
+    struct node place;               /* The position for errors. Only `at` is set. */
 };
 
 /* Parses the string at `node`. Returns NULL after an error. */

@@ -11,15 +11,15 @@ struct builder {
     struct arena *arena;
     struct machine_findings *findings;
     const struct node *root;
-    struct node *open[QO_DEFINITION_NESTING_MAX]; /* Lists and maps without an end yet, outermost
-                                                     first. */
+    /* Lists and maps that are not closed yet, outermost first. */
+    struct node *open[QO_DEFINITION_NESTING_MAX];
     struct node *last[QO_DEFINITION_NESTING_MAX]; /* The last child of each. */
     bool wants_value[QO_DEFINITION_NESTING_MAX];  /* For a map: the next child is a value. */
     uint32_t depth;
     uint32_t documents;
     bool incomplete; /* A rejected node is missing from the tree. */
-    /* The place that mark_offset() has returned last, in characters and in bytes. The parser counts
-     * characters, errors need bytes. */
+    /* The position that mark_offset() returned last, in characters and in bytes. The parser counts
+     * characters, but errors need bytes. */
     size_t character, offset;
 };
 
@@ -41,9 +41,9 @@ tree_has_odd_character(struct bytes source, const struct node *node,
 
 /* -- Building -------------------------------------------------------------------------------- */
 
-/* Returns the byte offset of a mark, which is a place in the source as libyaml counts it. Marks
- * arrive nearly in the sequence of the source, so stepping from the last one walks the source once
- * instead of once for each node. */
+/* Returns the byte offset of a libyaml mark, which counts characters. Marks arrive in nearly
+ * ascending order. So the function starts from the previous mark, and scans the source about once
+ * in total instead of once for each node. */
 static size_t
 mark_offset(struct builder *b, const yaml_mark_t *mark)
 {
@@ -255,7 +255,8 @@ blame_syntax(struct builder *b, const yaml_parser_t *parser)
     size_t at = mark_offset(b, &parser->problem_mark);
     if (parser->context != NULL &&
         (at == b->source.size || strcmp(parser->context, "while scanning a simple key") == 0)) {
-        /* A bracket or quote without an end, or a key without a colon: blame its start. */
+        /* The error is an unclosed bracket or quote, or a key without a colon. Point at its
+         * start. */
         at = mark_offset(b, &parser->context_mark);
     }
     return at;

@@ -3,7 +3,7 @@
  *
  * Rejects anchors, aliases, tags, merge keys, second documents, keys that are not strings, and deep
  * nesting. Duplicate keys remain in the tree: the functions that read the map report them. Every
- * node has its place in the source, so that later errors can point at it.
+ * node has its position in the source, so that later errors can point at it.
  *
  * Thread: any. Memory: nodes and strings are in the given arena.
  */
@@ -21,12 +21,13 @@ enum node_kind { NODE_TEXT, NODE_LIST, NODE_MAP };
 
 struct node {
     enum node_kind kind;
-    bool plain;         /* A string without quotes: YAML might read it as something else. */
-    size_t at;          /* Offset in the source. */
-    struct bytes text;  /* Of a NODE_TEXT. */
-    struct node *first; /* Of a list: its items. Of a map: key, value, key, value ... */
+    bool plain;        /* A string without quotes: YAML might read it as something else. */
+    size_t at;         /* Offset in the source. */
+    struct bytes text; /* For a NODE_TEXT. */
+    /* The first child. A list has its items as children; a map has key, value, key, value ... */
+    struct node *first;
     struct node *next;
-    uint32_t count; /* Items of a list, keys of a map. */
+    uint32_t count; /* The number of items in a list, or of keys in a map. */
 };
 
 /* A key of a map and its value. Both are NULL if the key is missing. */

@@ -23,7 +23,8 @@ list_words(const struct vocabulary *vocabulary, uint32_t count, const char *quot
     }
 }
 
-/* Translates a word of another state machine language. Returns NULL if the word is unknown. */
+/* Translates a keyword of another state machine language into Quorder's keyword. Returns NULL if
+ * the word is unknown. */
 static const char *
 translate_word(struct bytes foreign)
 {

@@ -9,7 +9,7 @@
 #include "draft.h"
 
 struct vocabulary {
-    const char *owner; /* "a state" */
+    const char *owner; /* Describes the map in errors, such as "a state". */
     const char *words[12];
 };
 
@@ -23,7 +23,7 @@ void words_read(struct draft *draft, const struct node *map, const struct vocabu
 bool words_need(struct draft *draft, const struct node *map, const struct vocabulary *vocabulary,
                 const struct pair *pairs, uint32_t word);
 
-/* The same for several keys, with one error for all missing ones. */
+/* Like words_need(), but for several keys. Adds one error for all missing keys. */
 bool words_need_all(struct draft *draft, const struct node *map,
                     const struct vocabulary *vocabulary, const struct pair *pairs,
                     const uint32_t *words, uint32_t count);

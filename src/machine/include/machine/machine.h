@@ -2,18 +2,20 @@
  * machine: compiles the definition of a machine, and decides what a command does to an order.
  *
  * A definition is YAML (the language: src/machine/README.md). machine_compile() checks it and
- * writes its compiled form, which the log and the store hold: no replica parses YAML to execute an
- * entry. machine_open() turns the compiled form into a `struct machine`: one immutable version with
- * tables for fast lookups. machine_create() and machine_transition() decide. They are pure
- * functions, so that every replica gets the same result.
+ * writes its compiled form, which the log and the store hold, so that no replica has to parse YAML
+ * to execute an entry. machine_open() turns the compiled form into a `struct machine`: one
+ * immutable version with tables for fast lookups. machine_create() and machine_transition() decide
+ * whether a command is accepted, and compute its result. They are pure functions, so that every
+ * replica gets the same result.
  *
- * Words    A machine has a list of states, one of events, one of attributes and one of kinds of
- *          resources, each sorted by name (bytes). An *index* is a position in such a list. An
- *          event *stays* if the order remains in its state. A command *brings* attributes; an order
- *          *holds* them. An event has one or more *entries* in the definition, each with its own
- *          `from`. A *rule* consists of the conditions and actions of an entry.
+ * Words    A machine has lists of its states, events, attributes and kinds of resources, each
+ *          sorted bytewise by name. An *index* is a position in such a list. An event *stays* if
+ *          the order remains in its state. A command *brings* the attributes that it sends; an
+ *          order *holds* the attributes that it has. In the definition, an event has one or more
+ *          *entries*: YAML maps, each with its own `from`. A *rule* consists of the conditions and
+ *          actions of an entry.
  * Compiled The form is format:u8 line:le32 column:le32 content (language/definition.h). `line` and
- *          `column` are the place of the value of `version` in the source. The content does not
+ *          `column` are the position of the value of `version` in the source. The content does not
  *          depend on comments, on the sequence of keys, or on the sequence of items in lists that
  *          represent sets. One entry for two states gives the same content as two entries with the
  *          same rule. The checksum is SHA-256 of the content only.
@@ -39,9 +41,9 @@ struct machine;
  * Returns QO_OK, or QO_INVALID_MACHINE with the first error in `error_out` and nothing appended.
  *
  * `source` may be any bytes of any length. The same source gives the same bytes on every computer
- * and at any time. The rules about versions (each new one is one higher than the last, the same
- * source again changes nothing) are not checked here, but when the log entry is executed, with
- * machine_version() and machine_checksum(). */
+ * and at any time. This function does not check the rules about versions: that a new version is one
+ * higher than the last, and that storing the same definition again changes nothing. They are
+ * checked when the log entry is executed, with machine_version() and machine_checksum(). */
 enum qo_error machine_compile(struct bytes source, struct buf *compiled_out,
                               struct machine_error *error_out);
 
@@ -55,17 +57,17 @@ struct machine_others {
 };
 
 /* Like machine_compile(), but reports all errors and warnings. A definition with warnings only is
- * valid. A syntax error of YAML hides everything after it. `others` may be NULL. */
+ * valid. After a YAML syntax error, the rest of the source is not checked. `others` may be NULL. */
 enum qo_error machine_check(struct bytes source, const struct machine_others *others,
                             struct buf *compiled_out, struct machine_findings *findings_out);
 
-/* Opens a copy of a compiled form. The caller closes the machine. Returns NULL if `compiled` is not
- * exactly what machine_compile() writes. If `compiled` comes from the log or the store, it is then
- * corrupt, and the caller must stop the node. */
+/* Creates a machine from a copy of `compiled`. The caller closes the machine. Returns NULL if
+ * `compiled` is not exactly what machine_compile() writes. For bytes from the log or the store,
+ * NULL means that they are corrupt, and the caller must stop the node. */
 struct machine *machine_open(struct bytes compiled);
 void machine_close(struct machine *machine); /* NULL is allowed. */
 
-/* The compiled form of the machine, which owns it. */
+/* Returns the compiled form. The machine owns these bytes. */
 struct bytes machine_compiled(const struct machine *machine);
 /* The lowest cluster level (common/level.h) at which every member can decide commands with this
  * compiled form. */
@@ -77,13 +79,13 @@ struct bytes machine_name(const struct machine *machine);
 uint32_t machine_version(const struct machine *machine); /* 1 to 2^31. */
 /* SHA-256 of the content as 64 lower-case hex characters, NUL-terminated. */
 const char *machine_checksum(const struct machine *machine);
-/* The place of the value of `version` in the source, for errors about the version. */
+/* The position of the value of `version` in the source, for errors about the version. */
 uint32_t machine_version_line(const struct machine *machine);
 uint32_t machine_version_column(const struct machine *machine);
 
 /* Returns the period for which ended orders and events are kept, in microseconds, and sets
- * `text_out` to its form in the source. If they are kept forever, returns 0, and `text_out` has no
- * data. */
+ * `text_out` to this period as the source writes it, such as `30d`. If they are kept forever,
+ * returns 0, and `text_out` has no data. */
 int64_t machine_keep(const struct machine *machine, struct bytes *text_out);
 /* Reads a period in the form of `keep`, such as `30d`. Returns false if it is not from 1s to
  * 36500d. */
@@ -93,27 +95,28 @@ uint16_t machine_state_count(const struct machine *machine);
 uint16_t machine_event_count(const struct machine *machine);
 uint16_t machine_attribute_count(const struct machine *machine);
 
-/* The index of a name, or -1. */
+/* Return the index of a name, or -1. */
 int32_t machine_state_find(const struct machine *machine, struct bytes name);
 int32_t machine_event_find(const struct machine *machine, struct bytes name);
 int32_t machine_attribute_find(const struct machine *machine, struct bytes name);
 
-/* The name of an index. Here and below, an index must be valid (asserted). */
+/* Return the name at an index. In these and all following functions, an index must be valid
+ * (asserted). */
 struct bytes machine_state_name(const struct machine *machine, uint16_t state);
 struct bytes machine_event_name(const struct machine *machine, uint16_t event);
 struct bytes machine_attribute_name(const struct machine *machine, uint16_t attribute);
 
 uint16_t machine_initial(const struct machine *machine);
 bool machine_state_final(const struct machine *machine, uint16_t state);
-/* Returns whether the state has a timeout, with its time in microseconds (at least 1,000, or 0 if
- * an attribute holds the time) and the event that it sends. That event leaves the state and
- * requires no attributes. It can still be refused, for example with MACHINE_HAS if the order has
- * lost an attribute that the next state must have. Then apply/timer.c removes the timeout, or moves
- * it to a later time. */
+/* Returns whether the state has a timeout. If so, sets `*event_out` to the event that the timeout
+ * sends, and `*after_us_out` to its duration in microseconds: at least 1,000, or 0 if an attribute
+ * holds the time. The event leaves the state and requires no attributes. It can still be refused,
+ * for example with MACHINE_HAS if the order has lost an attribute that the next state must have.
+ * Then apply/timer.c removes the timeout, or moves it to a later time. */
 bool machine_state_timeout(const struct machine *machine, uint16_t state, int64_t *after_us_out,
                            uint16_t *event_out);
-/* The time at which the timeout of the state expires for an order with the attributes `held`, if
- * the timeout started at `since`; 0 if it never expires. */
+/* Returns the time at which the state's timeout expires for an order with the attributes `held`, if
+ * the timeout started at `since`. Returns 0 if it never expires. */
 int64_t machine_deadline(const struct machine *machine, uint16_t state, struct bytes held,
                          int64_t since);
 /* Writes the events that the state accepts to the caller's array of at least QO_EVENTS_MAX, sorted
@@ -124,7 +127,7 @@ bool machine_accepts(const struct machine *machine, uint16_t state, uint16_t eve
 enum machine_type machine_attribute_type(const struct machine *machine, uint16_t attribute);
 bool machine_attribute_required(const struct machine *machine, uint16_t attribute);
 bool machine_attribute_immutable(const struct machine *machine, uint16_t attribute);
-/* Whether two orders that have not ended must not have the same value. */
+/* Whether the value must be unique among the orders that have not ended. */
 bool machine_attribute_unique(const struct machine *machine, uint16_t attribute);
 /* Whether orders in any state can be found by the value. */
 bool machine_attribute_indexed(const struct machine *machine, uint16_t attribute);
@@ -133,16 +136,16 @@ bool machine_attribute_personal(const struct machine *machine, uint16_t attribut
 const uint16_t *machine_uniques(const struct machine *machine, uint16_t *count_out);
 
 /* Whether the definition has conditions, computed values, resources, effects or other rules
- * (definition_uses_rules()). Then the checks of a command run in another sequence, and whether an
- * event is accepted can depend on more than the order's state and attributes. */
+ * (definition_uses_rules()). Then the checks of a command run in a different sequence (README.md),
+ * and whether an event is accepted can depend on more than the order's state and attributes. */
 bool machine_has_rules(const struct machine *machine);
 /* Whether a condition depends on the time, so that a refused event may be possible later though
  * nothing else has changed. */
 bool machine_conditions_use_time(const struct machine *machine);
 
-/* Kinds of resources, such as `stock` or `table`. An attribute of the order says which resources of
- * a kind the order uses. It has either a number for each resource, such as {mug: 2}
- * (machine_kind_counts()), or the name of one resource, or a list of names. */
+/* Kinds of resources, such as `stock` or `table`. For each kind, one attribute of the order
+ * specifies which resources the order uses. This attribute has either a number for each resource,
+ * such as {mug: 2} (machine_kind_counts()), or the name of one resource, or a list of names. */
 uint16_t machine_kind_count(const struct machine *machine);
 struct bytes machine_kind_name(const struct machine *machine, uint16_t kind);
 bool machine_kind_counts(const struct machine *machine, uint16_t kind);
@@ -184,7 +187,7 @@ struct machine_refusal {
 struct machine_effect; /* machine/rules.h */
 enum { MACHINE_NO_RULE = UINT16_MAX };
 
-/* The outcome of a command. */
+/* The outcome of an accepted command. */
 struct machine_step {
     uint16_t to; /* The next state. */
     /* The rule that applied, for machine/rules.h. MACHINE_NO_RULE for a manual correction
@@ -196,13 +199,15 @@ struct machine_step {
     bool restart; /* Only if `stays`: the timeout starts again. */
     /* `brought` lists the attributes that the event records, and `held` those that the order has
      * afterwards. Both lists are canonical (common/attributes.h). `brought` is the command's list
-     * with these changes: it includes the values that the rule sets, an integer becomes a binary64
-     * if the type is `number`, and a creation omits nil. With rules (machine_has_rules()), both
-     * lists are in the command's arena. Without rules, a list that does not differ from the
-     * command's is not copied. Otherwise it is in `out`, the buffer that machine_create() and
-     * machine_transition() append to, and valid until the buffer changes. */
+     * with three changes: it includes the values that the rule sets, an integer becomes a binary64
+     * if the declared type is `number`, and a creation omits attributes that are nil.
+     *
+     * If the machine has rules (machine_has_rules()), both lists are in the command's arena.
+     * Otherwise, an unchanged list points to the command's own list. A changed list is in `out`,
+     * the buffer that machine_create() and machine_transition() append to, and is valid until this
+     * buffer changes. */
     struct bytes brought, held;
-    const struct machine_effect *effects; /* On other orders; in the command's arena. */
+    const struct machine_effect *effects; /* Effects on other orders, in the command's arena. */
     uint32_t effects_count;
 };
 
@@ -216,12 +221,13 @@ struct machine_command {
     /* The order's state, and the event that was sent. Not read for a creation. */
     uint16_t state, event;
     struct bytes held, brought;
-    const struct machine_sender *sender; /* NULL: `roles` do not apply. */
+    const struct machine_sender *sender; /* If NULL, `roles` are not checked. */
     /* The rest is read only by machines with rules (machine_has_rules()). */
-    struct bytes id;     /* Of the order. */
-    struct bytes actor;  /* The sender; no data if unknown. */
-    int64_t now;         /* The time of the log entry. */
-    bool timer;          /* Sent by a timeout: a condition that cannot be computed is false. */
+    struct bytes id;    /* The id of the order. */
+    struct bytes actor; /* The sender; no data if unknown. */
+    int64_t now;        /* The time of the log entry. */
+    /* A timeout sent the command. A condition that cannot be computed then counts as false. */
+    bool timer;
     uint64_t version;    /* The version of the order after the command. */
     struct arena *arena; /* For computed values; must live as long as the step. */
 };
@@ -231,9 +237,9 @@ struct machine_command {
  *
  * The command's lists are canonical (common/attributes.h) and must not point into `out`, to which
  * the functions may append. Returns QO_OK and fills `step_out`, or returns the error of the refusal
- * and fills `refusal_out`. State and event must be valid indexes (asserted): the caller answers an
- * unknown event with QO_INVALID_TRANSITION. The caller also checks `unique` attributes and the size
- * of `step_out->held`.
+ * and fills `refusal_out`. State and event must be valid indexes (asserted): the caller itself must
+ * refuse an unknown event with QO_INVALID_TRANSITION. The caller also checks `unique` attributes
+ * and the size of `step_out->held`.
  *
  * If several attributes are wrong, the refusal of a machine without rules is about the one whose
  * name sorts first. If this attribute has several faults, the refusal has the one that comes first
@@ -249,23 +255,24 @@ enum qo_error machine_transition(const struct machine *machine,
                                  struct machine_refusal *refusal_out);
 
 /* Reports whether the roles of the sender allow at least one entry of the event. If the event has
- * entries for `state`, only those count. If no entry is allowed, fills `refusal` for the last
- * one. */
+ * entries for `state`, only those count. If no entry is allowed, fills `refusal` with the roles of
+ * the last entry that was tried. */
 bool machine_event_admits(const struct machine *machine, struct bytes state, uint16_t event,
                           const struct machine_sender *sender, struct machine_refusal *refusal);
 
-/* Some languages cannot tell an empty list from an empty map. If `*brought` has an empty list where
- * the machine declares a map, or the reverse, replaces `*brought` by a corrected list in the arena
- * and returns true. A command that was refused with MACHINE_TYPE may then be decided again. */
+/* Some client languages cannot tell an empty list from an empty map. If `*brought` has an empty
+ * list where the machine declares a map, or the reverse, replaces `*brought` by a corrected list in
+ * the arena and returns true. A command that was refused with MACHINE_TYPE may then be decided
+ * again. */
 bool machine_read_empty(const struct machine *machine, struct arena *arena, struct bytes *brought);
 
 /*
- * Decides a manual correction: moves the order to `command->state` of this machine, whether or not
- * events lead there. `before` is the order's current machine. The order must then satisfy
- * everything that the state and the attributes demand, but immutable attributes may change. An
- * attribute that `before` declares and this machine does not must be removed with nil. If this
- * machine declares an integer of the order as `number`, the event also records the converted value.
- * The results are in the command's arena.
+ * Decides a manual correction: moves the order to the state `command->state` of `machine`, whether
+ * or not events lead there. `before` is the order's current machine, which may be another version.
+ * The order must then satisfy everything that the state and the attributes demand, but immutable
+ * attributes may change. An attribute that `before` declares and `machine` does not must be removed
+ * with nil. If the order holds an integer in an attribute that `machine` declares as `number`, the
+ * value is converted, and the event records it too. The results are in the command's arena.
  */
 enum qo_error machine_amend(const struct machine *machine, const struct machine *before,
                             const struct machine_command *command, struct machine_step *step_out,

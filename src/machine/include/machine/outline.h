@@ -1,5 +1,6 @@
 /*
- * outline: describes a machine to programs that draw it, list its parts or guide people through it.
+ * outline: describes a machine to programs that draw it, list its parts or show users which events
+ * they can send.
  *
  * A node does not need this: it decides with machine_create() and machine_transition().
  *
@@ -20,7 +21,7 @@ struct machine_way {
 
 uint32_t machine_ways_count(const struct machine *machine);
 /* `way` must be less than machine_ways_count(), also in the next functions (asserted). If an event
- * has several ways out of a state, these ways have the sequence in which their conditions are
+ * has several ways out of a state, these ways are in the sequence in which their conditions are
  * tried. */
 struct machine_way machine_way(const struct machine *machine, uint32_t way);
 /* Whether a command must send the attribute with this event. */
@@ -29,21 +30,23 @@ bool machine_way_requires(const struct machine *machine, uint32_t way, uint16_t 
 bool machine_way_accepts(const struct machine *machine, uint32_t way, uint16_t attribute);
 /* A client needs one of these roles to send an event. */
 struct machine_roles {
-    bool given; /* Otherwise every client may send it. */
+    bool given; /* If false, every client may send the event. */
     const struct bytes *list;
-    uint32_t count; /* 0: no client may send it. */
+    uint32_t count; /* If 0, no client may send the event. */
 };
 struct machine_roles machine_way_roles(const struct machine *machine, uint32_t way);
 
-/* The conditions and actions of a way in a few words, cut if they are long. Both may be empty. */
+/* The conditions and actions of a way in a few words, truncated if they are long. Both strings may
+ * be empty. */
 struct machine_note {
     char when[96]; /* "[tries < 5]", "[else]" */
     char does[96]; /* "sets tries; payment: void" */
 };
 struct machine_note machine_way_note(const struct machine *machine, uint32_t way);
 
-/* The entries of `create` in the definition, in the sequence in which their conditions are tried.
- * Without any entry, every order starts in machine_initial(). */
+/* A *creation* is one of the entries listed under the event `create` in the definition. Creations
+ * are numbered in the sequence in which their conditions are tried. Without any entry, every order
+ * starts in machine_initial(). */
 uint32_t machine_creations_count(const struct machine *machine);
 uint16_t machine_creation_state(const struct machine *machine, uint32_t creation);
 struct machine_note machine_creation_note(const struct machine *machine, uint32_t creation);
@@ -56,8 +59,9 @@ bool machine_creation_requires(const struct machine *machine, uint16_t attribute
 /* Whether an order in the state holds resources of the kind. */
 bool machine_state_holds(const struct machine *machine, uint16_t state, uint16_t kind);
 
-/* The time of a state's timeout: "30m" after the order has entered the state, or "due_at + 4h". The
- * text is empty if the state has no timeout. */
+/* The time of a state's timeout as a string. It is either a duration such as "30m", which starts
+ * when the order enters the state, or a time such as "due_at + 4h". The string is empty if the
+ * state has no timeout. */
 struct machine_time {
     bool at; /* The time is relative to an attribute. */
     char text[112];
@@ -67,8 +71,8 @@ struct machine_time machine_timeout_text(const struct machine *machine, uint16_t
 /* `description` of the definition; may be empty. */
 struct bytes machine_description(const struct machine *machine);
 
-/* The number of values of an enum (0 for other types), and the value at a position of the sorted
- * values. */
+/* Return the number of values of an enum (0 for other types), and the value at a given position.
+ * The values are sorted. */
 uint32_t machine_enum_count(const struct machine *machine, uint16_t attribute);
 struct bytes machine_enum_value(const struct machine *machine, uint16_t attribute, uint32_t value);
 
@@ -82,7 +86,7 @@ struct machine_bound {
 struct machine_bound machine_attribute_min(const struct machine *machine, uint16_t attribute);
 struct machine_bound machine_attribute_max(const struct machine *machine, uint16_t attribute);
 
-/* A duration as definitions write it ("30m"), in the largest unit that divides it. */
+/* A duration as definitions write it ("30m"), in the largest unit that gives a whole number. */
 struct machine_duration {
     char text[32];
 };

@@ -13,7 +13,7 @@
 struct machine_use {
     uint16_t kind;     /* The index of the kind in the machine. */
     struct bytes name; /* 1 to QO_RESOURCE_NAME_MAX bytes. */
-    int64_t count;     /* At least 1; 1 if the order names its resources. */
+    int64_t count;     /* At least 1. Always 1 if the attribute has names instead of counts. */
 };
 struct machine_uses {
     const struct machine_use *list; /* Sorted by kind, then by name; no resource twice. */
@@ -23,11 +23,12 @@ struct machine_uses {
 /* The resources that an order with the attributes `held` holds in the state. */
 struct machine_uses machine_holds(const struct machine *machine, uint16_t state, struct bytes held,
                                   struct arena *arena);
-/* The resources whose capacity the step increases. */
+/* Returns the resources whose capacity the step increases. A step is the outcome of an accepted
+ * command (machine/machine.h). */
 struct machine_uses machine_supplies(const struct machine *machine, const struct machine_step *step,
                                      struct arena *arena);
-/* Whether the step spends the kind: resources that the order no longer holds are removed from the
- * capacity instead of becoming free. */
+/* Returns whether the step spends resources of this kind. If so, the resources that the order no
+ * longer holds are removed from the capacity instead of becoming free. */
 bool machine_spends(const struct machine *machine, const struct machine_step *step, uint16_t kind);
 /* Finds the kinds whose resources the attribute names or counts. Set `*kind_out` to -1 before the
  * first call. Each call that returns true sets it to the next kind. */
@@ -38,10 +39,11 @@ struct machine_effect {
     bool optional; /* If the other order refuses it, the command continues without it. */
     struct bytes order;
     struct bytes event;      /* `create` for a creation. */
-    struct bytes machine;    /* Of the order to create; no data for an event. */
-    struct bytes attributes; /* A canonical list. */
-    /* A sum that the effect sends to the other order is out of range. Then the effect is refused
-     * with `why` and the attribute `at`, as if the other order had refused it. */
+    struct bytes machine;    /* The machine of the order to create; no data for an event. */
+    struct bytes attributes; /* A canonical list (common/attributes.h). */
+    /* Set if a sum that the effect sends to the other order is out of range. The effect is then
+     * refused as if the other order had refused it. `why` is the reason, and `at` names the
+     * attribute. */
     bool fails;
     enum machine_why why;
     struct bytes at;

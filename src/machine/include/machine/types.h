@@ -11,7 +11,7 @@
 
 #include "common/limits.h"
 
-/* The numbers are part of the compiled form. */
+/* The numbers are stored in compiled definitions, so they must not change. */
 enum machine_type {
     MACHINE_STRING = 1,
     MACHINE_INTEGER = 2,
@@ -24,14 +24,14 @@ enum machine_type {
     MACHINE_COUNTS = 9, /* A map from names of things to whole numbers from 1 to 2^53. */
 };
 
-/* One error or warning, and its place in the source. */
+/* One error or warning, and its position in the source. */
 struct machine_error {
     uint32_t line, column; /* From 1. The column counts bytes. */
     /* The problem and the remedy: one NUL-terminated sentence of valid UTF-8, never empty. */
     char why[QO_ERROR_MESSAGE_MAX + 1];
 };
 
-/* All errors and warnings of a definition, each list sorted by place. */
+/* All errors and warnings of a definition, each list sorted by position in the source. */
 enum { MACHINE_FINDINGS_MAX = 32 };
 struct machine_findings {
     struct machine_error errors[MACHINE_FINDINGS_MAX];

@@ -13,13 +13,14 @@ target_sources(qo_client PUBLIC
     FILES "${PROJECT_SOURCE_DIR}/include/quorder.h")
 target_compile_options(qo_client PRIVATE -fvisibility=hidden)
 
-# Installed are one header, one shared and one static library. Both libraries export only the names
-# of quorder.h (exports.txt).
+# The installation contains one header, one shared library and one static library. Both libraries
+# export only the names of quorder.h (exports.txt).
 
 add_library(quorder SHARED $<TARGET_OBJECTS:qo_client>)
 target_link_libraries(quorder
     PRIVATE qo_wire qo_tls qo_common Threads::Threads qo_flags
-    # nodelete: a lookup that a closed client has abandoned still runs this code after dlclose().
+    # nodelete keeps the library loaded after dlclose(). The thread of a DNS lookup can outlive its
+    # client, and still runs this code.
     PRIVATE -Wl,--exclude-libs,ALL -Wl,--as-needed -Wl,-z,nodelete)
 target_include_directories(quorder INTERFACE
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
@@ -46,7 +47,7 @@ add_custom_command(
 add_custom_target(quorder_static ALL DEPENDS "${static_library}")
 
 set(package_dir "${CMAKE_INSTALL_LIBDIR}/cmake/quorder")
-# Relocatable: the prefix is derived from the location of the file.
+# quorder.pc is relocatable: it derives the prefix from its own location.
 file(RELATIVE_PATH QO_PC_UP "/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/")
 configure_file(cmake/quorder.pc.in quorder.pc @ONLY)
 configure_file(cmake/quorder-config.cmake.in quorder-config.cmake @ONLY)

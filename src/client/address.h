@@ -1,4 +1,4 @@
-/* address: host:port, with IPv6 addresses in brackets: [::1]:7401. Thread: any. */
+/* address: parses host:port. An IPv6 address must be in brackets, as in [::1]:7401. Thread: any. */
 #ifndef CLIENT_ADDRESS_H
 #define CLIENT_ADDRESS_H
 

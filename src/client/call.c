@@ -1,4 +1,5 @@
-/* See call.h and judge.h. Thread: I/O, except as noted in call.h. */
+/* See call.h and judge.h. A *copy* is one transmission of a call's request. Thread: I/O, except as
+ * noted in call.h. */
 #include "call.h"
 
 #include "common/assert.h"
@@ -36,8 +37,8 @@ call_free(struct call *call)
     mem_free(call);
 }
 
-/* A call is in one of three states: it is in the queue, or has a copy of its request in flight, or
- * rests, which means that it waits until `not_before_us`. */
+/* A call is in one of three states: it is in the queue, it has a copy in flight, or it *rests*,
+ * which means that it waits until `not_before_us`. */
 static bool
 is_valid(const struct call *call)
 {
@@ -79,7 +80,7 @@ outcome_without_answer(const struct call *call)
     return judge_end(call->request.is_write, call->doubt || call->done_in_part);
 }
 
-/* Ends a call whose time is over. */
+/* Ends a call whose deadline has passed. */
 static void
 expire_call(struct call *call)
 {
@@ -114,8 +115,8 @@ queue_call(struct call *call)
     list_append(&call->calls->queue, &call->place);
 }
 
-/* Lets the call rest until `at_us`, when it sends another copy. If the call's time is over by then,
- * ends the call now. */
+/* Lets the call rest until `at_us`, when it sends another copy. If `at_us` is not before the call's
+ * deadline, ends the call now. */
 static void
 rest_until(struct call *call, int64_t at_us)
 {
@@ -128,8 +129,8 @@ rest_until(struct call *call, int64_t at_us)
     set_timer(call->calls, at_us);
 }
 
-/* Lets the call rest for `retry_after_ms`, if the node has asked for this time. If it is 0, the
- * call rests for the back-off time. */
+/* Lets the call rest for `retry_after_ms`, the delay that the node has asked for. If that is 0,
+ * uses exponential back-off. */
 static void
 rest_a_while(struct call *call, uint32_t retry_after_ms)
 {
@@ -139,7 +140,7 @@ rest_a_while(struct call *call, uint32_t retry_after_ms)
         uint32_t wait_ms = retry_after_ms < QO_CLIENT_RETRY_AFTER_MS_MAX
                                ? retry_after_ms
                                : QO_CLIENT_RETRY_AFTER_MS_MAX;
-        /* Up to a quarter more, so that not all calls return at once. */
+        /* Adds up to 25% of jitter, so that the calls are not all repeated at the same moment. */
         wait_us = (int64_t)wait_ms * 1000 +
                   (int64_t)(cluster_chance(cluster) % ((uint64_t)wait_ms * 250 + 1));
     } else {
@@ -171,9 +172,9 @@ call_begin(struct calls *calls, struct call *call)
 
 /* -- Answers ----------------------------------------------------------------------------------- */
 
-/* Notes that the effect of the copy is not known. A node may still execute the copy until its
- * timeout has passed, counted from now: the timeout starts when a node reads the copy, which may
- * have happened just now. */
+/* Records that the effect of the last copy is unknown. A node may execute the copy until the copy's
+ * timeout has passed. The timeout starts when a node reads the copy, which may have happened just
+ * now, so it is counted from now. */
 static void
 doubt_copy(struct call *call)
 {
@@ -187,8 +188,8 @@ doubt_copy(struct call *call)
     }
 }
 
-/* Replaces the call's result, unless only the old one has the results of a batch's operations.
- * Frees the result that is not kept. */
+/* Replaces the call's result by the new one. As an exception, the old result stays if it has the
+ * results of a batch's operations and the new one does not. Frees the result that is not kept. */
 static void
 keep_result(struct call *call, struct qo_result *result)
 {
@@ -208,9 +209,9 @@ was_done(const struct call *call, size_t index)
 
 /* Judges the answer to a copy. In a batch that is not atomic, each operation is judged.
  *
- * `state.live` is true if a node could still execute an earlier copy when this copy was sent. It
- * stays true when that is no longer possible, because the cluster may have decided this copy first
- * and the earlier one afterwards. */
+ * `state.live` is true if a node could still execute an earlier copy when this copy was sent. What
+ * counts is the time of sending, not the time of the answer: the cluster may have refused this copy
+ * first and executed the earlier one afterwards, before the answer arrived. */
 static enum verdict
 judge_result(struct call *call, const struct qo_result *result)
 {
@@ -245,7 +246,7 @@ accuses_leader(enum qo_code code)
 }
 
 /* Sends the next copy to the leader that `node` has named. After QO_CLIENT_REDIRECTS_MAX redirects
- * in a row, waits before the next copy, because two nodes may name each other. */
+ * in a row, waits before the next copy, because two nodes may each name the other as the leader. */
 static void
 follow_redirect(struct call *call, const struct node *node)
 {
@@ -261,8 +262,8 @@ follow_redirect(struct call *call, const struct node *node)
     rest_a_while(call, 0);
 }
 
-/* Continues or ends the call after an answer of `node`, which asked to wait for `retry_after_ms`.
- */
+/* Continues or ends the call after an answer from `node`. `retry_after_ms` is the delay that the
+ * node has asked for, or 0. */
 static void
 act_on(enum verdict verdict, struct call *call, const struct node *node, uint32_t retry_after_ms)
 {
@@ -272,7 +273,7 @@ act_on(enum verdict verdict, struct call *call, const struct node *node, uint32_
         break;
     case VERDICT_REFUSED:
     case VERDICT_BROKEN:
-        if (call->result->items_count > 0) { /* An earlier copy was done in part. */
+        if (call->result->items_count > 0) { /* An earlier copy of the batch was partly executed. */
             rest_a_while(call, retry_after_ms);
             break;
         }
@@ -338,8 +339,9 @@ lose_copy(void *context, struct node *node, bool sent, enum qo_code code)
 
 /* -- Sending ----------------------------------------------------------------------------------- */
 
-/* Shortens the time for which a node may wait for orders or events, if the call ends earlier.
- * Otherwise the node could give an order to a caller that has gone. */
+/* Shortens `wait_ms`, the time for which a node may wait for orders or events, if the call's
+ * deadline comes first. Otherwise the node could assign an order to a caller that has already given
+ * up. */
 static void
 shorten_wait(struct prepared *request, int64_t left_us)
 {
@@ -398,7 +400,8 @@ abandon_copy(struct call *call)
     }
     call->copies += node_abandon(call->node, call->msgid);
     call->node = NULL;
-    doubt_copy(call); /* Even if it was not sent completely: the rest may still be sent. */
+    /* Even a partly sent copy is in doubt, because its remaining bytes may still be sent. */
+    doubt_copy(call);
 }
 
 void

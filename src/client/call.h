@@ -1,9 +1,10 @@
 /*
- * call: the life of one call, from the inbox to its result.
+ * call: the life cycle of one call of the program, from the inbox (inbox.h) to its result.
  *
- * A call waits in the queue until the right node can accept its request, and sends a copy of the
- * request. The answer is judged (judge.h): either the call ends, or it rests for a while and sends
- * another copy. Thread: I/O, except as noted.
+ * A call waits in the queue until a suitable node can accept its request. Then it sends the
+ * request; each transmission is called a *copy*. The rules in judge.h decide what the answer means:
+ * either the call ends, or it *rests* (backs off) for a while and then sends another copy. Thread:
+ * the client's I/O thread, except as noted.
  */
 #ifndef CLIENT_CALL_H
 #define CLIENT_CALL_H
@@ -15,7 +16,7 @@
 #include "quorder.h"
 #include "requests/request.h"
 
-/* All calls of a client that the I/O thread has taken. */
+/* All calls of a client that the I/O thread has taken from the inbox. */
 struct calls {
     struct cluster *cluster;
     struct inbox *inbox;
@@ -37,25 +38,25 @@ struct call {
 
     /* The progress of the call, over all copies. */
     int64_t not_before_us;    /* When a resting call is sent again. */
-    uint32_t attempts;        /* The exponent of the back-off. */
-    uint32_t redirects;       /* Answers in a row that named another node as the leader. */
+    uint32_t attempts;        /* Failed attempts so far: the exponent of the back-off. */
+    uint32_t redirects;       /* Consecutive answers that named another node as the leader. */
     uint32_t copies;          /* Copies that were sent completely. */
-    bool doubt;               /* See judge.h. */
-    bool done_in_part;        /* An operation of a batch has its receipt. */
-    int64_t live_until_us;    /* From then on, no copy is live (judge.h). */
-    struct qo_result *result; /* The last answer or failure; NULL: none yet. */
+    bool doubt;               /* The effect of some copy is unknown (judge.h). */
+    bool done_in_part;        /* At least one operation of a batch has succeeded. */
+    int64_t live_until_us;    /* Until this time, a node may still execute an earlier copy. */
+    struct qo_result *result; /* The last answer or failure, or NULL if there is none yet. */
 
-    /* Of the copy that is in flight. */
-    struct node *node; /* NULL: no copy is in flight. */
+    /* These fields describe the copy that is in flight. */
+    struct node *node; /* NULL if no copy is in flight. */
     uint32_t msgid;
     uint32_t copy_timeout_ms;
-    bool sent_live; /* An earlier copy was still live when this one was sent. */
+    bool sent_live; /* When this copy was sent, a node could still execute an earlier one. */
 };
 
 void calls_init(struct calls *calls, struct cluster *cluster, struct inbox *inbox);
 
-/* Makes a call from a request, which is copied. If the request is invalid, the call has its
- * `result` already. Thread: any. */
+/* Makes a call from a request, which is copied. If the request is invalid, `result` is already set
+ * to the error. Thread: any. */
 struct call *call_new(const struct qo_request *request, const struct request_defaults *defaults);
 /* Frees a call that was never added to the inbox. Thread: any. */
 void call_free(struct call *call);
@@ -64,7 +65,7 @@ void call_free(struct call *call);
 void call_begin(struct calls *calls, struct call *call);
 /* Sends the calls in the queue whose node can accept them. */
 void call_dispatch(struct calls *calls);
-/* Ends calls whose time is over, and queues those that have rested. */
+/* Ends the calls whose deadline has passed, and queues those that have finished resting. */
 void call_timers(struct calls *calls);
 /* Ends all calls, because the client is being closed. */
 void call_end_all(struct calls *calls);

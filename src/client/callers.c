@@ -1,5 +1,5 @@
-/* Functions of quorder.h with which the program starts calls and feeds. Thread: callers, except as
- * marked. */
+/* Functions of quorder.h with which the program starts calls and feeds. Thread: the program's
+ * threads, except for functions marked "I/O", which run on the client's I/O thread. */
 #include <pthread.h>
 
 #include "client.h"
@@ -32,7 +32,7 @@ qo_call_async(struct qo_client *client, const struct qo_request *request, qo_res
 struct waiter {
     struct inbox *inbox;
     pthread_cond_t answered;
-    struct qo_result *result; /* Guarded by the inbox's lock; NULL: none yet. */
+    struct qo_result *result; /* Guarded by the inbox's lock. NULL until the call ends. */
 };
 
 /* Thread: I/O. */
@@ -44,7 +44,7 @@ wake_waiter(struct qo_result *result, void *context)
     inbox_lock(inbox);
     waiter->result = result;
     (void)pthread_cond_signal(&waiter->answered);
-    inbox_unlock(inbox); /* `waiter` may be gone by now. */
+    inbox_unlock(inbox); /* From here on, `waiter` may no longer exist. */
 }
 
 /* Returns the result of a call that the client did not accept, and frees the call. */
@@ -79,7 +79,7 @@ qo_call(struct qo_client *client, const struct qo_request *request)
     while (code == QO_CODE_OK && waiter.result == NULL) {
         (void)pthread_cond_wait(&waiter.answered, &inbox->lock);
     }
-    inbox_leave(inbox); /* The client may be gone by now. */
+    inbox_leave(inbox); /* From here on, the client may have been freed. */
     (void)pthread_cond_destroy(&waiter.answered);
     if (code != QO_CODE_OK) {
         return fail_call(call, code,
@@ -140,7 +140,8 @@ qo_feed_close(struct qo_feed *feed)
     feed->closing = true;
     inbox_wake(inbox);
     while (!closed) {
-        (void)pthread_cond_wait(&inbox->changed, &inbox->lock); /* `feed` may be gone by now. */
+        /* `feed` may have been freed by now. */
+        (void)pthread_cond_wait(&inbox->changed, &inbox->lock);
     }
     inbox_unlock(inbox);
 }

@@ -1,4 +1,5 @@
-/* See client.h and quorder.h. Thread: callers and I/O, as marked. */
+/* See client.h and quorder.h. Thread: the first section runs on the client's I/O thread, and the
+ * rest on the program's threads. */
 #include "client.h"
 
 #include <errno.h>
@@ -150,7 +151,7 @@ add_endpoints(struct cluster *cluster, const char *list)
 }
 
 /* Adds the endpoints in QUORDER_ENDPOINTS, or the default. Like quorderctl, accepts any commas and
- * blanks between the addresses, because the value may come from a file of settings. */
+ * blanks between the addresses, because the value may come from a settings file. */
 static bool
 add_default_endpoints(struct cluster *cluster)
 {
@@ -170,7 +171,8 @@ add_default_endpoints(struct cluster *cluster)
     return true;
 }
 
-/* Starts the I/O thread with all signals blocked, since they belong to the program. */
+/* Starts the I/O thread with all signals blocked, so that signals are delivered to the program's
+ * own threads. */
 static bool
 start_thread(struct qo_client *client)
 {

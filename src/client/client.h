@@ -1,34 +1,35 @@
 /*
- * client: one client: its options, its I/O thread, and the parts that this thread runs.
+ * client: the state of one client, with its options, its I/O thread, and the parts that this thread
+ * runs.
  *
  * The files call each other in one direction only, from the top down:
  *
  *   client.c    opens and closes clients; the loop of the I/O thread
  *   callers.c   functions with which the program's threads start calls and feeds
  *   call, feed  one call; one feed
- *   nodes/      connections, who leads, where requests go
+ *   nodes/      connections, leader discovery, and the choice of a node
  *   results/    answers as structs of the API
  *   requests/   requests of the API, ready to be sent
  *   judge, late, inbox, address, list: used by the files above
  *
- * The path of a call. It may send several copies of its request, one at a time:
+ * A call may send several copies of its request, one at a time. This is its path:
  *
  *   call.c             call_new() on the caller's thread copies, encodes and measures the
  *                      request.
  *   callers.c, inbox.c count the call against `calls_max` and `bytes_max`, and leave it for the
  *                      I/O thread.
- *   call.c             call_dispatch() keeps it in a queue until cluster_choose() finds a node
- *                      that is ready and has room, then sends a copy.
- *   nodes/node.c       receives the answers, in any order, and finds the call of each.
- *   results/result.c   turns the answer into a result, which judge.c judges: the call ends, or
- *                      waits and sends another copy.
+ *   call.c             call_dispatch() keeps the call in a queue until cluster_choose() finds a
+ *                      node that is ready and has room, then sends a copy.
+ *   nodes/node.c       receives the answers, in any order, and matches each to its call.
+ *   results/result.c   turns the answer into a result, and judge.c decides whether the call ends,
+ *                      or waits and sends another copy.
  *   late.c             remembers the request id of a call that ended with an unknown outcome, as
  *                      long as a node may still execute a copy.
  *
- * Structs of the API: callers allocate struct qo_request and have arrays of struct qo_order, so
- * these can never get new members. Structs that callers only point to, such as struct qo_receipt,
- * can grow at their end, and so can struct qo_options, because qo_client_open() passes its size.
- * Newer methods, parameters and keys are used by name (requests/named.c, results/body.c).
+ * Binary compatibility: callers allocate struct qo_request and index arrays of struct qo_order, so
+ * these structs can never get new fields. Structs that callers only point to, such as struct
+ * qo_receipt, can grow at their end, and so can struct qo_options, because qo_client_open() passes
+ * its size. Newer methods, parameters and keys are used by name (requests/named.c, results/body.c).
  */
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H
@@ -56,8 +57,9 @@ struct qo_client {
     struct feeds feeds;
 };
 
-/* Returns whether this process is a child of the one that opened the client. A child has neither
- * the I/O thread nor the thread that may have locked the inbox, so it must not use the client. */
+/* Returns whether this process is a child of the one that opened the client. A child must not use
+ * the client: fork() does not copy the I/O thread, and the inbox may be locked by a thread that
+ * does not exist in the child. */
 static inline bool
 client_is_forked(const struct qo_client *client)
 {

@@ -15,14 +15,14 @@
 
 struct worker {
     struct qo_client *client;
-    const char *name; /* Of the consumer. */
+    const char *name; /* The name of the consumer. */
     qo_event_fn handler;
     void *context;
 
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     /* Guarded by the mutex. */
-    char lease[QO_REQUEST_ID_MAX + 1]; /* To be renewed; "": none. */
+    char lease[QO_REQUEST_ID_MAX + 1]; /* The lease to renew, or "" if there is none. */
     uint32_t lease_ms;
     bool ending;
 };
@@ -46,7 +46,8 @@ wait_until(struct worker *worker, int64_t until_us)
 
 /* -- Renewing leases --------------------------------------------------------------------------- */
 
-/* Returns `lease_ms` of the only consumer in a list. */
+/* Returns `lease_ms` from an answer to consumer.list that has exactly one consumer, or 0 if the
+ * answer is invalid. */
 static uint32_t
 lease_ms_of(const struct qo_value *consumers)
 {
@@ -175,7 +176,8 @@ take_events(struct worker *worker, int64_t end_us, enum qo_code *code_out)
             *code_out = code;
             return NULL;
         }
-        /* After a failure, the request keeps its id, so that its repeat gets the same lease. */
+        /* A new request id is needed only after a success. After a failure, the repeat uses the
+         * same id, so that it gets the same lease if the failed request did create one. */
         if (outcome == QO_OUTCOME_OK) {
             params_make_id(request_id);
         }
@@ -202,7 +204,8 @@ has_failed(const struct qo_event *const *failed, size_t count, const char *id)
 
 /* Calls the handler for each event and appends the failed events to `failed`. After a failed event,
  * skips the later events of its order, because they are delivered again after the failed one.
- * Returns the number of events that were handled or skipped; the others can be leased again. */
+ * Returns the number of events that were handled or skipped; the remaining events can be leased
+ * again. */
 static size_t
 handle_events(const struct worker *worker, const struct qo_event *events, size_t count,
               const struct qo_event **failed, size_t *failed_count)
@@ -331,7 +334,7 @@ qo_consume(struct qo_client *client, const char *name, qo_event_fn handler, void
     (void)pthread_cond_init(&worker.changed, &monotonic);
     (void)pthread_condattr_destroy(&monotonic);
     (void)pthread_mutex_init(&worker.mutex, NULL);
-    /* qo_client_close() waits until this thread has left. */
+    /* Makes qo_client_close() wait until this thread has called inbox_leave(). */
     inbox_enter(&client->inbox);
     inbox_unlock(&client->inbox);
     enum qo_code code = run_worker(&worker, wait_ms);

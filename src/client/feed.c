@@ -162,7 +162,7 @@ send_request(struct qo_feed *feed, struct wire_request *request, const struct se
                     feed->feeds->cluster->now_us + wait_ms * 1000);
 }
 
-/* Whatever the answer is, the node sends no more events. */
+/* Handles the answer to feed.unsubscribe. Whatever the answer is, the node sends no more events. */
 static const char *
 receive_unsubscribed(void *context, struct node *node, const struct wire_answer *answer)
 {
@@ -232,14 +232,16 @@ receive_subscribed(void *context, struct node *node, const struct wire_answer *a
     feed->wants_leader = false;
     if (feed->next_seq == 0) {
         feed->next_seq = page.next_seq;
-        call_back(feed, NULL, 0, NULL); /* From now on the user can resume at this position. */
+        /* Reports the start position, so that the user can store it. */
+        call_back(feed, NULL, 0, NULL);
     }
     return NULL;
 }
 
 /* -- Events ------------------------------------------------------------------------------------ */
 
-/* Gives the node new credit once half of it is used. */
+/* Renews the node's credit, the number of events that it may send, once half of the credit is
+ * used. */
 static void
 renew_credit(struct qo_feed *feed, uint32_t used)
 {
@@ -257,7 +259,7 @@ renew_credit(struct qo_feed *feed, uint32_t used)
     feed->credit_left = feed->credit;
 }
 
-/* Returns false unless the seqs of the events ascend, from `expected` or a higher one on. Sets
+/* Returns false unless the seqs of the events ascend and the first is at least `expected`. Sets
  * `next_out` to the seq after the last event. */
 static bool
 are_in_order(const struct qo_event *events, uint32_t count, uint64_t expected, uint64_t *next_out)
@@ -284,7 +286,8 @@ receive_events(struct subscription *subscription, struct wire_page *page)
     }
     QO_ASSERT(feed->state == FEED_FOLLOWING);
     if (page->error.data != NULL) {
-        lose_subscription(subscription); /* The next feed.subscribe gets the same error. */
+        /* The next feed.subscribe gets the same error, and receive_refusal() handles it. */
+        lose_subscription(subscription);
         return NULL;
     }
     arena_reset(&feed->batch);
@@ -318,7 +321,8 @@ subscribe(struct qo_feed *feed, struct node *node)
     static const struct sender sender = {.answered = receive_subscribed};
     QO_PRE(feed->state == FEED_WAITING && feed->node == NULL);
     if (feed->epoch == 0) {
-        /* If the cluster is restored, its nodes reject subscriptions with this epoch. */
+        /* Remembers the epoch, so that a restore is noticed: a restored cluster has a new epoch,
+         * and rejects subscriptions with the old one. */
         feed->epoch = node->cluster->epoch;
     }
     feed->request.has_from_seq = feed->next_seq != 0;
@@ -336,7 +340,8 @@ subscribe(struct qo_feed *feed, struct node *node)
 
 /* -- Closing ----------------------------------------------------------------------------------- */
 
-/* Closes a feed for its user at once, and frees it once all its requests are answered. */
+/* Lets qo_feed_close() return at once, but frees the feed only when all its requests have been
+ * answered. */
 static void
 leave_feed(struct qo_feed *feed)
 {
@@ -394,7 +399,7 @@ check_feed(struct qo_feed *feed)
         node_lose(feed->node, "the feed has stopped responding", QO_CODE_UNREACHABLE);
     } else if (feed->state == FEED_FOLLOWING && feed->node_address[0] == '\0' &&
                cluster_is_cut_off(feed->node)) {
-        cluster_suspect(feed->node); /* It responds, but receives no events. */
+        cluster_suspect(feed->node); /* The node responds, but receives no new events. */
         node_lose(feed->node, "the node is cut off from the other members", QO_CODE_UNREACHABLE);
     }
 }

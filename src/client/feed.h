@@ -1,6 +1,7 @@
 /*
- * feed: follows the events of the cluster. If a subscription is lost, another one continues after
- * the last event, possibly on another node.
+ * feed: follows the events of the cluster. A feed receives events through a subscription on one
+ * node. If the subscription is lost, a new one continues after the last event, possibly on another
+ * node.
  *
  * Thread: I/O, except as noted.
  */
@@ -15,7 +16,7 @@
 #include "quorder.h"
 #include "wire/request.h"
 
-/* All feeds of a client that have left the inbox. */
+/* All feeds of a client that the I/O thread has taken from the inbox (inbox.h). */
 struct feeds {
     struct cluster *cluster;
     struct inbox *inbox;
@@ -26,8 +27,11 @@ enum feed_state {
     FEED_WAITING,     /* Waits for a node, at least until `not_before_us`. */
     FEED_SUBSCRIBING, /* feed.subscribe is in flight. */
     FEED_FOLLOWING,
-    FEED_LEAVING, /* Closed by the user; feed.unsubscribe is in flight or due. Drops events. */
-    FEED_ENDED,   /* Its callback has received the reason; waits until the user closes it. */
+    /* The user has closed the feed. feed.unsubscribe is in flight or due, and events are
+     * dropped. */
+    FEED_LEAVING,
+    /* The callback has received the reason for the end. The feed waits for the user to close it. */
+    FEED_ENDED,
 };
 
 struct qo_feed {
@@ -37,27 +41,28 @@ struct qo_feed {
     enum feed_state state;
     struct arena arena;                    /* Owns the filter. */
     struct wire_request request;           /* feed.subscribe; `from_seq` and `epoch` change. */
-    char node_address[QO_ADDRESS_MAX + 1]; /* "": any node. */
+    char node_address[QO_ADDRESS_MAX + 1]; /* The only node to read from, or "" for any node. */
     qo_feed_fn callback;
     void *context;
-    /* The number of events that a node may send ahead, and how much of it is left. */
+    /* The number of events that a node may send ahead, and the unused part of this credit. */
     uint32_t credit, credit_left;
-    uint64_t next_seq; /* 0: unknown until the first answer (QO_SEQ_NEXT). */
+    uint64_t next_seq; /* With QO_SEQ_NEXT, this is 0 until the first answer. */
     uint64_t high_seq; /* The newest event that a node has reported. */
     uint64_t epoch;
-    struct node *node; /* NULL: none. */
+    struct node *node; /* NULL if the feed has no subscription. */
     struct subscription subscription;
     int64_t not_before_us; /* The earliest time of the next subscription. */
     int64_t heard_us;      /* When the node last sent something for this feed. */
-    /* The next subscription must be on the leader, for one of two reasons. Either a node has
-     * rejected the subscription; this node may be cut off and never receive the new events. Or the
-     * feed starts with the next event, and a follower that lags could return an older one. */
+    /* The next subscription should be on the leader. There are two reasons for this. First, a node
+     * that has rejected the subscription may be cut off from the cluster, and then never receives
+     * new events. Second, if the feed starts at QO_SEQ_NEXT, a lagging follower could start it at
+     * an older event. */
     bool wants_leader;
     uint32_t attempts;    /* The exponent of the back-off. */
     struct arena batch;   /* Owns the events that the callback receives. */
     _Atomic bool closing; /* qo_feed_close() was called. */
-    /* A variable of the thread inside qo_feed_close(), which waits until inbox_set_done() sets it.
-     * NULL: no thread waits. */
+    /* Points to a variable of the thread inside qo_feed_close(), which waits until inbox_set_done()
+     * sets this variable. NULL if no thread waits. */
     bool *closed_out;
 };
 

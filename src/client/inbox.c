@@ -71,7 +71,7 @@ inbox_wake(struct inbox *inbox)
 
 /* -- Callers ----------------------------------------------------------------------------------- */
 
-/* A single call may be larger than `bytes_max`. */
+/* An empty inbox accepts any call, even one that is larger than `bytes_max`. */
 static bool
 has_room(const struct inbox *inbox, size_t bytes)
 {

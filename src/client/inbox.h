@@ -2,8 +2,8 @@
  * inbox: passes calls and feeds from the program's threads to the client's I/O thread.
  *
  * Callers add calls and feeds. The I/O thread takes all of them once per iteration of its loop; a
- * pipe ends its poll() when something was added. The inbox also counts calls and feeds until they
- * have ended, and so enforces the client's limits.
+ * pipe wakes it from poll() when something was added. The inbox also counts calls and feeds until
+ * they have ended, and so enforces the client's limits.
  *
  * Thread: any, except as noted. One mutex guards everything below `lock`. It is held for a few
  * instructions, never during a callback or a system call that blocks. A thread that needs both this
@@ -28,7 +28,7 @@ struct inbox {
     pthread_mutex_t lock;
     pthread_cond_t changed;   /* There is room again, a feed was closed, or a caller has left. */
     bool woken;               /* A byte is in the pipe. */
-    bool closing;             /* Accepts no more calls. */
+    bool closing;             /* The inbox accepts no more calls. */
     struct link calls, feeds; /* Added, but not yet taken by the I/O thread. */
     uint32_t calls_count;     /* Calls that have not ended. */
     size_t bytes_count;       /* Their encoded size. */
@@ -43,24 +43,24 @@ bool inbox_open(struct inbox *inbox, uint32_t calls_max, size_t bytes_max);
 void inbox_free(struct inbox *inbox);
 void inbox_lock(struct inbox *inbox);
 void inbox_unlock(struct inbox *inbox);
-/* Ends the I/O thread's poll(). The caller holds the lock. */
+/* Wakes the I/O thread from poll(). The caller holds the lock. */
 void inbox_wake(struct inbox *inbox);
 
 /* -- Callers ----------------------------------------------------------------------------------- */
 
-/* Adds a call of `bytes` encoded bytes. If the result is not QO_CODE_OK, but
- * QO_CODE_LOCAL_OVERLOADED or QO_CODE_CLOSED, the caller still owns the call. The caller holds the
- * lock. */
+/* Adds a call whose encoded size is `bytes`. Returns QO_CODE_OK, QO_CODE_LOCAL_OVERLOADED or
+ * QO_CODE_CLOSED. After an error, the caller still owns the call. The caller holds the lock. */
 enum qo_code inbox_add_call(struct inbox *inbox, struct link *call, size_t bytes);
 /* Like inbox_add_call(), but waits for room until `until_us` (monotonic). */
 enum qo_code inbox_add_call_when_room(struct inbox *inbox, struct link *call, size_t bytes,
                                       int64_t until_us);
 /* Returns false if the client has the maximum number of feeds. */
 bool inbox_add_feed(struct inbox *inbox, struct link *feed);
-/* Locks the inbox for a thread that will wait in it. Until this thread calls inbox_leave(), the
- * inbox is not freed. */
+/* Locks the inbox, and registers the thread as a caller that may wait. The inbox is not freed until
+ * this thread calls inbox_leave(). */
 void inbox_enter(struct inbox *inbox);
-/* Ends inbox_enter() and unlocks the inbox, which may be freed at any moment from then on. */
+/* Undoes inbox_enter() and unlocks the inbox. From then on, the inbox may be freed at any
+ * moment. */
 void inbox_leave(struct inbox *inbox);
 /* Rejects calls from now on and makes inbox_take() return false. */
 void inbox_close(struct inbox *inbox);
@@ -73,11 +73,12 @@ void inbox_wait_for_callers(struct inbox *inbox);
 
 /* Moves all new calls and feeds to the two lists. Returns false if the client is closing. */
 bool inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds);
-/* Makes room for another call: one of `bytes` has ended. */
+/* Records that a call of `bytes` encoded bytes has ended, which makes room for another call. */
 void inbox_end_call(struct inbox *inbox, size_t bytes);
 /* Makes room for another feed. */
 void inbox_end_feed(struct inbox *inbox);
-/* Sets `**done_inout` for the thread that waits for it, if there is one, and clears the pointer. */
+/* Unless `*done_inout` is NULL, sets the flag that it points to, wakes the thread that waits for
+ * this flag, and clears the pointer. */
 void inbox_set_done(struct inbox *inbox, bool **done_inout);
 
 #endif

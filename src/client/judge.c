@@ -8,7 +8,7 @@
 enum verdict
 judge_answer(struct answer_facts facts, struct call_facts call)
 {
-    QO_PRE(facts.code < QO_CODE_UNREACHABLE); /* Higher codes are not from nodes. */
+    QO_PRE(facts.code < QO_CODE_UNREACHABLE); /* Higher codes come only from the library. */
 #if defined(QO_MUTANT_BELIEVE_REFUSALS)
     call.live = false;
 #endif

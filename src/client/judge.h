@@ -1,12 +1,12 @@
 /*
  * judge: decides how a call continues after an answer, or without one. These are the rules of
- * "exactly once", as pure functions, so that a table can test them.
+ * "exactly once", as pure functions, so that table-driven tests can check them.
  *
  * Terms
- *   copy    one request on one connection
+ *   copy    one transmission of a call's request on one connection
  *   lost    describes a copy whose connection ended before the answer, although the socket had
- *           accepted its last byte. Without that byte the copy was no request, because a node
- *           executes complete messages only
+ *           accepted its last byte. A copy whose last byte was not sent cannot have an effect,
+ *           because a node executes only complete messages
  *   doubt   the effect of some copy is not known: the copy was lost, or the call stopped waiting
  *           for its answer, or the node answered that it does not know the effect
  *   live    describes a copy in doubt that a node may still execute
@@ -17,8 +17,8 @@
  * returned its receipt.
  *
  * The cluster cannot recognise a repeat of a write without a request id, such as resource.put.
- * After a copy in doubt, a refusal of such a write proves nothing: the effect of that copy may be
- * its cause.
+ * If an earlier copy of such a write is in doubt, a refusal proves nothing: the earlier copy may
+ * have had its effect, and this effect may be the reason for the refusal.
  *
  * Thread: any.
  */
@@ -43,8 +43,8 @@ enum verdict {
 /* The contents of an answer, as far as the rules need them. */
 struct answer_facts {
     enum qo_code code;
-    bool unknown_effect; /* The error's key `applied` is nil. */
-    bool names_leader;   /* not_leader with an address. */
+    bool unknown_effect; /* The node does not know the effect: the error's key `applied` is nil. */
+    bool names_leader;   /* The error is not_leader, and contains the leader's address. */
 };
 
 /* The state of a call when an answer arrives. */
@@ -61,8 +61,8 @@ enum verdict judge_answer(struct answer_facts facts, struct call_facts call);
 /* Returns whether the copy that was answered is in doubt, and therefore live. */
 bool judge_doubtful(struct answer_facts facts);
 
-/* Combines the verdicts on two operations of a batch: the one that requires more work wins. Each
- * operation has a request id, so none is VERDICT_UNKNOWN. */
+/* Combines the verdicts on two operations of a batch, and returns the one that requires more work.
+ * Neither can be VERDICT_UNKNOWN, because each operation has a request id. */
 enum verdict judge_worse(enum verdict a, enum verdict b);
 
 /* Returns when a copy that is in doubt since `since_us` ceases to be live. `timeout_ms` is the
@@ -70,14 +70,16 @@ enum verdict judge_worse(enum verdict a, enum verdict b);
 int64_t judge_live_until(int64_t since_us, uint32_t timeout_ms);
 
 /* Returns the timeout for one copy: `timeout_ms`, but at most 7/8 of `left_us`, the time until the
- * call ends, so that the node can still report "no effect" before that. At least 1 ms. */
+ * call's deadline. The margin lets a node report "no effect" before the call ends. The result is at
+ * least 1 ms. */
 uint32_t judge_copy_timeout_ms(uint32_t timeout_ms, int64_t left_us);
 
 /* Returns the outcome of a call that ends without a final answer. */
 enum qo_outcome judge_end(bool is_write, bool doubt);
 
-/* Returns how long to wait after `attempts` failed attempts, in microseconds. The time doubles from
- * `min_ms` to `max_ms`; half of it is random (`chance` is any random number). */
+/* Returns how long to wait after `attempts` failed attempts, in microseconds. The time starts at
+ * `min_ms` and doubles with each attempt, up to `max_ms`. Jitter then shortens it by up to half;
+ * `chance` is any random number. */
 int64_t judge_backoff_us(uint32_t attempts, uint32_t min_ms, uint32_t max_ms, uint64_t chance);
 
 #endif

@@ -14,15 +14,16 @@
 #include "requests/prepared.h"
 
 struct late_copy {
-    uint64_t id_hash; /* Of the request id. */
+    uint64_t id_hash; /* The hash of the request id. */
     int64_t until_us; /* From then on no copy is live. */
 };
 
 struct late_copies {
-    struct late_copy copies[QO_CLIENT_LATE_MAX]; /* A ring. */
+    struct late_copy copies[QO_CLIENT_LATE_MAX]; /* A ring buffer. */
     uint32_t next;
-    int64_t until_us; /* The latest `until_us` of all. */
-    /* The latest `until_us` of overwritten copies, whose ids are lost. */
+    int64_t until_us; /* The latest `until_us` of all copies. */
+    /* The latest `until_us` of the copies that were overwritten in the ring. Their ids are lost, so
+     * until this time any request is treated as a possible repeat. */
     int64_t overwritten_until_us;
 };
 

@@ -1,5 +1,5 @@
 /*
- * list: doubly linked lists whose links are members of their items. Nothing is allocated.
+ * list: intrusive doubly linked lists: the links are fields of the items, so nothing is allocated.
  *
  * A zeroed link is in no list. The head of a list is a link as well. Thread: one at a time.
  */
@@ -12,7 +12,7 @@
 #include "common/assert.h"
 
 struct link {
-    struct link *before, *after; /* NULL: in no list. */
+    struct link *before, *after; /* NULL if the link is in no list. */
 };
 
 /* The item of `type` whose member `member` is `link`. */

@@ -1,30 +1,34 @@
-# Tests that every client must pass. scenarios.md explains the questions and answers.
+# Tests that every client must pass. A *question* is an instruction to the client under test, and the *answer*
+# is the client's report of the result; scenarios.md describes both.
 #
-# A scenario has a name, a client with the times `copy_ms` (5,000) and `call_ms` (30,000), and `steps`, which
-# are executed one after the other. All share one cluster, whose nodes are reached through a network that can
-# delay messages. `$` in a string is the number of the run, so that a scenario can be repeated. The value
-# `$seq` is the last `seq` in any answer. The steps:
+# A scenario has a name and `steps`, which are executed one after the other. It can set the client's timeouts:
+# `copy_ms` (default 5,000) for one copy, or transmission, of a request, and `call_ms` (default 30,000) for a
+# whole call. All scenarios share one cluster, whose nodes are reached through a network that can delay
+# messages. `$` in a string is the number of the run, so that a scenario can be repeated. The value `$seq` is
+# the last `seq` in any answer. The steps:
 #
 #   ask: {do: …}      sends a question to the client and waits for the answer
 #   start: {do: …}    with `as: NAME`: sends a question to the client without waiting
 #   end: NAME         waits for the answer to that question
 #   other: {do: …}    sends a question as another client, which bypasses the delayed network
-#   gives: {…}        next to `ask`, `end` and `other`: the expected answer. Maps may have more keys, but
-#                     lists no more elements. By default the outcome must be `ok`
+#   gives: {…}        next to `ask`, `end` and `other`: the expected answer. The actual answer may have extra
+#                     keys in maps, but no extra elements in lists. By default the outcome must be `ok`
 #   network: hold     delays everything that the client sends on its present connections. New connections
 #                     are not affected
-#   network: lose     ends these connections for the client. Their delayed messages remain
+#   network: lose     closes the client's side of these connections. Their delayed messages can still be
+#                     delivered
 #   network: deliver  delivers the delayed messages, and waits until the nodes have received them
 #   held: TEXT        waits until a delayed message contains this string
 #   told: TEXT        waits until a node has sent an answer with this string since the client's last
 #                     question
-#   leader: kill      kills the leader; `halt` halts its process, `cut` cuts it off from all others, `part`
-#                     only from the other nodes. Waits for a new leader
+#   leader: kill      kills the leader, and waits for a new one. In place of `kill`, `halt` suspends its
+#                     process, `cut` disconnects it from nodes and clients, and `part` disconnects it only
+#                     from the other nodes
 #   leader: mend      restarts and reconnects all nodes
-#   load: begin, end  between these steps the client moves 20 orders, each with one command at a time, and
-#                     follows the feed. Each command must succeed once, with the right version. Each event
-#                     must arrive once, in order. `end` compares both with the histories of the orders. A
-#                     `leader` step waits for 100 commands before and after it
+#   load: begin, end  between these steps the client sends events to 20 orders, each with one command at a
+#                     time, and follows the feed. Each command must succeed once, with the right version. Each
+#                     event must arrive once, in order. `end` compares the commands and the feed with the
+#                     histories of the orders. A `leader` step waits for 100 commands before and after it
 
 machines:
   - |
@@ -121,8 +125,8 @@ scenarios:
       - end: back
         gives: {outcome: ok, to: A, version: 3, replayed: true}
 
-  # The same, but the first call has ended before the second copy is sent. A second call with the same
-  # request id is a repeat of the first.
+  # Like the previous scenario, but the first call has ended before the second copy is sent. A second call
+  # with the same request id is a repeat of the first.
   - name: late copy of an earlier call is accepted after a refusal
     steps:
       - other: {do: create, id: again-$, machine: switch}
@@ -139,7 +143,7 @@ scenarios:
       - end: back
         gives: {outcome: ok, to: A, version: 3, replayed: true}
 
-  # The lost copy never arrives. The refusal is final when the time of that copy is over.
+  # The lost copy never arrives. The refusal is final when that copy's timeout has passed.
   - name: refusal after a lost copy is final in the end
     copy_ms: 1000
     steps:

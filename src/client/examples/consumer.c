@@ -27,8 +27,7 @@ static const char tables[] =
 static sqlite3 *db;
 static sqlite3_stmt *add_step, *set_position;
 
-/* Ends the program after an error of the database. The feed repeats events that were not committed.
- */
+/* Exits after a database error. After a restart, the feed repeats the uncommitted events. */
 static void
 check(int result)
 {
@@ -70,7 +69,8 @@ take_events(const struct qo_feed_batch *batch, void *context)
     check(sqlite3_exec(db, "COMMIT", NULL, NULL, NULL));
 }
 
-/* Returns the position of the last run, or the beginning of the feed. */
+/* Returns the position that the previous run of the program stored, or the beginning of the
+ * feed. */
 static struct qo_feed_options
 position(void)
 {

@@ -1,6 +1,6 @@
 /*
- * Prints the events of a cluster from a position on, without a gap or a repeat, even if nodes stop
- * and start.
+ * Prints the events of a cluster from a given position onwards, without a gap or a repeat, even if
+ * nodes stop and start.
  *
  *     follow_feed 127.0.0.1:7401,127.0.0.1:7402 [FROM_SEQ [COUNT]]
  *
@@ -22,7 +22,7 @@ struct follower {
 };
 
 /* Runs on the client's thread. A program that stores results should store `next_seq` and `epoch`
- * with them, in one transaction, and continue there after a restart. */
+ * with them, in one transaction, and continue from that position after a restart. */
 static void
 print_events(const struct qo_feed_batch *batch, void *context)
 {

@@ -1,6 +1,6 @@
 /*
- * Creates an order and moves it, exactly once each, even if a leader fails, an answer is lost, or
- * the program is started twice with the same arguments.
+ * Creates an order and sends it one event. Each step happens exactly once, even if a leader fails,
+ * an answer is lost, or the program is started twice with the same arguments.
  *
  *     quorderctl machine put cluster/machines/marketplace.yaml
  *     move_order 127.0.0.1:7401,127.0.0.1:7402 marketplace order-17 cancel customer_id=c-7
@@ -80,9 +80,10 @@ main(int argc, char **argv)
         return 2;
     }
 
-    /* A request id identifies an intent, not an attempt, and belongs to its order. A second run
-     * uses the same ids and changes nothing. Without a request id, the library creates one for each
-     * call and uses it for all attempts. */
+    /* A request id identifies an intended change, not one attempt to make it, and needs to be
+     * unique only within its order. A second run of this program uses the same ids, so it changes
+     * nothing. Without a request id, the library creates one for each call and uses it for all
+     * attempts. */
     char request_id[64];
     snprintf(request_id, sizeof request_id, "example-%.50s", argv[4]);
     struct qo_result *result = qo_call(client, &(struct qo_request){.method = QO_METHOD_CREATE,

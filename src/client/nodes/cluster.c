@@ -16,7 +16,8 @@ cluster_init(struct cluster *cluster, struct inbox *inbox)
     for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
         cluster->nodes[i] = (struct node){.cluster = cluster, .fd = -1};
     }
-    /* Two clients that start together must not retry together. */
+    /* The seed differs between clients, so that clients that start together do not retry
+     * together. */
     cluster->chance =
         (uint64_t)clock_monotonic_us() ^ ((uint64_t)getpid() << 32) ^ (uint64_t)(uintptr_t)cluster;
     cluster->first_node = (uint32_t)(cluster_chance(cluster) % QO_CLIENT_NODES_MAX);
@@ -33,9 +34,9 @@ cluster_chance(struct cluster *cluster)
 
 /* -- Addresses --------------------------------------------------------------------------------- */
 
-/* Returns a free element of `nodes`. If there is none, returns an element whose address the client
- * has learned from a node and does not use now. Of these, returns the one with the most failures,
- * because one without failures may not have been tried yet. */
+/* Returns a free element of `nodes`. If there is none, returns an element that can be reused: one
+ * that is not a configured endpoint, not the leader, and not connected. Of these, it picks the one
+ * with the most failures, because an address without failures may not have been tried yet. */
 static struct node *
 find_place(struct cluster *cluster)
 {
@@ -91,7 +92,7 @@ cluster_choose(struct cluster *cluster, const char *address, bool wants_leader)
             return leader;
         }
         if (leader->failures == 0) {
-            return NULL; /* Its connection is being made. */
+            return NULL; /* The client is still connecting to the leader. */
         }
     }
     struct node *suspect = NULL;
@@ -150,7 +151,8 @@ cluster_log_recovery(struct node *node)
     cluster->logged_outage = false;
 }
 
-/* Logs once that calls wait because no node names a leader, and once that a node names one. */
+/* Logs once when calls are waiting because no node names a leader, and once when a node names a
+ * leader again. */
 static void
 log_leaderless(struct cluster *cluster, struct bytes leader)
 {
@@ -205,8 +207,8 @@ cluster_is_cut_off(const struct node *node)
            cluster->now_us - node->alone_since_us > (int64_t)QO_CLIENT_ALONE_MS * 1000;
 }
 
-/* Adds the addresses of the members if an endpoint of the user does not respond: its node may have
- * left the cluster. As long as all endpoints respond, no other address is needed. */
+/* Adds the addresses of the members if a configured endpoint does not respond, because its node may
+ * have left the cluster. As long as all endpoints respond, no other address is needed. */
 static void
 learn_members(struct cluster *cluster, struct bytes list)
 {
@@ -261,8 +263,8 @@ cluster_greeted(struct node *node, const struct wire_hello *hello)
         cluster->id[hello->cluster_id.size] = '\0';
     }
     if (!bytes_equal(hello->cluster_id, bytes_text(cluster->id))) {
-        /* Another cluster does not know the request ids: a repeat there would have a second effect.
-         */
+        /* Another cluster does not know the request ids, so it would execute a repeated request a
+         * second time. */
         return "the node belongs to another cluster";
     }
     node->epoch = hello->epoch;

@@ -1,16 +1,16 @@
 /*
  * cluster: the nodes that a client knows, which of them leads, and where requests go.
  *
- * A client keeps a connection to each endpoint, and to every address that a node has named as the
- * leader. If an endpoint does not respond, the client also connects to the other members of the
- * cluster, because the node may have been replaced. Each connection starts with the request
- * `hello`, whose answer names the leader. While there are calls, the client repeats `hello` twice a
- * second, to learn a new leader and to detect a node that no longer answers. So if the machine of
- * the leader loses power, calls are delayed by about 2 s.
+ * A client keeps a connection to each endpoint (an address that the program has configured), and to
+ * every address that a node has named as the leader. If an endpoint does not respond, the client
+ * also connects to the other members of the cluster, because the node may have been replaced. Each
+ * connection starts with the request `hello`, whose answer names the leader. While there are calls,
+ * the client repeats `hello` twice a second, to learn a new leader and to detect a node that no
+ * longer answers. So if the leader's host loses power, calls are delayed by about 2 s.
  *
  * The client rejects nodes of another cluster, because they would not recognise its request ids. It
- * also rejects nodes with a lower epoch than the highest one seen, because they have the data from
- * before the cluster was restored or recovered.
+ * also rejects nodes with a lower epoch than the highest one seen: the epoch increases when a
+ * cluster is restored or recovered, so such nodes have outdated data.
  *
  * Thread: I/O.
  */
@@ -43,16 +43,17 @@ struct sender {
     /* Receives the answer. Returns NULL, or the reason to close the connection. In that case `lost`
      * is called as well. */
     const char *(*answered)(void *context, struct node *node, const struct wire_answer *answer);
-    /* Called if the connection ended before the answer. `sent`: the whole request was sent, so the
-     * node may have executed it. `code`: why the connection ended. The function may be NULL. */
+    /* Called if the connection ended before the answer. `sent` is true if the whole request was
+     * sent, so that the node may have executed it. `code` is the reason why the connection ended.
+     * The function may be NULL. */
     void (*lost)(void *context, struct node *node, bool sent, enum qo_code code);
     bool sends_calls; /* Its requests count against QO_CLIENT_CONNECTION_CALLS_MAX. */
 };
 
 /* A request that the node has not answered yet. */
 struct slot {
-    uint32_t msgid;              /* 0: the slot is free. */
-    const struct sender *sender; /* NULL: the answer will be dropped. */
+    uint32_t msgid;              /* 0 if the slot is free. */
+    const struct sender *sender; /* If NULL, the answer will be dropped. */
     void *context;
     bool is_call;
     uint64_t end;        /* The node's `queued` after this request was added to `out`. */
@@ -61,7 +62,7 @@ struct slot {
 
 /* Notifications that a feed expects from a node. */
 struct subscription {
-    struct link place; /* In node.subscriptions as soon as the request is sent. */
+    struct link place; /* The link in node.subscriptions, from the moment the request is sent. */
     bool is_open;      /* The node has answered: `id` is valid. */
     uint64_t id;
     /* Receives events. Returns NULL, or why the connection must be closed. */
@@ -80,30 +81,34 @@ enum node_state {
     NODE_READY,
 };
 
-enum { NODE_SOCKETS_MAX = 8 }; /* IP addresses that are kept for one host name. */
+enum { NODE_SOCKETS_MAX = 8 }; /* The maximum number of IP addresses kept for one host name. */
 
 struct node {
     struct cluster *cluster;
-    char address[QO_ADDRESS_MAX + 1]; /* "": this place in the table is free. */
-    bool learned; /* Not an endpoint of the user, so another address may replace it. */
+    char address[QO_ADDRESS_MAX + 1]; /* "" if this element of cluster.nodes is free. */
+    bool learned; /* The address is not a configured endpoint, so another address may replace it. */
     enum node_state state;
     int64_t retry_at_us, state_until_us;
-    uint32_t failures;        /* In a row. The pause before the next attempt grows with them. */
-    bool unreachable;         /* The last attempt to connect has failed. */
-    int64_t suspect_until_us; /* Until then, it is not accepted as the leader. */
-    int64_t alone_since_us;   /* Since then, no answer to hello has named a leader; else 0. */
-    uint64_t epoch;           /* From its last hello. */
+    /* Consecutive failures. The delay before the next attempt grows with this number. */
+    uint32_t failures;
+    bool unreachable; /* The last attempt to connect has failed. */
+    /* Until this time, the client does not accept the node as the leader. */
+    int64_t suspect_until_us;
+    /* Since this time, the node's answers to hello have named no leader. 0 if the last one named a
+     * leader. */
+    int64_t alone_since_us;
+    uint64_t epoch; /* From the node's last answer to hello. */
 
     struct sockaddr_storage sockets[NODE_SOCKETS_MAX];
     uint32_t sockets_count, sockets_next;
-    struct lookup *lookup; /* See resolve.h; NULL: none. */
+    struct lookup *lookup; /* The DNS lookup in progress (resolve.h), or NULL. */
 
     /* The connection (node.c). */
-    int fd; /* -1: none. */
+    int fd; /* -1 if there is no connection. */
     struct wire_cutter cutter;
     struct buf in, out;
     size_t out_at;            /* Bytes of `out` that the socket has accepted. */
-    uint64_t queued, written; /* Bytes ever added to `out`, and accepted by the socket. */
+    uint64_t queued, written; /* Total bytes added to `out`, and total bytes sent. */
     struct slot *slots; /* QO_OUTSTANDING_MAX slots. The index is msgid % QO_OUTSTANDING_MAX. */
     uint32_t msgid_last;
     uint32_t slots_used;
@@ -117,7 +122,7 @@ struct node {
     struct link subscriptions;
 
     /* See secure.h. */
-    struct tls_stream *tls; /* NULL: a plain connection. */
+    struct tls_stream *tls; /* NULL for a connection without TLS. */
     struct buf sealed;      /* Encrypted output. */
     size_t sealed_at;       /* Bytes of `sealed` that the socket has accepted. */
 };
@@ -134,18 +139,21 @@ struct cluster {
     int64_t now_us;  /* The monotonic clock, read once per iteration of the loop. */
     uint64_t chance; /* The state of cluster_chance(). */
     struct node nodes[QO_CLIENT_NODES_MAX];
-    struct node *leader;    /* NULL: unknown. */
-    uint32_t first_node;    /* cluster_choose() looks for a ready node from this index on. It is
-                               random, so that clients use different nodes. */
-    char id[QO_ID_MAX + 1]; /* From the first node that answered; "": none has. */
-    uint64_t epoch;         /* The highest one seen in a hello. */
-    uint32_t calls_count;   /* Calls in progress (call.c). */
-    char trouble[QO_ERROR_MESSAGE_MAX + 1]; /* Why the last connection failed; "": no failure. */
-    enum qo_code trouble_code;              /* Of `trouble`. */
-    bool logged_outage;                     /* The log has reported that no node responds. */
-    int64_t leaderless_since_us; /* Since then, calls are in progress but no node has named a
-                                    leader. 0: a node names one, or there are no calls. */
-    bool logged_leaderless;      /* The log has reported that calls wait for a leader. */
+    struct node *leader; /* NULL if the leader is unknown. */
+    uint32_t first_node; /* cluster_choose() looks for a ready node from this index on. It is
+                            random, so that clients use different nodes. */
+    /* The cluster id from the first node that answered, or "" until then. */
+    char id[QO_ID_MAX + 1];
+    uint64_t epoch;       /* The highest one seen in a hello. */
+    uint32_t calls_count; /* Calls in progress (call.c). */
+    /* Why the last connection failed, or "" if none has failed. */
+    char trouble[QO_ERROR_MESSAGE_MAX + 1];
+    enum qo_code trouble_code; /* The code that belongs to `trouble`. */
+    bool logged_outage;        /* The log has reported that no node responds. */
+    /* Since this time, calls have been in progress but no node has named a leader. 0 if a node
+     * names one, or if there are no calls. */
+    int64_t leaderless_since_us;
+    bool logged_leaderless; /* The log has reported that calls wait for a leader. */
 };
 
 void cluster_init(struct cluster *cluster, struct inbox *inbox);
@@ -156,20 +164,21 @@ uint64_t cluster_chance(struct cluster *cluster);
  * invalid or the table is full. */
 struct node *cluster_find(struct cluster *cluster, struct bytes address, bool learned);
 /* Returns the node to which a request should be sent now, or NULL if the request has to wait.
- * `address`: the only node that may get it, or "" for any node. `wants_leader`: prefers the leader.
- */
+ * `address` is the only node that may get the request, or "" for any node. If `wants_leader` is
+ * set, the leader is preferred. */
 struct node *cluster_choose(struct cluster *cluster, const char *address, bool wants_leader);
 /* Whether any node is ready. */
 bool cluster_is_reached(const struct cluster *cluster);
 
 /* Handles the answer to hello. Returns NULL, or the reason why the node must not be used. */
 const char *cluster_greeted(struct node *node, const struct wire_hello *hello);
-/* Returns whether the node has an older epoch than another one. Such a node has the data from
+/* Returns whether the node has an older epoch than another node. Such a node has the data from
  * before the cluster was restored or recovered, so its answers are outdated. */
 bool cluster_is_outdated(const struct node *node);
-/* Returns whether to believe an answer that the position of a feed no longer exists
- * (`position_lost`): a node with outdated data gives this answer too. The client must have tried
- * all endpoints, so that it knows the highest epoch, and must be connected to the leader. */
+/* Returns whether the client can trust an answer that the position of a feed no longer exists
+ * (`position_lost`). A node with outdated data gives this answer too. To rule that out, the client
+ * must have tried all endpoints, so that it knows the highest epoch, and must be connected to the
+ * leader. */
 bool cluster_knows_epoch(const struct cluster *cluster);
 /* Records the leader that a node has named. Ignores BYTES_NONE. */
 void cluster_learn_leader(struct cluster *cluster, struct bytes address);

@@ -1,10 +1,10 @@
 /*
  * credential: the token that a client presents to each node.
  *
- * Either the token itself, or the file that contains it. The file is read for each connection, so
- * that a new token needs no restart.
+ * A credential is either the token itself, or the path of a file that contains it. The file is read
+ * for each connection, so that a new token needs no restart.
  *
- * Thread: credential_choose(): callers; credential_read(): I/O.
+ * Thread: the program's for credential_choose(), the I/O thread for credential_read().
  */
 #ifndef CLIENT_NODES_CREDENTIAL_H
 #define CLIENT_NODES_CREDENTIAL_H
@@ -17,15 +17,15 @@
 
 struct credential {
     char text[QO_TOKEN_MAX + 1]; /* "" if the file has the token, or there is no token. */
-    char file[QO_PATH_MAX];      /* "": there is no file. */
+    char file[QO_PATH_MAX];      /* "" if there is no file. */
 };
 
 /* Copies the token or the path of its file from the options, else from the environment. Returns
- * false if one is too long, or if the program has set both options. */
+ * false if the token or the path is too long, or if the program has set both options. */
 bool credential_choose(const struct qo_options *options, struct credential *out);
 
-/* Copies the present token into `out`, or "" if there is none. Returns NULL, or the reason if it
- * cannot be read. */
+/* Copies the current token into `out`, or "" if there is none. Returns NULL on success, or the
+ * reason why the token cannot be read. */
 const char *credential_read(const struct credential *source, char out[QO_TOKEN_MAX + 1]);
 
 #endif

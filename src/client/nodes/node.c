@@ -92,8 +92,9 @@ free_slot(struct node *node, struct slot *slot)
 
 /* -- Losing a connection ----------------------------------------------------------------------- */
 
-/* Closes the socket, if there is one, with a reset instead of the usual end: the node should not
- * execute requests that it has not read yet, because the client repeats them elsewhere. */
+/* Closes the socket, if there is one, with a TCP reset instead of an orderly shutdown. The node
+ * should not execute requests that it has not read yet, because the client repeats them
+ * elsewhere. */
 static void
 drop_socket(struct node *node)
 {
@@ -205,9 +206,9 @@ take_hello(void *context, struct node *node, const struct wire_answer *answer)
         return needs_tls;
     }
     if (answer->kind != WIRE_ANSWER_RESULT && node->shows_token) {
-        /* The node has rejected the token. After a hello without a token, the connection stays
-         * open, and the node rejects each call with the reason. Callers understand that better than
-         * a lost connection. */
+        /* The node has rejected the token, so the client sends hello again without it. The
+         * connection then stays open, and the node rejects each call with an error that gives the
+         * reason. Such an error is easier for callers to understand than a lost connection. */
         send_hello(node, "");
         return NULL;
     }
@@ -230,7 +231,7 @@ take_hello(void *context, struct node *node, const struct wire_answer *answer)
     return why;
 }
 
-/* The token shows the node who the client is. The node remembers this for the connection, so only
+/* The token authenticates the client. The node remembers the identity for the connection, so only
  * the first hello contains the token. */
 static void
 send_hello(struct node *node, const char *token)
@@ -345,7 +346,8 @@ finish_connecting(struct node *node)
 
 /* -- Reading ----------------------------------------------------------------------------------- */
 
-/* The functions take_...() return NULL, or why the connection must be closed. */
+/* Each take_...() function handles a message. It returns NULL, or the reason to close the
+ * connection. */
 
 static const char *
 take_response(struct node *node, const struct wire_answer *answer)
@@ -382,7 +384,8 @@ take_notification(struct node *node, const struct wire_answer *notification)
             return subscription->notified(subscription, &page);
         }
     }
-    return node_malformed; /* Ignoring events could leave a gap in a feed. */
+    /* The subscription is unknown. Ignoring its events could leave a gap in a feed. */
+    return node_malformed;
 }
 
 static const char *
@@ -537,7 +540,8 @@ node_flush(struct node *node)
     }
 }
 
-/* When to ask the node again who leads, which also shows whether it still responds. */
+/* Returns when to send the next hello, which asks for the leader and also checks that the node
+ * still responds. */
 static int64_t
 hello_due_us(const struct node *node)
 {
@@ -549,8 +553,8 @@ hello_due_us(const struct node *node)
     return node->asked_us + (int64_t)every_ms * 1000;
 }
 
-/* When to close the connection to a node that does not answer hello. If another node leads, this
- * happens earlier, because the client can repeat its requests at the leader. */
+/* Returns when to close the connection to a node that does not answer hello. If another node leads,
+ * this happens earlier, because the client can repeat its requests at the leader. */
 static int64_t
 silence_due_us(const struct node *node)
 {

@@ -1,5 +1,6 @@
 /*
- * node: the connection to one node: connects, greets, writes requests, reads answers, reconnects.
+ * node: manages the connection to one node. Connects, sends `hello`, writes requests, reads
+ * answers, and reconnects.
  *
  * This file knows neither calls nor feeds: the part that sends a request passes the functions that
  * receive the answer (struct sender in cluster.h). Thread: I/O.
@@ -28,20 +29,21 @@ bool node_abandon(struct node *node, uint32_t msgid);
 /* Closes the connection with a reset, so that the node drops what it has not read yet, and reports
  * the loss to all senders and subscriptions. */
 void node_lose(struct node *node, const char *why, enum qo_code code);
-/* Closes the connection for good, without any report. */
+/* Closes the connection permanently, without notifying senders or subscriptions. */
 void node_close(struct node *node);
 
 /* -- The loop ---------------------------------------------------------------------------------- */
 
-/* Does what is due: connects, asks who leads, closes a connection that does not respond. */
+/* Does the work that is due: connects, asks the node for the leader, or closes a connection that
+ * does not respond. */
 void node_timers(struct node *node);
-/* When node_timers() has to be called next (monotonic). */
+/* Returns the monotonic time at which node_timers() must be called next. */
 int64_t node_timer_us(const struct node *node);
-/* The events for poll(); 0: none. */
+/* Returns the events to wait for in poll(), or 0 if there are none. */
 short node_events(const struct node *node);
 /* Handles events that poll() has returned for the socket. */
 void node_ready(struct node *node, short events);
-/* Writes what the socket accepts. */
+/* Writes as much of the pending output as the socket accepts. */
 void node_flush(struct node *node);
 
 #endif

@@ -9,7 +9,7 @@
 #include "common/assert.h"
 
 struct lookup {
-    struct inbox *inbox; /* NULL: abandoned; the thread frees the lookup. */
+    struct inbox *inbox; /* NULL if the lookup was abandoned. Its thread then frees it. */
     bool done;
     uint32_t sockets_count;
     struct sockaddr_storage sockets[NODE_SOCKETS_MAX];
@@ -19,10 +19,10 @@ struct lookup {
 /* Guards `lookups_count`, and `inbox` and `done` of every lookup. The lock does not belong to a
  * client, because a lookup may end after its client was closed. */
 static pthread_mutex_t lookups_lock = PTHREAD_MUTEX_INITIALIZER;
-static uint32_t lookups_count; /* In progress, in the whole process. */
+static uint32_t lookups_count; /* Lookups in progress in the whole process. */
 
-/* The threads of lookups do not exist in the child of a fork. But one of them may have held the
- * lock at the fork, and nothing would release it. */
+/* Resets the lock and the counter after fork(). The lookup threads do not exist in the child, so if
+ * one of them held the lock during the fork, nothing would ever release it. */
 static void
 reset_in_child(void)
 {

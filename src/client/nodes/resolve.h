@@ -1,5 +1,5 @@
 /*
- * resolve: the addresses of host names, without blocking the I/O thread.
+ * resolve: looks up host names without blocking the I/O thread.
  *
  * getaddrinfo() cannot be cancelled, and blocks for many seconds if a name server does not respond.
  * Therefore each name gets its own thread: no lookup waits for another, and closing a client
@@ -16,7 +16,8 @@
 bool resolve_start(struct node *node, const char *host, const char *port);
 /* Returns true if the lookup has ended, with the result in `node->sockets`. */
 bool resolve_ended(struct node *node);
-/* Gives up a lookup, if there is one. Its thread ends later and frees it. */
+/* Abandons the node's lookup, if there is one. If the lookup's thread is still running, that thread
+ * frees the lookup when it ends. */
 void resolve_abandon(struct node *node);
 
 #endif

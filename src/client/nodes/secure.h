@@ -1,16 +1,18 @@
 /*
- * secure: the TLS of connections to nodes.
+ * secure: TLS for the connections to nodes.
  *
- * The files are read for each connection, so that a new certificate needs no restart. The
- * certificate of a node must contain the host that was dialled, or `server_name`. A node whose
- * certificate is rejected counts as unreachable, and the error has the reason.
+ * The certificate and key files are read for each connection, so that a new certificate needs no
+ * restart. The certificate of a node must contain the host that the client connects to, or
+ * `server_name`. A node whose certificate is rejected counts as unreachable, and the error has the
+ * reason.
  *
- * The buffer `out` of struct node always has plain data. With TLS, the data is encrypted into
- * `sealed` once the socket has accepted the previous content of `sealed`. From then on, its
- * requests count as sent if the connection is lost: the socket may have accepted only a part of
- * `sealed`, but the node executes every request that is complete in this part.
+ * The buffer `out` of struct node always holds plaintext. With TLS, the data is encrypted into
+ * `sealed` once the socket has accepted the previous content of `sealed`. If the connection is
+ * lost, all requests that have been encrypted count as sent. The socket may have accepted only a
+ * part of `sealed`, but the node executes every request that is complete in this part, and the
+ * client does not track which ones these are.
  *
- * Thread: secure_choose(): callers; the others: I/O.
+ * Thread: the program's for secure_choose(), the I/O thread for all other functions.
  */
 #ifndef CLIENT_NODES_SECURE_H
 #define CLIENT_NODES_SECURE_H
@@ -35,7 +37,7 @@ struct secure {
 bool secure_choose(const struct qo_options *options, struct secure *out);
 
 /* Starts the handshake of a connection, if it uses TLS. Returns NULL, or why that is impossible.
- * The reason is valid until the next call of this thread. */
+ * The reason is valid until this thread calls the function again. */
 const char *secure_begin(struct node *node);
 
 /* Decrypts received bytes into the node's buffer `in`. Returns NULL, or why the connection must be

@@ -13,18 +13,20 @@
 #include "wire/writer.h"
 
 struct qo_attributes {
-    /* The attributes, in the format of common/attributes.h, and memory for their next version. */
+    /* `list` has the attributes, in the format of common/attributes.h. add_value() builds the next
+     * version in `spare`, and swaps the two buffers. */
     struct buf list, spare;
-    /* The candidates for one attribute: the cluster chooses the first one that is possible. Has the
-     * format of `list` and only this attribute, whose value is the list of all candidates. */
+    /* The values that are offered for one attribute, of which the cluster chooses the first
+     * available one. This is an attribute list like `list`, with a single attribute whose value is
+     * the list of all candidates. */
     struct buf first_of;
     struct buf offers;           /* The candidates that are lists or counts, one after the other. */
-    uint32_t offers_count;       /* 0: `first_of` has strings, or is empty. */
-    uint64_t since;              /* See qo_attributes_set_since(). 0: not set. */
+    uint32_t offers_count;       /* 0 if `first_of` has strings, or is empty. */
+    uint64_t since;              /* See qo_attributes_set_since(); 0 if it is not set. */
     struct buf value;            /* The value that is being added. */
     struct wire_decoder decoder; /* For raw values. */
     struct arena arena;          /* For raw values. */
-    char rejected[QO_NAME_MAX + 1]; /* The first rejected name, perhaps cut. */
+    char rejected[QO_NAME_MAX + 1]; /* The first rejected name, possibly truncated. */
     bool has_rejected;
 };
 
@@ -32,7 +34,8 @@ struct qo_attributes *
 qo_attributes_new(void)
 {
     struct qo_attributes *attributes = mem_zalloc(sizeof *attributes);
-    /* Rejects only values that no level allows. The cluster checks them against its own level. */
+    /* Rejects only values that no cluster level allows. The cluster checks the rest against its own
+     * level. */
     attributes->decoder.level = LEVEL_NEWEST;
     return attributes;
 }
@@ -64,8 +67,9 @@ reject_attribute(struct qo_attributes *attributes, const char *name)
     return false;
 }
 
-/* Adds an attribute, or replaces the one with the same name. Does not use attributes_merge(), which
- * drops a nil: the cluster needs it, to remove the attribute from the order. */
+/* Adds an attribute, or replaces the one with the same name. Does not use attributes_merge(),
+ * because that function drops nil values. A nil must reach the cluster, which then removes the
+ * attribute from the order. */
 static bool
 add_value(struct qo_attributes *attributes, const char *name, enum value_type type,
           struct bytes value)
@@ -166,7 +170,7 @@ is_resource_name(const char *text)
     return text != NULL && strnlen(text, QO_RESOURCE_NAME_MAX + 1) <= QO_RESOURCE_NAME_MAX;
 }
 
-/* Appends the counts as a map. Returns false if they are too many or a name is invalid. */
+/* Appends the counts as a map. Returns false if there are too many or a name is invalid. */
 static bool
 put_counts(struct buf *map, const char *const *things, const int64_t *counts, size_t count)
 {
@@ -192,7 +196,7 @@ qo_attributes_add_counts(struct qo_attributes *attributes, const char *name,
     return valid;
 }
 
-/* Appends a list of names. Returns false if they are too many or one is invalid. */
+/* Appends a list of names. Returns false if there are too many or a name is invalid. */
 static bool
 put_names(struct buf *list, const char *const *names, size_t count)
 {
@@ -230,7 +234,7 @@ qo_attributes_add_first_of(struct qo_attributes *attributes, const char *name,
     return true;
 }
 
-/* Reports whether one more candidate of `name` can follow those in `first_of`. */
+/* Reports whether `first_of` can take one more candidate for the attribute `name`. */
 static bool
 accepts_offer(const struct qo_attributes *attributes, struct bytes name)
 {

@@ -7,9 +7,9 @@
 #include "quorder.h"
 #include "wire/request.h"
 
-/* Copies attributes, `first_of` and `since` into the operation; the arena owns the copies. Returns
- * NULL, or the name of the first rejected attribute, such as "attributes.count". `attributes` may
- * be NULL. */
+/* Copies the attributes into the operation, together with the offered values (`first_of`) and the
+ * time from qo_attributes_set_since(). The arena owns the copies. Returns NULL, or the name of the
+ * first rejected attribute, such as "attributes.count". `attributes` may be NULL. */
 const char *attributes_copy(const struct qo_attributes *attributes, struct arena *arena,
                             struct wire_operation *operation);
 

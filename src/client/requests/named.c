@@ -10,16 +10,18 @@
 #include "wire/reader.h"
 #include "wire/writer.h"
 
-/* The memory behind qo_request_new(). Callers see only the first member. Its `source` points to the
- * whole struct, so that a copy of the first member can be sent too. */
+/* The memory behind qo_request_new(). Callers see only the field `request`. `request.source` points
+ * to the whole struct, so that the parameters are also found if the caller passes a copy of
+ * `request`. */
 struct named_request {
     struct qo_request request;
-    char method[QO_NAME_MAX + 1]; /* "": invalid. */
+    char method[QO_NAME_MAX + 1]; /* "" if the name is invalid. */
     enum qo_effect effect;
     struct buf params; /* Keys and values, alternating. */
     uint32_t count;
-    struct buf value;                                  /* The value that is being set. */
-    char rejected[sizeof "attributes." + QO_NAME_MAX]; /* The first rejected key, perhaps cut. */
+    struct buf value; /* The value that is being set. */
+    /* The first rejected key, possibly truncated. */
+    char rejected[sizeof "attributes." + QO_NAME_MAX];
     bool has_rejected;
 };
 
@@ -196,7 +198,7 @@ is_subscription(enum wire_method method)
            method == WIRE_FEED_UNSUBSCRIBE;
 }
 
-/* Reads the parameters that the client needs itself. */
+/* Reads the parameters that affect how the client itself handles the call. */
 static void
 read_params(struct prepared *prepared, struct bytes params)
 {
@@ -257,8 +259,9 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
     if (from->has_rejected) {
         return from->rejected;
     }
-    /* If this release does not know the method, `method` stays WIRE_CLUSTER_UPGRADE, to which none
-     * of the special cases below applies. */
+    /* If this release does not know the method, `method` keeps its initial value.
+     * WIRE_CLUSTER_UPGRADE serves as a placeholder, because none of the special cases below applies
+     * to it. */
     enum wire_method method = WIRE_CLUSTER_UPGRADE;
     bool known = wire_find_method(bytes_text(from->method), &method);
     enum wire_class class = known                             ? wire_method_class(method)
@@ -273,8 +276,8 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
     struct wire_request *wire = &prepared->wire;
     wire->method = method;
     prepared->named.method = params_text(&prepared->arena, from->method);
-    /* The results of a batch cannot be read as structs: this would need its operations, which are
-     * only available in their encoded form. */
+    /* The results of a batch cannot be read as structs, because read_items() (results/result.c)
+     * needs the operations as structs, and this request has them only in encoded form. */
     prepared->named.has_struct = known && method != WIRE_ORDER_BATCH;
     prepared->is_write = class == WIRE_CLASS_WRITE || from->effect == QO_EFFECT_WRITE;
     read_params(prepared, buf_bytes(&from->params));
@@ -284,6 +287,7 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
                 method == WIRE_ORDER_CREATE || method == WIRE_ORDER_TRANSITION ||
                     method == WIRE_ORDER_AMEND || method == WIRE_ORDER_BATCH);
     wire->dry_run = is_true(from, "dry_run");
-    wire->atomic = wire->request_id.data != NULL; /* One id for the whole request. */
+    /* Makes prepared_id() use this one id for the whole request. */
+    wire->atomic = wire->request_id.data != NULL;
     return NULL;
 }

@@ -1,6 +1,6 @@
 /*
- * params: copies the strings and lists that a caller passes into an arena, in the form that the
- * wire module encodes. Thread: any, one at a time per arena.
+ * params: copies a caller's strings and lists to an arena, in the form that the wire module
+ * encodes. Thread: any, one at a time per arena.
  */
 #ifndef CLIENT_REQUESTS_PARAMS_H
 #define CLIENT_REQUESTS_PARAMS_H
@@ -23,8 +23,8 @@ struct wire_names params_names(struct arena *arena, const char *const *names, si
  * limit. */
 const char *params_filter(struct arena *arena, const struct qo_filter *filter,
                           struct wire_request *request);
-/* Finds a key in encoded pairs of keys and values, which must be valid. `pair_out` may be NULL; it
- * receives key and value together. */
+/* Finds a key in a sequence of MessagePack keys and values, which must be valid. Unless `pair_out`
+ * is NULL, it receives the bytes of the key and the value together. */
 bool params_find(struct bytes pairs, const char *key, struct bytes *value_out,
                  struct bytes *pair_out);
 

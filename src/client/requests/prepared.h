@@ -17,28 +17,31 @@
 
 /* The encoded parameters of a request that was made by name (qo_request_new()). */
 struct named {
-    struct bytes method; /* BYTES_NONE: the request was not made by name. */
+    struct bytes method; /* BYTES_NONE if the request was not made by name. */
     struct bytes params; /* Keys and values, alternating, without `timeout_ms` and `trace`. */
     uint32_t count;      /* Pairs in `params`. */
-    bool has_struct;     /* The result has the structs of `wire.method`. Otherwise only
-                            qo_result_value() can read it. */
+    /* The answer is decoded into the API's structs for `wire.method`. Otherwise only
+     * qo_result_value() can read it. */
+    bool has_struct;
 };
 
 struct prepared {
     struct arena arena;
-    struct wire_request wire; /* With `named`, only the fields that the client itself needs. */
+    /* For a request made by name, only the fields that the client itself needs are set. */
+    struct wire_request wire;
     struct named named;
-    char node_address[QO_ADDRESS_MAX + 1]; /* Send to this node only; "": to any. */
+    char node_address[QO_ADDRESS_MAX + 1]; /* The only node to send to, or "" for any node. */
     bool is_write;
     bool is_recognised; /* The cluster recognises a repeat. */
     bool wants_leader;
-    uint32_t timeout_ms;  /* Of one copy. */
-    int64_t deadline_us;  /* Of the call; monotonic. */
-    size_t encoded_bytes; /* Of the longest copy; 0: the request cannot be sent. */
+    uint32_t timeout_ms; /* The timeout of one copy. */
+    int64_t deadline_us; /* The deadline of the call, on the monotonic clock. */
+    /* The size of the longest possible copy, or 0 if the request cannot be sent. */
+    size_t encoded_bytes;
 
-    /* If the request cannot be sent: the reason. */
+    /* If the request cannot be sent, the name of the field that is the reason. */
     const char *invalid_field;
-    int64_t limit; /* Of that field, in bytes; -1: none. */
+    int64_t limit; /* That field's limit in bytes, or -1 if no limit is reported. */
 };
 
 /* Appends one copy as a message. If `named` has a method, only `msgid`, `timeout_ms` and `trace` of

@@ -17,13 +17,13 @@ struct preparation {
     const struct request_defaults *defaults;
     const struct qo_request *from;
     struct prepared *to;
-    struct arena *arena;       /* That of `to`. */
-    struct wire_request *wire; /* That of `to`. */
+    struct arena *arena;       /* Points into `to`. */
+    struct wire_request *wire; /* Points into `to`. */
     const char *invalid;       /* NULL, or the name of the invalid field. */
 };
 
-/* A string that the protocol requires. A missing string is sent as "", so that the node's error
- * names the parameter. */
+/* Copies a string that the protocol requires. A missing string is sent as "", so that the node's
+ * error names the parameter. */
 static struct bytes
 required_text(struct preparation *preparation, const char *text)
 {
@@ -41,7 +41,8 @@ request_id_or_new(struct preparation *preparation, const char *given)
     return params_text(preparation->arena, id);
 }
 
-/* `has_id`: the operation has its own request id, not that of an atomic batch. */
+/* `has_id` is true if the operation has its own request id, and false if it shares the id of an
+ * atomic batch. */
 static void
 prepare_operation(struct preparation *preparation, const struct qo_operation *from, bool has_id,
                   struct wire_operation *to)
@@ -178,7 +179,7 @@ prepare_source(struct preparation *preparation)
 
 /* Copies the numeric parameters of all methods. The wire module encodes only those that the
  * request's method has. The protocol's order.list accepts `descending` too, but struct qo_request
- * defines it for a history only. */
+ * defines it only for history. */
 static struct wire_request
 numbers_of(const struct qo_request *from)
 {
@@ -375,7 +376,8 @@ request_prepare(const struct qo_request *request, const struct request_defaults 
             prepared->limit = QO_MESSAGE_MAX;
         }
     }
-    if (preparation.invalid != NULL) { /* Copied, as it may be in the caller's memory. */
+    /* The name is copied, as it may be in the caller's memory. */
+    if (preparation.invalid != NULL) {
         const char *field = preparation.invalid;
         prepared->invalid_field =
             (const char *)arena_copy(&prepared->arena, bytes_make(field, strlen(field) + 1)).data;

@@ -7,7 +7,7 @@
 #include "quorder.h"
 #include "requests/prepared.h"
 
-/* Options of the client, for requests that do not set them. */
+/* The client's options, which apply to requests that do not set their own. */
 struct request_defaults {
     char client[QO_NAME_MAX + 1]; /* The client's name, sent with hello. */
     uint32_t timeout_ms, deadline_ms;

@@ -20,8 +20,8 @@ body_copy(struct arena *arena, struct bytes objects)
     struct wire_token token;
     while (wire_next(&reader, &token)) {
         if (token.kind == WIRE_STR || token.kind == WIRE_BIN) {
-            /* The NUL overwrites the head of the next object, or the extra byte at the end, but
-             * never a character of another string. */
+            /* The NUL overwrites the first byte of the next object, or the extra byte at the end,
+             * but never a character of another string. */
             stringed[reader.at - body->raw.data] = '\0';
         }
     }

@@ -1,8 +1,9 @@
 /*
- * body: an answer kept whole, so that each of its keys can be read by name, including those for
- * which the structs of the API have no member.
+ * body: keeps the complete encoded answer, so that each of its keys can be read by name, including
+ * those for which the structs of the API have no field.
  *
- * Thread: any, once made. Memory: the arena in which it was made; values point into it.
+ * Thread: any, after body_copy() has returned. Memory: the body is in the arena that was passed to
+ * body_copy(), and values point into the body.
  */
 #ifndef CLIENT_RESULTS_BODY_H
 #define CLIENT_RESULTS_BODY_H
@@ -13,23 +14,24 @@
 
 struct body {
     struct bytes raw;     /* Whole MessagePack objects. */
-    const char *stringed; /* The same bytes, but with a NUL behind each string. */
+    const char *stringed; /* The same bytes, but with a NUL after each string. */
 };
 
 /* The encoded form of an order or event, from which qo_order_value() and qo_event_value() read.
- * `attributes` of struct qo_order and struct qo_event points to `attributes` below, which is how
- * both functions find this struct. The structs of the API cannot get a member for it, because their
- * size must not change: callers have arrays of them. */
+ * The field `attributes` of struct qo_order and struct qo_event points to `attributes` below, which
+ * is how both functions find this struct. The structs of the API cannot get a field that points
+ * here, because their size must not change: callers have arrays of them. */
 struct body_part {
     const struct body *body;
     struct bytes map; /* In `body->raw`. */
     struct qo_attribute attributes[];
 };
 
-/* Copies whole objects. */
+/* Makes a body from a copy of complete MessagePack objects. */
 const struct body *body_copy(struct arena *arena, struct bytes objects);
 
-/* Reads one object in `body->raw`. Returns false and writes nothing if it is an extension. */
+/* Reads one object in `body->raw`. Returns false and writes nothing if it has a MessagePack
+ * extension type. */
 bool body_read(const struct body *body, struct bytes raw, struct qo_value *value_out);
 
 /* Reads the value of `key` in `map`, which is in `body->raw`. Returns false and writes nothing if

@@ -29,8 +29,8 @@ copy_texts(struct arena *arena, struct wire_texts from)
     return copies;
 }
 
-/* Copies the attributes in `map`, which belong to the order or event that is in `body` from `from`
- * up to `end`. */
+/* Copies the attributes in `map`. They belong to an order or event whose encoded form is in `body`,
+ * between the pointers `from` and `end`. */
 static const struct qo_attribute *
 copy_attributes(struct arena *arena, struct bytes map, const struct body *body, const uint8_t *from,
                 const uint8_t *end, size_t *count_out)
@@ -86,9 +86,9 @@ decode_own_failure(struct arena *arena, enum qo_code code, const char *message)
     return failure;
 }
 
-/* Returns the number of an error as the node sent it, even if this release does not know it.
- * Returns `known` for a number outside the range of the protocol. The wire module has set `known`
- * to QO_INTERNAL if it does not know the number. */
+/* Returns the number of an error as the node sent it, even if this release does not know the
+ * number. If the number is outside the protocol's range, returns `known`. That is the error as the
+ * wire module decoded it, which is QO_INTERNAL for an unknown number. */
 static enum qo_code
 read_code(struct wire_reader error, enum qo_error known)
 {

@@ -16,8 +16,8 @@
 /* Returns a NUL-terminated copy, or NULL for BYTES_NONE. */
 const char *decode_text(struct arena *arena, struct bytes text);
 
-/* Each of these reads one object. They return NULL if the object has another type. A receipt must
- * be in `body->raw`. */
+/* Each of these functions reads one object. They return NULL if the object has another type. A
+ * receipt must be in `body->raw`. */
 struct qo_receipt *decode_receipt(struct arena *arena, const struct body *body,
                                   struct wire_reader *reader);
 struct qo_failure *decode_failure(struct arena *arena, struct wire_reader *reader,
@@ -25,8 +25,8 @@ struct qo_failure *decode_failure(struct arena *arena, struct wire_reader *reade
 struct qo_status *decode_status(struct arena *arena, struct wire_reader *reader);
 struct qo_hello *decode_hello(struct arena *arena, struct wire_reader *reader);
 
-/* Each of these reads a list in `body->raw`. They return false if an element is invalid. The
- * element for an order that does not exist is nil. */
+/* Each of these functions reads a list in `body->raw`. They return false if an element is invalid.
+ * The element for an order that does not exist is nil. */
 bool decode_orders(struct arena *arena, const struct body *body, const struct wire_page *page,
                    struct qo_order **orders_out);
 bool decode_events(struct arena *arena, const struct body *body, const struct wire_page *page,

@@ -10,8 +10,8 @@
 
 /* The parts of a request that can have the name of the missing object. */
 struct source {
-    const struct wire_operation *operation; /* NULL: none. */
-    struct bytes params;                    /* Of qo_request_new(); otherwise empty. */
+    const struct wire_operation *operation; /* May be NULL. */
+    struct bytes params; /* The parameters of a request from qo_request_new(), or empty. */
     const struct wire_request *wire;
 };
 
@@ -47,7 +47,8 @@ find_version(const struct source *source)
     return source->operation != NULL ? source->operation->machine_version : source->wire->version;
 }
 
-/* Returns the length of the sentence, or 0 if the request does not have the name. */
+/* Writes the error message. Returns its length, or 0 if the request does not contain the name of
+ * the missing object. */
 static int
 write_sentence(const struct source *source, const char *what, char *out, size_t size)
 {
@@ -85,8 +86,8 @@ missing_explain(struct arena *arena, struct qo_failure *failure, const struct pr
 {
     char sentence[QO_ERROR_MESSAGE_MAX + 1];
     const struct source source = {operation, request->named.params, &request->wire};
-    /* With `order`, the failure concerns an effect on another order, which is not in the request.
-     */
+    /* If `failure->order` is set, the failure concerns an effect on another order, so the request
+     * does not contain the missing name. */
     if (failure->code != QO_CODE_NOT_FOUND || failure->what == NULL || failure->order != NULL) {
         return;
     }

@@ -226,7 +226,7 @@ read_body(struct qo_result *result, const struct prepared *request)
         return read_receipt(result, &reader);
     case WIRE_ORDER_AMEND:
         return request->wire.dry_run ? read_order(result) : read_receipt(result, &reader);
-    case WIRE_ORDER_GET: /* One map has the keys of the order and those of the page. */
+    case WIRE_ORDER_GET: /* The keys of the order and those of the page are in the same map. */
         return read_page(result, &page) && read_order(result);
     case WIRE_ORDER_GET_MANY:
     case WIRE_ORDER_LIST:
@@ -294,7 +294,7 @@ read_body(struct qo_result *result, const struct prepared *request)
     assert_failed("precondition", "a method of the API", __FILE__, __LINE__);
 }
 
-/* Returns the details of `[number, sentence, details]`. */
+/* Returns the details of an error, which is encoded as `[number, message, details]`. */
 static struct bytes
 details_of(struct wire_reader error)
 {
@@ -363,8 +363,8 @@ item_outcome(struct answer_facts facts, bool doubt)
     return judge_end(true, doubt || judge_doubtful(facts));
 }
 
-/* Replaces the node's sentence, such as "nothing was done". The sentence is about one copy of the
- * request, but another copy may have been executed. */
+/* Replaces the node's error message, such as "nothing was done". That message is about one copy
+ * (transmission) of the request, but another copy may have been executed. */
 static struct qo_failure *
 say_unknown(struct arena *arena, const struct qo_failure *last)
 {
@@ -380,8 +380,8 @@ say_unknown(struct arena *arena, const struct qo_failure *last)
 void
 result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copies, bool doubt)
 {
-    QO_PRE(result->copies == 0 && result->outcome == QO_OUTCOME_FAILED); /* Completed once. */
-    bool open = doubt && outcome != QO_OUTCOME_OK; /* Success ends every doubt. */
+    QO_PRE(result->copies == 0 && result->outcome == QO_OUTCOME_FAILED); /* Not completed yet. */
+    bool open = doubt && outcome != QO_OUTCOME_OK; /* After a success, lost copies do not matter. */
     for (size_t i = 0; i < result->items_count; i++) {
         struct qo_item *item = &result->items[i];
         QO_ASSERT((item->receipt == NULL) != (item->failure == NULL));
@@ -394,7 +394,8 @@ result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copi
         result->failure = say_unknown(&result->arena, result->failure);
     }
     if (outcome != QO_OUTCOME_OK && result->failure == NULL) {
-        /* The time of a batch ran out between two answers. Its items have the details. */
+        /* The call is a batch whose deadline passed while it was waiting to repeat some operations.
+         * Its items have the details. */
         result->facts.code = QO_CODE_TIMEOUT;
         result->failure = decode_own_failure(
             &result->arena, QO_CODE_TIMEOUT,

@@ -19,8 +19,8 @@ struct qo_result {
     enum qo_outcome outcome;
     uint32_t copies;
     const char *request_id, *node;
-    struct answer_facts facts; /* Of the whole answer, see judge.h. */
-    const struct body *body;   /* NULL: no answer. */
+    struct answer_facts facts; /* Facts about the answer as a whole (judge.h). */
+    const struct body *body;   /* NULL if no node answered. */
     struct bytes keys;         /* The map in `body` that qo_result_value() reads. */
     struct qo_failure *failure;
     struct qo_receipt *receipt;
@@ -47,8 +47,9 @@ struct qo_result *result_of_failure(const struct prepared *request, const char *
                                     enum qo_code code, const char *message);
 /* Makes the result (bad_request) of a request that cannot be sent. */
 struct qo_result *result_of_invalid_request(const struct prepared *request);
-/* Sets the fields that are known only at the end of the call. `copies`: how many copies of the
- * request were sent. `doubt`: the effect of one of them is unknown (judge.h). */
+/* Sets the fields that are known only at the end of the call. `copies` is the number of times that
+ * the request was sent. `doubt` is true if the effect of one of these copies is unknown
+ * (judge.h). */
 void result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copies,
                      bool doubt);
 

@@ -1,4 +1,4 @@
-// Stores each step of all orders in a database, exactly once:
+// Stores each event of the feed in a database, exactly once:
 //     node consumer.js ENDPOINTS DATABASE
 
 import Database from 'better-sqlite3';

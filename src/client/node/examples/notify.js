@@ -7,9 +7,9 @@ import { Client } from 'quorder';
 const [endpoints, service] = process.argv.slice(2);
 const q = new Client(endpoints);
 const stop = new AbortController();
-process.once('SIGTERM', () => stop.abort()); // Ends the worker after its present event.
+process.once('SIGTERM', () => stop.abort()); // Ends the worker after its current event.
 
-/** Sends one message. If this fails, the cluster repeats the event later. */
+/** Sends one message. If this fails, the cluster delivers the event again later. */
 async function notify(/** @type {import('quorder').ConsumerEvent} */ event) {
   const { id, attributes } = await q.get(event.id);
   const response = await fetch(service, {

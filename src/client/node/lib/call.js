@@ -1,6 +1,6 @@
-// The life of one call: it waits for a node, sends a copy of its request, judges the answer, and ends or
-// sends another copy, until its time is over. judge.js has the rules for answers, and explains the terms
-// copy, doubt and live.
+// The life cycle of one call. The call waits for a node, sends a copy of its request, and judges the answer.
+// Then it ends, or sends another copy if its deadline allows that. judge.js has the rules for answers, and
+// explains the terms copy, doubt and live.
 
 import * as errors from './errors.js';
 import { backoff, copyTimeout, judge, judgeAll, liveUntil } from './judge.js';
@@ -13,7 +13,7 @@ import { fromWire, Message } from './values.js';
  */
 
 /**
- * @typedef {object} Frame everything of a call except its parameters
+ * @typedef {object} Frame the settings of a call, apart from its method and parameters
  * @property {boolean} isWrite
  * @property {boolean} wantsLeader
  * @property {string[]} [ids] its request ids: one, or those of a batch's operations
@@ -24,13 +24,13 @@ import { fromWire, Message } from './values.js';
  * @property {number} [waitMs] how long the node may wait before it answers
  * @property {AbortSignal} [signal]
  * @property {(node: import('./node.js').Node, result: any) => void} [accept] receives a result before
- *   the next message of the connection is read, even if the call's time is over
+ *   the next message of the connection is read, even if the call has already ended
  */
 
 export class Call {
   /** @type {(end?: End) => void} */
-  resume = () => {}; // Ends the present wait of the call.
-  leave = () => {}; // Cancels that wait, if the call's time is over first.
+  resume = () => {}; // Ends the call's current wait.
+  leave = () => {}; // Cancels that wait if the call ends first.
   copies = 0;
   copyTimeoutMs = 0; // The timeout of the last copy.
   #sentLive = false; // An earlier copy was live when the last one was sent.
@@ -38,12 +38,12 @@ export class Call {
   #redirects = 0;
   #doubt = false;
   #liveUntil = 0;
-  /** @type {(() => errors.QuorderError) | undefined} Why the call's time is over. */
+  /** @type {(() => errors.QuorderError) | undefined} Set if the call must end. Returns the reason. */
   #over;
   /** @type {errors.QuorderError | undefined} */
   #last; // The last error, for a call that ends without a final answer.
   /** @type {({ receipt: any } | { error: errors.QuorderError })[] | undefined} */
-  #results; // Of a batch: the known result of each operation.
+  #results; // For a batch, the known result of each operation.
 
   /**
    * @param {import('./cluster.js').Cluster} cluster
@@ -95,9 +95,9 @@ export class Call {
     const now = performance.now();
     const left = this.deadline - now;
     const { waitMs = 0, timeoutMs } = this.frame;
-    // If an earlier copy has waited, or this one has been in the queue, less time than `waitMs` may be
-    // left. A node must not wait beyond the end of the call: it could take an order for a caller that
-    // has gone.
+    // Less time than `waitMs` may be left, because an earlier copy has used some or the call has been in the
+    // queue. A node must not wait beyond the call's deadline: it could assign an order to a caller that has
+    // already given up. Message.copy() can replace only a `wait_ms` of at least 256.
     const shorter = waitMs >= 256 && left <= waitMs ? Math.max(0, Math.floor(left / 2)) : undefined;
     this.copyTimeoutMs = copyTimeout(timeoutMs, left - (shorter ?? waitMs));
     this.#sentLive = now < this.#liveUntil;
@@ -122,14 +122,14 @@ export class Call {
     this.resume();
   }
 
-  /** Ends the call when its time is over or its signal is aborted. Returns a function that undoes this. */
+  /** Ends the call when its deadline passes or its signal is aborted. Returns a function that undoes this. */
   #guard() {
     const { signal, deadlineMs } = this.frame;
     const abort = () => {
       const { reason: cause } = /** @type {AbortSignal} */ (signal);
       this.interrupt(() => new errors.AbortError('The call was aborted.', { cause }));
     };
-    // If the program has blocked the event loop, answers that have arrived are read first.
+    // setImmediate() lets the client first read answers that arrived while the program blocked the loop.
     const expire = () => setImmediate(() => this.interrupt(() => this.#timeout()));
     const timer = deadlineMs === Infinity ? undefined : setTimeout(expire, deadlineMs);
     signal?.addEventListener('abort', abort);
@@ -165,7 +165,7 @@ export class Call {
 
   /** @param {number} until */
   async #rest(until) {
-    // After the end of the call, another copy would be too late.
+    // If the deadline comes before the next copy, the call ends now.
     if (until >= this.deadline) this.#over ??= () => this.#timeout();
     await this.#wait(() => {
       const timer = setTimeout(() => this.resume(), Math.ceil(until - performance.now()));
@@ -173,7 +173,7 @@ export class Call {
     });
   }
 
-  /** When to repeat the call after an answer that was not final. */
+  /** Returns when to repeat the call after an answer that was not final. */
   #nextAttempt() {
     const requested = Math.min(/** @type {any} */ (this.#last)?.retryAfterMs ?? 0, RETRY_AFTER);
     const wait = requested > 0 ? requested * (1 + Math.random() / 4) : backoff(this.#attempts, RETRY);

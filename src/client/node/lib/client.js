@@ -12,7 +12,7 @@ import { addressesOf, checkOptions, checkRange, settingsOf } from './options.js'
 import { toParams } from './values.js';
 
 /**
- * An answer with several pages: a promise of the first page, and an iterator over the items of all.
+ * An answer with several pages: a promise of the first page, and an iterator over the items of all pages.
  * @template {object} Page
  */
 class Pages {
@@ -23,7 +23,7 @@ class Pages {
   /**
    * @param {(more: object) => Promise<Page>} ask
    * @param {keyof Page} items
-   * @param {(page: Page) => object | null} next the parameters for the next page; null: this is the last
+   * @param {(page: Page) => object | null} next returns the parameters for the next page, or null
    */
   constructor(ask, items, next) {
     this.#ask = ask;

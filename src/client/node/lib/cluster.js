@@ -18,12 +18,12 @@ export class Cluster {
   /** @type {Set<Call>} */
   #calls = new Set();
   #bytes = 0; // The total size of the messages of #calls.
-  /** @type {Map<string, Set<Call>>} Calls to be sent, by the address of their node; '' is any node. */
+  /** @type {Map<string, Set<Call>>} Calls to be sent, by node address; '' means any node. */
   #queues = new Map();
   /** @type {unknown} */
   #id; // The cluster's id, from the first node that answered.
-  #hasOutage = false; // It was logged that no node responds.
-  #leaderlessSince = Infinity; // The time since which calls wait and no node names a leader.
+  #hasOutage = false; // No node responds, and this has been logged.
+  #leaderlessSince = Infinity; // Since this time, calls have been waiting and no node has named a leader.
   #lacksLeader = false; // The missing leader was logged.
   isClosed = false;
   feeds = 0; // The number of open feeds.
@@ -47,8 +47,8 @@ export class Cluster {
   // -- Nodes -----------------------------------------------------------------------------------------
 
   /**
-   * The node with that address, which is added if necessary. null: the address is invalid, or there are
-   * too many nodes.
+   * Returns the node with that address, adding it if necessary. Returns null if the address is invalid, or if
+   * there are too many nodes.
    * @param {string} address
    * @param {boolean} learned
    */
@@ -76,8 +76,8 @@ export class Cluster {
   /** Checks the connections. */
   #tick() {
     const now = performance.now();
-    // If the program has blocked the event loop, answers of nodes are still unread. So one check is skipped:
-    // otherwise these nodes would count as unresponsive.
+    // If this tick is very late, the program has blocked the event loop, and answers of nodes may still be
+    // unread. These nodes would wrongly count as unresponsive, so one check is skipped.
     this.#skipped = !this.#skipped && now - this.#tickedAt > 5 * TICK;
     this.#tickedAt = now;
     if (this.#skipped) return;
@@ -86,14 +86,14 @@ export class Cluster {
   }
 
   /**
-   * Learns from the answer to hello.
+   * Handles the answer to hello.
    * @param {Node} node
    * @param {any} hello
    * @returns {string | undefined} why the node must not be used
    */
   greeted(node, hello) {
     this.#id ??= hello.cluster_id;
-    // Another cluster does not know the request ids: a repeat there would have a second effect.
+    // Another cluster does not know the request ids, so it would execute a repeated request a second time.
     if (hello.cluster_id !== this.#id) return 'the node belongs to another cluster';
     node.epoch = Number(hello.epoch);
     if (node.epoch < this.epoch) {
@@ -108,7 +108,7 @@ export class Cluster {
     if (!hello.leader && this.leader === node) this.leader = null;
     this.#learnLeader(hello.leader);
     this.#watchLeader(hello.leader);
-    // An endpoint that does not respond may have left the cluster, so connect to all present members.
+    // An endpoint that does not respond may have left the cluster, so connect to all current members.
     if ([...this.#nodes.values()].some((one) => !one.learned && one.failures > 0)) {
       for (const address of hello.members ?? []) this.find(address, true);
     }
@@ -116,8 +116,9 @@ export class Cluster {
   }
 
   /**
-   * Whether to accept an answer that a position of the feed is lost. The client must have tried all
-   * endpoints, so that it knows the highest epoch, and must be connected to the leader.
+   * Whether to trust an answer that a position of the feed is lost. A node with outdated data, from an older
+   * epoch, gives this answer too. To rule that out, the client must have tried all endpoints, so that it
+   * knows the highest epoch, and must be connected to the leader.
    */
   knowsEpoch() {
     const endpoints = [...this.#nodes.values()].filter((node) => !node.learned);
@@ -131,7 +132,7 @@ export class Cluster {
   }
 
   /**
-   * Logs once that calls wait because no node names a leader, and once that there is one again.
+   * Logs once when calls are waiting because no node names a leader, and once when there is one again.
    * @param {string | null} leader
    */
   #watchLeader(leader) {
@@ -225,7 +226,7 @@ export class Cluster {
   }
 
   /**
-   * The node to which a call should be sent now. null: it has to wait.
+   * Returns the node to which a call should be sent now, or null if the call has to wait.
    * @param {string} address
    * @param {boolean} wantsLeader
    */
@@ -237,7 +238,7 @@ export class Cluster {
     const { leader } = this;
     if (wantsLeader && leader) {
       if (leader.ready) return leader;
-      if (leader.failures === 0) return null; // Its connection is being made.
+      if (leader.failures === 0) return null; // The client is still connecting to the leader.
     }
     const ready = [...this.#nodes.values()].filter((node) => node.ready);
     const now = performance.now();

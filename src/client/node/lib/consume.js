@@ -1,8 +1,9 @@
 // Processes the events of a consumer: takes leases, calls the handler, and reports the results.
 //
-// A lease contains events of one shard, a part of the feed. Until the lease ends, no other worker gets events
-// of this shard. The worker renews the lease until the results are stored, so a handler may run for hours.
-// The results of one lease are sent together with the request for the next one.
+// A lease contains events of one shard, a fixed subset of the orders. Until the lease ends, no other worker
+// gets events of this shard. The worker renews the lease until the results are stored, so a handler may run
+// for hours. The worker sends the results of a lease and, without waiting for the answer, requests the next
+// lease.
 //
 // A handler may return operations on orders. The cluster executes them when it stores the results.
 
@@ -39,7 +40,7 @@ function reportOf(steps) {
   /** @type {object[]} */
   const operations = [];
   /** @type {Step[]} */
-  const owners = []; // The step of each operation.
+  const owners = []; // For each operation, the step that it came from.
   const orders = new Set();
   for (const step of steps) {
     const { event, error } = step;
@@ -86,7 +87,7 @@ export class Worker {
     /** @type {Promise<void>} */
     let reporting = Promise.resolve();
     /** @type {Error | undefined} */
-    let refusal; // The first error of a report. Ends the loop.
+    let refusal; // The first error that #report() has thrown. It ends the loop.
     try {
       for (;;) {
         const taken = await this.#take();
@@ -98,7 +99,7 @@ export class Worker {
           .then(() => this.#report(taken.lease, steps))
           .catch((/** @type {Error} */ error) => void (refusal ??= error))
           .finally(stopRenewing);
-        await new Promise(setImmediate); // `done` is sent before the next `take`.
+        await new Promise(setImmediate); // Lets `consumer.done` be sent before the next `consumer.take`.
       }
     } finally {
       await reporting;
@@ -133,7 +134,8 @@ export class Worker {
   }
 
   /**
-   * Calls the handler for each event, and returns the results. May stop early: the other events have no result.
+   * Calls the handler for each event, and returns the results. Stops early after BATCH_TIME or if the signal
+   * is aborted; the remaining events then have no result.
    * @param {Event[]} events
    */
   async #handle(events) {
@@ -170,7 +172,8 @@ export class Worker {
       try {
         await this.#ask('consumer.renew', params, { isWrite: true, isRecognised: true });
       } catch (/** @type {any} */ error) {
-        // Other errors are an outage. The lease stays valid until another worker gets the shard.
+        // Any error but not_found is treated as an outage. The lease stays valid until another worker gets
+        // the shard.
         if (error.code !== 'not_found') return;
         clearInterval(timer);
         this.#log(`${this.#name}: a lease has expired; its events are delivered again.`, 'warn');
@@ -201,8 +204,8 @@ export class Worker {
         if (error.what === 'lease' || error.what === 'consumer') return; // The events are delivered again.
         if (owners.length === 0) throw error;
         if (error.index === undefined && owners[0] !== owners.at(-1)) {
-          // All operations together may exceed a limit: report only the events up to the first one that has
-          // operations.
+          // The error names no operation, so all operations together may exceed a limit. The next attempt
+          // reports only the events up to the first one that has operations.
           steps = steps.slice(0, steps.indexOf(owners[0]) + 1);
         } else {
           owners[error.index ?? 0].error = describe(error);

@@ -78,9 +78,9 @@ const KINDS = [
 const BY_NUMBER = new Map(KINDS.map((Kind) => [Kind.number, Kind]));
 
 /**
- * Returns a sentence that names the thing that does not exist, or undefined if the request has no name of it.
- * @param {string} what the kind of the thing
- * @param {any} params by the protocol's names
+ * Returns a message that names the missing object, or undefined if the request does not contain its name.
+ * @param {string} what the kind of object
+ * @param {any} params the request's parameters, with the protocol's names
  */
 function missing(what, params) {
   const { id, machine } = params;
@@ -98,23 +98,23 @@ function missing(what, params) {
 }
 
 /**
- * Completes the sentence of an error with the parameters of the request. A node reports only the kind of a
- * missing thing.
+ * Adds the name of the missing object to the message of a `not_found`. A node reports only the kind of
+ * object; the name comes from the request.
  * @template {QuorderError} Kind
  * @param {Kind} error
- * @param {any} params by the protocol's names
- * @param {number} [index] of the operation, in a batch
+ * @param {any} params the request's parameters, with the protocol's names
+ * @param {number} [index] the index of the operation, in a batch
  */
 export function explain(error, params, index) {
   const { what, order, index: failed = 0 } = /** @type {any} */ (error);
-  // With `order`, the error concerns an effect on another order, which is not in the request.
+  // If `order` is set, the error concerns an effect on another order, so the name is not in the request.
   if (error.number !== 200 || order !== undefined) return error;
   error.message = missing(what, params.operations?.[index ?? failed] ?? params) ?? error.message;
   return error;
 }
 
 /**
- * The error in a node's answer.
+ * Converts the error in a node's answer to a QuorderError.
  * @param {[number, string, Record<string, unknown>]} answer with details in camelCase
  * @returns {QuorderError}
  */

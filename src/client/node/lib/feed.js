@@ -1,4 +1,5 @@
-// Follows the feed over one subscription after the other, without a gap or a repeat between them.
+// Follows the feed through a subscription on one node. If the subscription is lost, a new one continues at
+// the same position, without a gap or a repeat.
 
 import { Call } from './call.js';
 import { BadRequest, Closed } from './errors.js';
@@ -56,7 +57,7 @@ export class Mailbox {
     this.heardAt = performance.now();
     if (this.#left) return undefined;
     if (page.error) {
-      this.end(); // The next events were removed: the next feed.subscribe gets the same error.
+      this.end(); // The next events no longer exist. The next feed.subscribe gets the same error.
       return undefined;
     }
     const { events, nextSeq, highSeq } = fromWire(page);
@@ -75,7 +76,7 @@ export class Mailbox {
     return undefined;
   }
 
-  /** Waits for events and returns all that have arrived. null: the subscription has ended. */
+  /** Waits for events and returns all that have arrived. Returns null if the subscription has ended. */
   async take() {
     if (!this.#moved && !this.#ended) await new Promise((wake) => (this.#wake = () => wake(null)));
     if (!this.#moved) return null;
@@ -171,7 +172,7 @@ async function* iterate(cluster, prepared) {
         const params = { ...filter, credit, epoch, from_seq: nextSeq };
         const accept = mailbox.open.bind(mailbox);
         await new Call(cluster, 'feed.subscribe', params, { ...frame, accept }).run();
-        epoch ??= cluster.epoch; // After a restore of the cluster, nodes reject this epoch.
+        epoch ??= cluster.epoch; // After a restore, nodes reject this epoch, so the feed notices the restore.
         while (!signal?.aborted && !cluster.isClosed) {
           const batch = await mailbox.take();
           if (!batch) break;

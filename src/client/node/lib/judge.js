@@ -1,16 +1,17 @@
 // Decides how a call continues after an answer, or without one: the rules of "exactly once".
 //
-// copy   one request on one connection; a call that is repeated sends several, one at a time
+// copy   one transmission of a request; a call that is repeated sends several, one at a time
 // doubt  the effect of some copy is unknown: its connection ended before the answer, or the node
 //        answered that it does not know
 // live   describes a copy in doubt that a node may still execute
 //
-// A refusal describes only the copy that it answers. While another copy is live, the cluster may accept
-// that one afterwards, so the refusal is not final: the call is repeated when no copy is live. The next
+// A refusal describes only the copy that it answers. While another copy is live, the cluster may accept the
+// live copy afterwards, so the refusal is not final: the call is repeated when no copy is live. The next
 // refusal is final, because the cluster would have recognised the request id of an executed copy.
 //
-// The cluster cannot recognise a repeat of a write without a request id, such as resource.put. After a
-// copy in doubt, a refusal of such a write proves nothing: the effect of that copy may be its cause.
+// The cluster cannot recognise a repeat of a write without a request id, such as resource.put. If an earlier
+// copy of such a write is in doubt, a refusal proves nothing: the earlier copy may have had its effect, and
+// this effect may be the reason for the refusal.
 
 import { LATE_MARGIN } from './limits.js';
 
@@ -36,7 +37,7 @@ export function judge(error, isWrite, live, unrecognised = false) {
 const BY_REMAINING_WORK = ['done', 'final', 'again', 'again late'];
 
 /**
- * Combines the verdicts on the operations of a batch: the one that requires most work wins.
+ * Combines the verdicts on the operations of a batch, and returns the one that requires the most work.
  * @param {Verdict[]} verdicts
  */
 export function judgeAll(verdicts) {
@@ -46,8 +47,8 @@ export function judgeAll(verdicts) {
 }
 
 /**
- * When a copy that is in doubt since `now` ceases to be live. Its timeout starts when a node reads the
- * copy, which may have happened just now. So it is counted from `now`, not from the sending.
+ * Returns when a copy that has been in doubt since `now` ceases to be live. Its timeout starts when a node
+ * reads the copy, which may have happened just now. So it is counted from `now`, not from the sending.
  * @param {number} now
  * @param {number} timeoutMs the timeout with which the copy was sent
  */
@@ -56,17 +57,17 @@ export function liveUntil(now, timeoutMs) {
 }
 
 /**
- * The timeout for one copy: `timeoutMs`, but at most 7/8 of the rest of the call, so that the node can
- * still report "no effect" before the call ends.
+ * Returns the timeout for one copy: `timeoutMs`, but at most 7/8 of the time that the call has left. The
+ * margin lets a node report "no effect" before the call ends.
  * @param {number} timeoutMs
- * @param {number} left until the end of the call
+ * @param {number} left the time until the call's deadline
  */
 export function copyTimeout(timeoutMs, left) {
   return Math.max(1, Math.min(timeoutMs, Math.floor((left * 7) / 8)));
 }
 
 /**
- * How long to wait before the next attempt.
+ * Returns how long to wait before the next attempt: exponential back-off with jitter.
  * @param {number} attempts
  * @param {{ min: number, max: number }} span
  */

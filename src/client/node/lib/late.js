@@ -7,7 +7,9 @@ import { LATE_IDS } from './limits.js';
 export class LateCopies {
   /** @type {Map<string, number>} When the copies with a request id cease to be live. */
   #until = new Map();
-  #dropped = 0; // The latest of these times among the dropped ids. Any id may be one of them.
+  // The latest such time of all ids that were dropped from the full map. It applies to every id, because any
+  // id may have been dropped.
+  #dropped = 0;
 
   /**
    * @param {string[]} ids
@@ -26,11 +28,12 @@ export class LateCopies {
   }
 
   /**
-   * Returns until when a copy with one of these ids may be live. If that time has passed, none is live.
+   * Returns the time until which a copy with one of these ids may be live. If that time has passed, none is
+   * live.
    * @param {string[]} ids
    */
   until(ids) {
-    if (ids.length === 0) return 0; // A call without a request id is no repeat.
+    if (ids.length === 0) return 0; // A call without a request id is never a repeat.
     return Math.max(this.#dropped, ...ids.map((id) => this.#until.get(id) ?? 0));
   }
 }

@@ -1,5 +1,6 @@
-// All limits of this client. Some are limits of the protocol ("Limits" in PROTOCOL.md). The others are those
-// of libquorder, for the same reasons (src/client/README.md). Times are in milliseconds.
+// All limits of this client. Some are limits of the protocol ("Limits" in PROTOCOL.md). The others are the
+// same as in libquorder, the C client (src/client/README.md). A copy is one transmission of a request. Times
+// are in milliseconds.
 
 export const MESSAGE_BYTES = 1_048_576;
 export const OPERATIONS = 1_024;
@@ -12,31 +13,33 @@ export const CREDIT = 100_000;
 export const NODES = 16; // Endpoints and learned addresses.
 export const CALLS = 65_536;
 export const CALL_BYTES = 64 * 1_048_576; // Encoded requests of all calls in progress.
-export const CONNECTION_CALLS = 894; // 1,024 pending requests are allowed; feeds and hello need up to 130.
+// The protocol allows 1,024 pending requests; feeds and hello need up to 130 of them.
+export const CONNECTION_CALLS = 894;
 export const UNSENT_BYTES = 4 * 1_048_576; // Bytes that one socket has not accepted yet.
 export const DEADLINE = 24 * 3_600_000; // The longest time for one call.
-export const LATE_IDS = 1_024; // Request ids that are kept after an unknown outcome.
-export const REDIRECTS = 2; // Redirections in a row that are followed at once.
+export const LATE_IDS = 1_024; // Request ids that are remembered after an unknown outcome (late.js).
+export const REDIRECTS = 2; // Consecutive redirects that are followed without a pause.
 
 export const TICK = 100; // How often the connections are checked.
 export const LATE_MARGIN = 100; // Added to a lost copy's timeout, because clocks differ in speed.
 export const ANSWER_GRACE = 1_000; // A node that has not answered this long after a copy's timeout is stuck.
-export const HELLO_BUSY = 500; // Between two hellos to a node, with calls in progress or feeds.
-export const HELLO_IDLE = 10_000; // The same without calls and feeds.
+export const HELLO_BUSY = 500; // The interval between hellos to a node while there are calls or feeds.
+export const HELLO_IDLE = 10_000; // The interval while there are no calls or feeds.
 export const SILENCE = 3_000; // A node that sends nothing for this time after a hello counts as lost.
-export const DEPOSED_SILENCE = 1_000; // The same if another node leads.
+export const DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows that another node leads.
 export const ALONE = 3_000; // A node that knows no leader for this time, while others do, is cut off.
-export const SUSPECT = 1_000; // How long a node that did not act as the leader is not accepted as one.
-export const LEADERLESS = 2_000; // A longer time without a leader is logged. Few elections take that long.
+export const SUSPECT = 1_000; // How long the client distrusts a node that failed to act as the leader.
+export const LEADERLESS = 2_000; // A missing leader is logged after this time. Most elections take less.
 // A feed that has received no message for this time has failed. Nodes send one at least every 10 seconds.
 export const FEED_SILENCE = 30_000;
-export const RETRY = { min: 20, max: 1_000 }; // Back-off of a call: doubles each time, half of it random.
+export const RETRY = { min: 20, max: 1_000 }; // A call's back-off. It doubles each time, with jitter.
 export const RETRY_AFTER = 10_000; // The longest pause that a node can request.
 export const RECONNECT = { min: 50, max: 2_000 }; // Back-off of a connection.
 
 export const CONSUMER_WAIT = 5_000; // How long a node waits for an event of a consumer.
 export const STOPPED_PAUSE = 1_000; // Between two requests while the consumer is stopped.
-// After this time, a worker reports its results and returns the other events of the lease. So if the process
-// dies, only the events that it has handled within this time are delivered twice.
+// After handling the events of a lease for this time, a worker reports its results and releases the remaining
+// events. This limits how many handled events are delivered twice if the process dies before it has reported
+// them.
 export const BATCH_TIME = 1_000;
 export const ERROR_BYTES = 256; // The longest error message that is reported for a failed event.

@@ -1,4 +1,4 @@
-// The connection to one node: connects, greets, sends requests, reads answers, reconnects.
+// Manages the connection to one node: connects, sends hello, sends requests, reads answers, and reconnects.
 
 import { connect } from 'node:net';
 import { backoff } from './judge.js';
@@ -25,13 +25,13 @@ export function parseAddress(address) {
 
 export class Node {
   ready = false; // Connected, and the node has answered hello.
-  suspectUntil = 0; // Before this time, no answer makes the client regard this node as the leader.
+  suspectUntil = 0; // Until this time, the client does not accept this node as the leader.
   /** @type {Map<number, import('./feed.js').Mailbox>} */
   subscriptions = new Map();
   failures = 0; // Lost connections since the last answer to hello: the exponent of the back-off.
   isUnreachable = false; // The last attempt to connect has failed.
   epoch = 0; // From the node's last answer to hello.
-  /** @type {import('node:net').Socket | null} With TLS, the encrypted one on top of `#transport`. */
+  /** @type {import('node:net').Socket | null} With TLS, the TLS socket on top of `#transport`. */
   #socket = null;
   /** @type {import('node:net').Socket | null} */
   #transport = null;
@@ -45,7 +45,8 @@ export class Node {
   #askedAt = 0;
   #asking = false; // The last hello is unanswered.
   #showsToken = false; // The last hello has a token.
-  #aloneSince = 0; // Since this time, the node's answers to hello name no leader. 0: the last one did.
+  // Since this time, the node's answers to hello have named no leader. 0 if the last one named a leader.
+  #aloneSince = 0;
 
   /**
    * @param {import('./cluster.js').Cluster} cluster
@@ -71,7 +72,7 @@ export class Node {
     );
   }
 
-  /** Whether the node has known no leader for long, although the client is connected to one. */
+  /** Whether the node has known no leader for a while, although the client is connected to the leader. */
   isAlone() {
     const { leader } = this.cluster;
     const since = this.#aloneSince;
@@ -123,7 +124,8 @@ export class Node {
       this.#sendHello(this.cluster.options.security.token());
       void this.#read(socket);
     } catch (error) {
-      // Delayed, because the constructor may still be running: then the cluster does not have this node yet.
+      // The error is reported later, because the constructor may still be running, and then the cluster does
+      // not know this node yet.
       process.nextTick(() => this.#loseIf(socket, /** @type {Error} */ (error).message));
     }
   }
@@ -150,7 +152,7 @@ export class Node {
     if (!Array.isArray(message)) return MALFORMED;
     const [kind, msgid, error, result] = message;
     if (kind === 2) return this.#notified(msgid, error?.[0]);
-    const slot = this.#slots.get(msgid); // undefined: no request has this msgid.
+    const slot = this.#slots.get(msgid); // undefined if no request has this msgid.
     const isError = Array.isArray(error) && error.length === 3 && typeof error[2]?.code === 'string';
     if (kind !== 1 || !slot || !(isError || (error === null && typeof result === 'object' && result))) {
       return MALFORMED;
@@ -186,7 +188,7 @@ export class Node {
   }
 
   /**
-   * Sends the request of a call. A call that repeats its request has several copies of it.
+   * Sends one copy (one transmission) of a call's request.
    * @param {import('./call.js').Call} call
    */
   sendCopy(call) {
@@ -202,7 +204,8 @@ export class Node {
       lose: (why) => call.resume({ node: this, lost: why }),
     };
     call.leave = () => {
-      // The call ignores the answer, but the node counts the request as pending until it has sent the answer.
+      // The call has ended and ignores the answer. The slot stays, because the node counts the request as
+      // pending until it has answered.
       slot.answer = (error, result) => {
         if (!error) call.frame.accept?.(this, result);
         this.cluster.dispatch();
@@ -217,7 +220,7 @@ export class Node {
   }
 
   /**
-   * Sends a request whose answer has no contents.
+   * Sends a request whose answer is not needed, such as feed.unsubscribe.
    * @param {string} method
    * @param {object} params
    * @param {() => void} answered
@@ -241,7 +244,7 @@ export class Node {
 
   // -- Hello, and nodes that do not respond ----------------------------------------------------------
 
-  /** Only the first hello of a connection has the token: the node remembers it for the connection. */
+  /** Sends hello. Only the first hello of a connection has the token, because the node remembers it. */
   #sendHello(token = '') {
     const { options } = this.cluster;
     const message = new Message('hello', { protocol: 1, client: options.name, ...(token && { token }) });
@@ -263,8 +266,8 @@ export class Node {
     this.#asking = false;
     if (error?.[2].needs === 'tls') return 'the node requires TLS: set caFile';
     if (error && this.#showsToken) {
-      // Without a token, the node accepts hello and rejects each call with the reason. That is clearer than a
-      // lost connection.
+      // The node has rejected the token, so hello is sent again without it. The node then rejects each call
+      // with an error that gives the reason, which is clearer than a lost connection.
       this.#sendHello();
       return undefined;
     }
@@ -318,7 +321,7 @@ export class Node {
     if (mailboxes.some((mailbox) => now - mailbox.heardAt > limits.FEED_SILENCE)) {
       this.lose('the feed has stopped responding');
     } else if (mailboxes.some((mailbox) => !mailbox.pinned) && this.isAlone()) {
-      this.cluster.suspect(this); // It responds, but receives no events.
+      this.cluster.suspect(this); // The node responds, but receives no new events.
       this.lose('the node is cut off from the other members');
     }
   }
@@ -345,8 +348,9 @@ export class Node {
     this.#socket = this.#transport = null;
     this.isUnreachable = !this.ready;
     this.ready = false;
-    // Node.js crashes if the connection below TLS is reset, so it is closed instead. The node may then still
-    // read requests. The client treats them as in doubt in both cases.
+    // Node.js crashes if the TCP connection under a TLS socket is reset, so such a socket is closed normally.
+    // The node may then still read pending requests. That is safe, because the client treats their effect as
+    // unknown either way.
     if (socket !== transport || transport.connecting) socket.destroy();
     else transport.resetAndDestroy();
     this.#retryAt = performance.now() + backoff(this.failures, limits.RECONNECT);

@@ -24,7 +24,7 @@ const PAGE = [...READ, 'limit', 'cursor'];
 const WRITE = [...CALL, 'requestId', 'actor'];
 const FILTER = ['shards', 'machines', 'states', 'ids', 'fromSeq', 'epoch'];
 
-/** @type {Record<string, string[]>} The options of each method; methods that are missing here have CALL. */
+/** @type {Record<string, string[]>} The options of each method. Methods that are not listed have CALL. */
 const OPTIONS = {
   'order.create': [...WRITE, 'machineVersion', 'firstOf', 'reason', 'since'],
   'order.transition': [...WRITE, 'expectVersion', 'expectState', 'firstOf', 'reason', 'since'],
@@ -46,15 +46,15 @@ const OPTIONS = {
   'feed.subscribe': [...FILTER, 'credit', 'node', 'signal'],
   'machine.get': [...CALL, 'version'],
   hello: [...CALL, 'token'],
-  consume: ['waitMs', 'limit', 'actor', 'signal'], // A method of the client only.
+  consume: ['waitMs', 'limit', 'actor', 'signal'], // A method of the client, not of the protocol.
 };
 
 /** @param {string} key */
 const toCamelCase = (key) => key.replace(/_(\w)/g, (_, letter) => letter.toUpperCase());
 
 /**
- * Rejects unknown options. Otherwise an option such as `id` would replace a parameter, which no node could
- * notice. Accepts the names of the protocol as well.
+ * Rejects unknown options. Options are merged into the request's parameters, so an unknown option such as
+ * `id` would silently replace a parameter. The protocol's snake_case names are accepted as well.
  * @param {string} method
  * @param {object} options
  * @returns {any} the options that are set, in camelCase
@@ -119,7 +119,7 @@ function warn(message, level) {
 
 /**
  * The addresses of a client, by default those in QUORDER_ENDPOINTS. In a string, commas or blanks separate
- * them, because the string may come from a file of settings.
+ * them, because the string may come from a settings file.
  * @param {string | readonly string[] | null | undefined} endpoints
  */
 export function addressesOf(endpoints) {

@@ -13,7 +13,7 @@ import { checkServerIdentity, connect } from 'node:tls';
  * @property {string} [serverName]
  */
 
-/** Holds the options. Their files are read for each connection, so that new files need no restart. */
+/** Holds the options for tokens and TLS. Files are read for each connection, so changes need no restart. */
 export class Security {
   #token;
   #tokenFile;
@@ -47,7 +47,7 @@ export class Security {
     return this.#caFile !== '';
   }
 
-  /** The present token, or an empty string. Throws if its file cannot be read. */
+  /** Returns the current token, or an empty string. Throws if its file cannot be read. */
   token() {
     if (!this.#tokenFile) return this.#token;
     const text = readFileSync(this.#tokenFile);
@@ -58,7 +58,7 @@ export class Security {
   /**
    * Encrypts a connection. Throws if a file cannot be used.
    * @param {import('node:net').Socket} socket connected
-   * @param {string} host the name or address that was dialled
+   * @param {string} host the name or address that the client connected to
    */
   secure(socket, host) {
     const expected = this.#serverName || host;

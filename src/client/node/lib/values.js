@@ -1,4 +1,4 @@
-// Converts JavaScript values to MessagePack and back without a loss. Integers beyond 2^53 are BigInt,
+// Converts JavaScript values to MessagePack and back without loss. Integers beyond 2^53 are BigInt,
 // `undefined` never becomes nil, and values without an exact MessagePack form are rejected.
 
 import { Decoder, Encoder } from '@msgpack/msgpack';
@@ -88,7 +88,9 @@ function objectToWire(value, field, depth) {
   return made;
 }
 
-/** A request, encoded once. Its copies differ only in the msgid, the timeout and `wait_ms`. */
+/**
+ * A request, encoded once. Its copies (transmissions) differ only in the msgid, the timeout and `wait_ms`.
+ */
 export class Message {
   /**
    * @param {string} method
@@ -110,7 +112,7 @@ export class Message {
    * @param {number} msgid
    * @param {number} timeoutMs
    * @param {number} [waitMs] replaces `wait_ms`. The `wait_ms` of the request must be at least 256, because
-   *   MessagePack uses two bytes only for such numbers
+   *   this method overwrites two bytes, and MessagePack encodes smaller numbers in fewer
    */
   copy(msgid, timeoutMs, waitMs) {
     const copy = Buffer.from(this.bytes);
@@ -129,8 +131,9 @@ export function encodeNotification(method, params) {
   return encoder.encode([2, method, [params]]);
 }
 
-// The decoder rejects the key `__proto__`, but an attribute may have this name. The key gets another name
-// until fromWire() creates the object. No string of the protocol contains U+0000.
+// The decoder rejects the key `__proto__`, but an attribute may have this name. So the key is replaced by a
+// placeholder until fromWire() creates the object. The placeholder cannot collide with a real key, because no
+// string of the protocol contains U+0000.
 const PROTO = '\0__proto__';
 const utf8 = new TextDecoder();
 const keyDecoder = {
@@ -162,8 +165,8 @@ export function decodeMessages(stream) {
 const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'limits', 'store', 'states']);
 
 /**
- * Whether the keys in the value are names, such as those of attributes, which are not converted to
- * camelCase. `resources` is a map by kind and name in an event, and a list elsewhere.
+ * Whether the keys inside the value are data, such as the names of attributes, and must not be converted to
+ * camelCase. In an event, `resources` is such a map, by kind and name; elsewhere it is a list.
  * @param {string} key
  * @param {unknown} value
  */
@@ -171,7 +174,7 @@ function hasNames(key, value) {
   return KEYS_WITH_NAMES.has(key) || (key === 'resources' && !Array.isArray(value));
 }
 
-/** @type {Map<string, string>} Converted keys of the protocol, which has only a few. */
+/** @type {Map<string, string>} A cache. It stays small, because the protocol has few keys. */
 const camelCase = new Map();
 
 /** @param {string} key */
@@ -205,7 +208,8 @@ export function fromWire(value, isNamed = false) {
   return made;
 }
 
-// From the year 2255 on, microseconds are beyond 2^53, and would be sent as a float.
+// These options are times, which toParams() converts to BigInt. From the year 2255 on, microseconds exceed
+// 2^53, and a number would be sent as a float.
 const TIMES = new Set(['asOf', 'enteredAfter', 'enteredBefore', 'since']);
 
 /**

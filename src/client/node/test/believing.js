@@ -1,5 +1,5 @@
-// Gives this client a fault: it treats every refusal as final, even if a node may still execute an earlier
-// copy of the request. tests/clients/scenarios_test.py must detect the fault in this program:
+// Injects a bug into this client: it then treats every refusal as final, even if a node may still execute an
+// earlier copy of the request. tests/clients/scenarios_test.py must detect the bug in this program:
 //     node --import ./test/believing.js test/player.js ...
 
 import { register } from 'node:module';

@@ -1,5 +1,5 @@
-// Goal: values, pages, limits, signals and the end of the client work as index.d.ts describes. Method: a
-// real cluster.
+// Goal: values, pages, limits, signals and closing the client work as index.d.ts describes. Method: a real
+// cluster.
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

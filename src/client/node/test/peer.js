@@ -1,4 +1,4 @@
-// A simulated node at a free port of this machine. The test provides its answers.
+// A simulated node on a free local port. The test provides its answers.
 
 import { createServer } from 'node:net';
 import { decodeMultiStream, encode } from '@msgpack/msgpack';

@@ -1,5 +1,5 @@
 // Goal: the client behaves as index.d.ts describes in situations that a real cluster rarely causes. Method:
-// nodes whose answers the test writes (peer.js).
+// simulated nodes whose answers the test provides (peer.js).
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,5 +1,5 @@
-// The player of the Node.js client: a program that reads questions from a test and answers them with calls of
-// the client. src/client/scenarios.md describes the questions.
+// The test driver ("player") of the Node.js client. It reads instructions ("questions") from standard input,
+// executes each with the client, and prints the result. src/client/scenarios.md describes the format.
 //     node player.js ENDPOINTS COPY_MS CALL_MS
 
 import { appendFileSync } from 'node:fs';

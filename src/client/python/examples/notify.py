@@ -14,7 +14,7 @@ endpoints, service = sys.argv[1], sys.argv[2]
 
 
 def notify(event):
-    """Sends one message. If this fails, the cluster repeats the event later."""
+    """Sends one message. If this fails, the cluster delivers the event again later."""
     order = q.get(event.id)
     message = {"to": order.attributes["customer_id"], "text": f"Your order {order.id} is on its way."}
     # The service recognises a repeat by this key, so that no customer gets a message twice.

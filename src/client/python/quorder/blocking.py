@@ -48,7 +48,7 @@ class Items(Iterator[T], Generic[T]):
 
     @property
     def complete(self) -> bool:
-        """False if items may be missing, because an index is still being built."""
+        """False if items may be missing, because the cluster is still building an index."""
         return self._pages.complete
 
     def __next__(self) -> T:
@@ -65,7 +65,7 @@ class Handoff:
 
     def __init__(self, handler: Callable[[Event], Any]) -> None:
         self._handler = handler
-        # Events with the future for the result. None: consume() has ended.
+        # Each item is an event and the future for its result. None means that consume() has ended.
         self._events: "queue.SimpleQueue[Optional[Tuple[Event, asyncio.Future[Any]]]]" = queue.SimpleQueue()
 
     async def handle(self, event: Event) -> Any:
@@ -75,7 +75,7 @@ class Handoff:
         return await future
 
     async def consume(self, consuming: Coroutine[Any, Any, None]) -> None:
-        """Runs `consuming`, and then ends run()."""
+        """Awaits `consuming`, and then makes run() return."""
         try:
             await consuming
         finally:
@@ -96,7 +96,7 @@ class Handoff:
     def _complete(future: "asyncio.Future[Any]", result: Any, error: Optional[Exception]) -> None:
         if future.done():
             return  # Cancelled.
-        if isinstance(error, StopIteration):  # A future does not accept it.
+        if isinstance(error, StopIteration):  # A future does not accept this exception.
             error = RuntimeError("the handler raised StopIteration")
         if error:
             future.set_exception(error)
@@ -120,7 +120,7 @@ class Client:
         self.client = AsyncClient(endpoints, **options)
         self._process = os.getpid()
         self._lock = threading.Lock()
-        self._is_closed = False  # Guarded by the lock: no call starts after the loop has ended.
+        self._is_closed = False  # Guarded by the lock, so that no call starts after the loop has ended.
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="quorder", daemon=True)
         self._thread.start()
@@ -132,7 +132,7 @@ class Client:
         self.close()
 
     def close(self) -> None:
-        """Ends all calls, which report their outcome, and closes all connections."""
+        """Closes all connections. Calls in progress end with an error that shows their outcome."""
         if self._is_forked():
             return
         with self._lock:
@@ -156,8 +156,8 @@ class Client:
         return self._start(method(self.client, *args, **options))
 
     def _is_forked(self) -> bool:
-        """Whether this process is a child that os.fork() created after the client. The event loop does not
-        run in the child, and the lock may stay locked."""
+        """Whether this process is a child that os.fork() created after the client. The client is unusable
+        there: the event loop's thread does not exist, and the lock may stay locked forever."""
         return os.getpid() != self._process
 
     def _start(self, call: Coroutine[Any, Any, T]) -> "Future[T]":
@@ -181,8 +181,8 @@ class Client:
 
     def consume(self, name: str, handler: Callable[[Event], Any], /, *, wait: Optional[float] = None,
                 limit: Optional[int] = None, actor: Optional[str] = None) -> None:
-        """AsyncClient.consume() with an ordinary function as `handler`. It is called on this thread, one
-        event at a time."""
+        """Like AsyncClient.consume(), but `handler` is an ordinary function. The handler is called on this
+        thread, one event at a time."""
         handoff = Handoff(handler)
         consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor)
         future = self._start(handoff.consume(consuming))
@@ -190,7 +190,7 @@ class Client:
             handoff.run()
             future.result()
         except BaseException:
-            if future.cancel():  # The program was interrupted. Cancelling releases the events that are left.
+            if future.cancel():  # The program was interrupted. Cancelling releases the unhandled events.
                 handoff.drain()
             raise
 

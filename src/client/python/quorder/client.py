@@ -22,12 +22,12 @@ Attributes = Optional[Mapping[str, Any]]
 FirstOf = Optional[Mapping[str, Union[Sequence[str], Sequence[Sequence[str]], Sequence[Mapping[str, int]]]]]
 Endpoints = Union[str, Iterable[str], None]  # "host:port,host:port", or a list of them.
 Time = Union[int, datetime]  # Microseconds since 1970, or a datetime with a time zone.
-Match = Optional[Mapping[str, Any]]  # Values of indexed or unique attributes, which all must match.
+Match = Optional[Mapping[str, Any]]  # Values of indexed or unique attributes, all of which must match.
 
 
 class _Default(str):
-    """The default address. It has a class of its own, because QUORDER_ENDPOINTS replaces the default, but not
-    the same string if the program passes it."""
+    """The default address. It has its own class so that it can be told apart from the same string passed by
+    the program: QUORDER_ENDPOINTS overrides only the default."""
 
 
 DEFAULT_ENDPOINTS = _Default("127.0.0.1:7401")
@@ -40,7 +40,7 @@ Method = TypeVar("Method", bound=Callable[..., Coroutine[Any, Any, Any]])
 
 
 def _addresses_of(endpoints: Endpoints) -> List[str]:
-    """Splits endpoints at commas and blanks, since files of settings use both. Without endpoints, reads
+    """Splits endpoints at commas and blanks, since settings files use both. Without endpoints, reads
     QUORDER_ENDPOINTS. Raises ValueError for an invalid address."""
     if endpoints is None or isinstance(endpoints, _Default):
         endpoints = os.environ.get("QUORDER_ENDPOINTS", "").strip(", \t\r\n") or DEFAULT_ENDPOINTS
@@ -68,8 +68,9 @@ def _new_request_id() -> str:
 
 
 def _explains_options(method: Method) -> Method:
-    """Adds a hint to the error about a missing attribute, if an option of the call has the same name and the
-    program has passed this option."""
+    """Adds a hint to the error about a missing attribute, if the program has passed a keyword argument of
+    that name. The keyword was then taken as an option of the call, such as `reason`, and not as an
+    attribute."""
     @wraps(method)
     async def call(*args: Any, **options: Any) -> Any:
         try:
@@ -90,32 +91,33 @@ class AsyncClient:
 
     endpoints        "host:port,host:port" of some or all nodes; by default the environment variable
                      QUORDER_ENDPOINTS, or "127.0.0.1:7401"
-    timeout          seconds for a whole call. It ends by then, and reports its outcome
-    copy_timeout     seconds for one copy of a request; a call sends another copy if it gets no final answer.
-                     No node executes a copy later than this. If the answer to a copy was lost, the call
-                     reports a refusal only after this time, because that copy may still be executed
+    timeout          seconds for a whole call. By then, the call returns or raises an error
+    copy_timeout     seconds for one copy (one transmission) of a request. A call sends another copy if it
+                     gets no final answer. No node executes a copy after this time. If the answer to a copy
+                     was lost, the call reports a refusal only after this time, because that copy may still be
+                     executed
     connect_timeout  seconds for one attempt to connect
     name             identifies the program to the nodes
-    token            proves to the nodes who the program is; or token_file, a file with the token
-    ca_file          certificates of the authorities that sign the nodes' certificates. Connections then
-                     use TLS, without a fallback
-    cert_file        the program's own certificate, and key_file its private key
-    server_name      the name in the nodes' certificates, if it is not the host that is dialled
+    token            authenticates the program. Alternatively, token_file names a file with the token
+    ca_file          certificates of the authorities that sign the nodes' certificates. If it is set, all
+                     connections use TLS, with no fallback to plain TCP
+    cert_file        the program's own certificate; key_file is its private key
+    server_name      the name in the nodes' certificates, if it differs from the host in the address
 
     `token` and the options after it default to environment variables such as QUORDER_CA_FILE. Files
     are read for each connection.
 
-    Methods raise a QuorderError. Its class shows whether there was an effect: Refused, Failed or
-    UnknownOutcome. Calls may run concurrently, as tasks. Writes to one order are executed in the sequence in
-    which they were started, as long as no connection is lost. If a write is cancelled, it may still be
-    executed.
+    A method that fails raises a QuorderError. The error's class shows whether there was an effect: Refused,
+    Failed or UnknownOutcome. Calls may run concurrently, as tasks. Writes to one order are executed in the
+    sequence in which they were started, as long as no connection is lost. If a write is cancelled, it may
+    still be executed.
 
     By default, reads are never stale. With consistency="local", any node can answer, and its data may be
     older. `min_seq` is the number of an event, such as `receipt.seq`: the node waits until it has this event,
     so that a program can read its own writes.
 
-    If no node responds, or none knows a leader, calls wait until their time is over, and the logger
-    "quorder" gets a warning.
+    If no node responds, or none knows a leader, calls wait until their timeout, and the logger "quorder" gets
+    a warning.
     """
 
     def __init__(self, endpoints: Endpoints = DEFAULT_ENDPOINTS, *, timeout: float = 30.0,
@@ -142,7 +144,7 @@ class AsyncClient:
         await self.close()
 
     async def close(self) -> None:
-        """Ends all calls, which report their outcome, and closes all connections."""
+        """Closes all connections. Calls in progress end with an error that shows their outcome."""
         self._is_closed = True
         if self._connections and self._process == os.getpid():
             self._connections.close()
@@ -150,7 +152,7 @@ class AsyncClient:
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
                     timeout: Optional[float] = None, request_ids: Sequence[str] = (),
                     is_write: bool = False, is_recognised: bool = False) -> Any:
-        """Sends a request and repeats it until the outcome is known or the time is over."""
+        """Sends a request and repeats it until the outcome is known or the call times out."""
         if self._is_closed:
             raise Closed("The client is closed.")
         if self._connections is None:
@@ -191,10 +193,10 @@ class AsyncClient:
                      actor: Optional[str] = None, reason: Optional[str] = None,
                      request_id: Optional[str] = None, trace: Optional[str] = None,
                      timeout: Optional[float] = None, **more: Any) -> Receipt:
-        """Creates an order. Further keywords are attributes. An attribute with the name of an option, such
-        as `reason`, the comment of the event, must be in `attributes`. `first_of` offers up to 64 values for
-        one attribute: strings, lists or counts, such as {"driver_id": ["d-7", "d-3"]}. The order gets the
-        first value whose resources are free, which is `chosen` in the receipt."""
+        """Creates an order. Extra keyword arguments are attributes. If an attribute has the same name as an
+        option, such as `reason` (the comment of the event), pass it in `attributes`. `first_of` offers up to
+        64 values for one attribute: strings, lists or counts, such as {"driver_id": ["d-7", "d-3"]}. The
+        order gets the first value whose resources are free. The receipt has this value in `chosen`."""
         return await self._write("order.create", timeout, attributes, more, id=order, machine=machine,
                                  first_of=first_of, machine_version=machine_version, actor=actor,
                                  reason=reason, request_id=request_id, trace=trace)
@@ -206,7 +208,8 @@ class AsyncClient:
                    reason: Optional[str] = None, request_id: Optional[str] = None,
                    trace: Optional[str] = None, timeout: Optional[float] = None,
                    **more: Any) -> Receipt:
-        """Sends an event to an order, which may move it to another state. Keywords as in create()."""
+        """Sends an event to an order, which may move it to another state. The keyword arguments work as in
+        create()."""
         return await self._write("order.transition", timeout, attributes, more, id=order, event=event,
                                  first_of=first_of, expect_version=expect_version,
                                  expect_state=expect_state, actor=actor, reason=reason,
@@ -236,7 +239,7 @@ class AsyncClient:
         """Sends 1 to 1,024 operations in one request: dictionaries with `op` ("create" or "transition") and
         the protocol's keys. An atomic batch returns all receipts, or raises the error of the first operation
         that failed, with its `index`. Otherwise the operations are independent, and the list contains the
-        receipt or the error of each."""
+        receipt or the error of each operation."""
         if atomic:
             ids = [request_id or _new_request_id()]
         else:
@@ -252,13 +255,14 @@ class AsyncClient:
                    match: Match = None, limit: Optional[int] = None, wait: float = 0.0,
                    actor: Optional[str] = None, timeout: Optional[float] = None,
                    **more: Any) -> List[Order]:
-        """Sends the event to the orders that have been in the state for the longest time, at most `limit`
-        (default 1), and returns them after the event. No other caller gets the same orders. If the state is
-        empty, waits up to `wait` seconds for an order, and returns an empty list if none arrives. Orders
-        that refuse the event are skipped; send() it to one of them to get the reason.
+        """Sends the event to up to `limit` orders (default 1) that have been in the state for the longest
+        time, and returns these orders as they are after the event. No other caller gets the same orders. If
+        no order is in the state, waits up to `wait` seconds for an order, and returns an empty list if none
+        arrives. Orders that refuse the event are skipped; to learn the reason, send() the event to one of
+        them.
 
-        This request has no request id, so the orders cannot be requested again if the answer is lost. Define
-        a timeout in the state to which the event leads: it moves such orders back.
+        This request has no request id, so the orders cannot be requested again if the answer is lost. To
+        recover such orders, give the state to which the event leads a timeout that moves them back.
         """
         params = {"machine": machine, "state": state, "event": event, "match": match, "actor": actor,
                   "attributes": {**(attributes or {}), **more} or None, "limit": limit,
@@ -269,15 +273,16 @@ class AsyncClient:
     async def consume(self, name: str, handler: Handler, /, *, wait: Optional[float] = None,
                       limit: Optional[int] = None, actor: Optional[str] = None) -> None:
         """Calls `handler` for the events of the consumer `name`. If several workers do this at the same time,
-        they share the events. Returns after `wait` seconds without events, by default never.
+        they share the events. Returns after `wait` seconds without events. By default it never returns.
 
         If the handler raises an exception, the event has failed: it is delivered again after a delay, and
-        later events of its order wait. If it returns a list, these are operations as in batch(), executed if
-        and only if the event is done; a refused operation fails the event. An event may be delivered twice
-        after a crash. Events of different orders may be handled at the same time by different workers.
+        later events of its order wait. If the handler returns a list, its items are operations as in batch().
+        They are executed if and only if the event is marked as done. If an operation is refused, the event
+        has failed. An event may be delivered twice after a crash. Events of different orders may be handled
+        at the same time by different workers.
 
-        `limit` is the highest number of events that the worker gets at a time (default 100). `actor` names
-        the worker for operators.
+        `limit` is the maximum number of events that the worker gets at a time (default 100). `actor`
+        identifies the worker to the cluster's operators.
         """
         await Worker(self._call, name, handler, wait=wait, limit=limit, actor=actor,
                      new_id=_new_request_id).run()
@@ -307,7 +312,7 @@ class AsyncClient:
     async def get_many(self, orders: Sequence[str], /, *, consistency: Optional[str] = None,
                        min_seq: Optional[int] = None,
                        timeout: Optional[float] = None) -> List[Optional[Order]]:
-        """Returns an order for each id in `orders`, in this sequence; None if the order does not exist."""
+        """Returns the order for each id in `orders`, in the same sequence, with None for a missing order."""
         found: List[Optional[Order]] = []
         while len(found) < len(orders):
             params = {"ids": orders[len(found):len(found) + IDS_MAX], "consistency": consistency,
@@ -318,7 +323,7 @@ class AsyncClient:
 
     def history(self, order: str, /, *, from_version: Optional[int] = None, descending: bool = False,
                 consistency: Optional[str] = None, min_seq: Optional[int] = None) -> Pages[Event]:
-        """Iterates over the events of an order, from a version on."""
+        """Iterates over the events of an order, starting at `from_version`."""
         params = {"id": order, "from_version": from_version, "descending": descending,
                   "consistency": consistency, "min_seq": min_seq}
         return History(partial(self._call, "order.history"), params)
@@ -328,10 +333,11 @@ class AsyncClient:
                entered_after: Optional[Time] = None, entered_before: Optional[Time] = None,
                descending: bool = False, attribute: Optional[str] = None, value: Any = None,
                consistency: Optional[str] = None, min_seq: Optional[int] = None) -> Pages[Order]:
-        """Iterates over the orders of a machine by the time at which they entered their state. With `match`,
-        finds the orders with these attributes, by the time of their creation. `complete` of the iterator
-        becomes False if orders may be missing, because an index is still being built. With `attribute` and
-        `value`, finds the live order that has this value of a unique attribute."""
+        """Iterates over the orders of a machine, sorted by the time at which they entered their state. With
+        `match`, finds the orders with these attributes, sorted by the time of their creation. The iterator's
+        `complete` becomes False if orders may be missing, because an index is still being built. With
+        `attribute` and `value`, finds the order that has this value of a unique attribute and is not in a
+        final state."""
         params = {"machine": machine, "state": state, "states": states, "match": match,
                   "entered_after": entered_after, "entered_before": entered_before,
                   "descending": descending or None, "attribute": attribute, "value": value,
@@ -347,7 +353,8 @@ class AsyncClient:
     def refusals(self, machine: Optional[str] = None, /, *, order: Optional[str] = None,
                  codes: Optional[Sequence[str]] = None, consistency: Optional[str] = None,
                  min_seq: Optional[int] = None) -> Pages[Refusal]:
-        """Iterates over recent refusals, the newest first: all, those of a machine, or of one `order`."""
+        """Iterates over recently refused operations, newest first. `machine` and `order` restrict the list to
+        one machine or one order."""
         params = {"machine": machine, "id": order, "codes": codes, "consistency": consistency,
                   "min_seq": min_seq}
         return Listing(partial(self._call, "order.refusals"), params, "refusals", Refusal)
@@ -366,7 +373,7 @@ class AsyncClient:
 
     def resources(self, kind: str, /, *, consistency: Optional[str] = None,
                   min_seq: Optional[int] = None) -> Pages[Resource]:
-        """Iterates over the resources of a kind that have a capacity or are held, by name."""
+        """Iterates over the resources of a kind that have a capacity or are held, sorted by name."""
         params = {"kind": kind, "consistency": consistency, "min_seq": min_seq}
         return Listing(partial(self._call, "resource.list"), params, "resources", Resource)
 
@@ -376,7 +383,7 @@ class AsyncClient:
              ids: Optional[Sequence[str]] = None) -> Pages[Event]:
         """Iterates over all events from the position `from_seq` on, and waits for new ones. 1 is the first
         event; None starts with the next new event. Store `event.seq + 1` and `event.epoch` together with
-        your results, and continue there after a restart."""
+        your results, and continue from that position after a restart."""
         params = {"from_seq": from_seq, "epoch": epoch, "machines": machines, "states": states,
                   "shards": shards, "ids": ids}
         return Feed(partial(self._call, "feed.read"), params)
@@ -393,5 +400,5 @@ class AsyncClient:
         return [Record(one) for one in found["machines"]]
 
     async def status(self, node: Optional[str] = None, *, timeout: Optional[float] = None) -> Status:
-        """Returns the cluster as a node ("host:port"; by default any) sees it."""
+        """Returns the status of the cluster as `node` ("host:port") sees it. By default, any node answers."""
         return Status(await self._call("cluster.status", {}, to=node or ANY, timeout=timeout))

@@ -28,8 +28,8 @@ def host_and_port(address: str) -> Tuple[str, int]:
 
 
 def _reason(fault: Exception) -> str:
-    """Returns the operating system's message for an error. asyncio's exceptions contain other texts."""
-    number = getattr(fault, "errno", None) or 0  # Errors of the resolver are negative.
+    """Returns the operating system's message for an error. asyncio replaces it with messages of its own."""
+    number = getattr(fault, "errno", None) or 0  # DNS errors have negative numbers.
     return os.strerror(number) if number > 0 else getattr(fault, "strerror", None) or str(fault)
 
 
@@ -63,7 +63,8 @@ async def dial(host: str, port: int) -> socket.socket:
 
 class Connection(asyncio.Protocol, Link):
     """One connection to a node. Bytes go to the socket at once. While the socket accepts no more, the
-    connection is full: the core keeps the rest, and knows that those bytes were never sent."""
+    connection is full: the Core (core.py) keeps the remaining output, and knows that those bytes were never
+    sent."""
 
     def __init__(self, connections: "Connections", node: Node) -> None:
         self.connections = connections
@@ -134,7 +135,7 @@ class Connection(asyncio.Protocol, Link):
 
 
 class Connections:
-    """Runs a core: calls turn() after every event, and when a timer is due."""
+    """Runs a Core (core.py): calls its turn() after every socket event, and when a timer is due."""
 
     def __init__(self, addresses: Sequence[str], name: str, connect_timeout: float,
                  security: Security) -> None:

@@ -1,8 +1,9 @@
 """Processes the events of a consumer: takes leases, calls the handler, and reports the results.
 
-With a lease, a worker gets events of one shard. Until the lease ends, no other worker gets events of this
-shard. The worker renews the lease until the results are stored, so a handler may run for hours. The worker
-sends the results of a lease and, without waiting for the answer, requests the next lease.
+With a lease, a worker gets events of one shard, which is a fixed subset of the orders. Until the lease ends,
+no other worker gets events of this shard. The worker renews the lease until the results are stored, so a
+handler may run for hours. The worker sends the results of a lease and, without waiting for the answer,
+requests the next lease.
 """
 
 import asyncio
@@ -23,7 +24,7 @@ STOPPED_PAUSE = 1.0  # Seconds between two requests while the consumer is stoppe
 # the remaining events can be leased again. This limits how many handled events are delivered twice if the
 # process dies before it has reported them.
 BATCH_TIME = 1.0
-ERROR_BYTES = 256  # The longest error that the cluster stores for a failed event.
+ERROR_BYTES = 256  # The longest error message that the cluster stores for a failed event.
 
 _log = logging.getLogger("quorder")
 
@@ -50,7 +51,7 @@ class Report:
     def __init__(self, steps: List[Step]) -> None:
         self.failed: List[Dict[str, Any]] = []
         self.operations: List[Any] = []
-        self.owners: List[Step] = []  # The step of each operation.
+        self.owners: List[Step] = []  # For each operation, the step that it came from.
         orders: Set[str] = set()
         for step in steps:
             if step.event.id in orders:
@@ -83,7 +84,7 @@ class Worker:
             while True:
                 taken = await self.take()
                 if reporting and reporting.done():
-                    reporting.result()  # Raises its error.
+                    reporting.result()  # Raises the task's error, if it has failed.
                 if taken is None:
                     break
                 renewing = asyncio.create_task(self.renew(taken["lease"]))
@@ -158,7 +159,7 @@ class Worker:
                     await self.read_lease_time()  # The lease time may have become shorter.
                 return
             except QuorderError:
-                pass  # An outage. The lease is valid until another worker gets its shard.
+                pass  # The cluster is unavailable. The lease stays valid until another worker gets its shard.
 
     async def report(self, lease: str, steps: List[Step], renewing: "asyncio.Task[None]",
                      previous: Optional["asyncio.Task[None]"]) -> None:
@@ -186,8 +187,9 @@ class Worker:
                 raise
             index = error.details.get("index")
             if index is None and report.owners[0] is not report.owners[-1]:
-                # The operations of all steps together may be too many or too large. So only the steps up to
-                # the first one with operations are reported.
+                # The error names no operation, so the operations of all steps together may be too many or too
+                # large. The next attempt therefore reports only the steps up to the first one that has
+                # operations.
                 del steps[steps.index(report.owners[0]) + 1:]
             else:
                 report.owners[index or 0].error = _describe(error)

@@ -1,4 +1,4 @@
-"""All decisions of a client about its calls, the nodes and the leader, without sockets and without a clock.
+"""Makes all decisions of a client about its calls, the nodes and the leader. Uses no sockets and no clock.
 
 connections.py reports the time and the events of its sockets, and then calls turn(). When a call ends, its
 function `done` receives the result. judge.py has the rules for answers and explains the terms copy, doubt
@@ -21,21 +21,23 @@ from .wire import Messages, Request
 NODES_MAX = 16  # Endpoints and learned addresses.
 CALLS_MAX = 65_536  # Calls in progress.
 BYTES_MAX = 64 << 20  # Total size of the requests of all calls in progress.
-CONNECTION_CALLS_MAX = 1_000  # The protocol allows 1,024 requests without an answer; some are for hello.
+# The protocol allows 1,024 unanswered requests; the rest are reserved for hello.
+CONNECTION_CALLS_MAX = 1_000
 CONNECTION_BYTES_MAX = 4 << 20  # Bytes that one socket has not accepted yet.
-LATE_MAX = 1_024  # Request ids that are kept after an unknown outcome.
-REDIRECTS_MAX = 2  # Redirections in a row that are followed at once.
+LATE_MAX = 1_024  # Request ids that are remembered after an unknown outcome (Core.late).
+REDIRECTS_MAX = 2  # Consecutive redirects that are followed without a pause.
 
-# Seconds.
-TICK = 0.005  # The least time between two timers: work that is due within this time is done together.
-ANSWER_GRACE = 1.0  # Added to a copy's time; a node that has not answered by then is stuck.
-# Between two hellos to a node: with calls but no known leader, with calls, and without calls.
+# All times are in seconds.
+TICK = 0.005  # The minimum time between two timers. Work that is due within this time is done together.
+ANSWER_GRACE = 1.0  # Added to a copy's timeout. A node that has not answered by then is stuck.
+# The interval between two hellos to a node: while there are calls but no known leader, while there are calls
+# and a leader, and while there are no calls.
 HELLO_SEEKING, HELLO_BUSY, HELLO_IDLE = 0.1, 0.5, 10.0
 # A node that sends nothing for SILENCE after a hello counts as lost. If the client knows that another node
 # leads, DEPOSED_SILENCE applies.
 SILENCE, DEPOSED_SILENCE = 3.0, 1.0
 SUSPECT = 1.0  # If a node did not act as the leader, it is not accepted as the leader for this time.
-LEADERLESS = 2.0  # The time without a leader after which this is logged. Most elections take less.
+LEADERLESS = 2.0  # A missing leader is logged after this time. Most elections take less.
 RETRY_LEAST, RETRY_MOST = 0.02, 1.0  # Pause before a call is repeated.
 RECONNECT_LEAST, RECONNECT_MOST = 0.05, 2.0  # Pause before the next attempt to connect to a node.
 RETRY_AFTER_MOST = 10.0  # The longest pause that a node can request.
@@ -45,7 +47,7 @@ FOREVER = float("inf")
 
 _log = logging.getLogger("quorder")
 
-# Answers of a node that has lost the leadership or its majority.
+# Errors with which a node answers if it has lost the leadership or its majority.
 _NOT_LEADING = (NotLeader, Unavailable, UnknownOutcome, Timeout)
 
 
@@ -63,15 +65,15 @@ class Call:
         self.deadline = deadline
         self.wait = wait  # How long a node may wait before it answers.
         self.is_write = is_write
-        self.request_ids = request_ids  # Those by which the cluster recognises a repeat.
-        self.request_id = request_id  # Of the whole call; None if it has none.
+        self.request_ids = request_ids  # The ids by which the cluster recognises a repeat.
+        self.request_id = request_id  # The id of the whole call, or None.
         self.is_recognised = is_recognised or bool(request_ids)  # The cluster recognises a repeat.
         # The state of the call, over all copies.
         self.attempts = 0
         self.redirects = 0
-        self.not_before: Optional[float] = None  # The call rests until then.
-        self.error: Optional[QuorderError] = None  # The last one.
-        self.results: List[Any] = []  # Of a batch: the known result of each operation.
+        self.not_before: Optional[float] = None  # The call backs off ("rests") until this time.
+        self.error: Optional[QuorderError] = None  # The last error.
+        self.results: List[Any] = []  # For a batch, the known result of each operation.
         self.doubt = False
         self.live_until = 0.0
         # The state of the copy in flight.
@@ -93,9 +95,9 @@ class Slot:
 
 
 class Link:
-    """One connection. connections.py has the real one, tests have others."""
+    """One connection. connections.py has the real implementation; tests have their own."""
 
-    is_full = True  # It accepts no bytes now.
+    is_full = True  # The connection accepts no more bytes for now.
 
     def write(self, data: bytes) -> None:
         """Sends bytes. From now on, all of them may reach the node."""
@@ -112,12 +114,12 @@ class Node:
 
     def __init__(self, address: str, given: bool) -> None:
         self.address = address
-        self.given = given  # An endpoint of the user, which is never dropped.
+        self.given = given  # The program has configured this address, so it is never dropped.
         self.failures = 0
         self.is_unreachable = False  # The last attempt to connect has failed.
         self.connect_at = 0.0
         self.suspect_until = 0.0
-        self.epoch = 0  # From its last hello.
+        self.epoch = 0  # From the node's last answer to hello.
         self.disconnect()
 
     def disconnect(self) -> None:
@@ -129,9 +131,9 @@ class Node:
         self.slots: Dict[int, Slot] = {}
         self.slots_due = FOREVER  # At or before the earliest `due` of a slot.
         self.out: List[bytes] = []
-        self.queued = self.written = 0  # Bytes ever added to `out`, and passed to the link.
+        self.queued = self.written = 0  # Total bytes added to `out`, and total bytes passed to the link.
         self.last_msgid = 0
-        self.hello_msgid = 0  # Of the hello without an answer, or 0.
+        self.hello_msgid = 0  # The msgid of the unanswered hello, or 0.
         self.shows_token = False  # The last hello has a token.
         self.asked_at = self.heard_at = 0.0  # Time of the last hello, and of the last bytes received.
 
@@ -158,7 +160,7 @@ class Node:
 
 
 class Core:
-    """A client without its sockets. The caller of each method sets `now` before."""
+    """A client without its sockets. The caller must update `now` before calling any method."""
 
     def __init__(self, addresses: Sequence[str], connect: Callable[[Node], Link], name: str,
                  connect_timeout: float) -> None:
@@ -172,14 +174,17 @@ class Core:
         self.cluster_id: Optional[str] = None
         self.epoch = 0  # The highest one seen in a hello.
         self.trouble: QuorderError = Unreachable("The time ran out before a node was reached.")
-        self.has_outage = False  # No node responds, which was logged.
-        self.leaderless_since = FOREVER  # Since then, calls are waiting and no node names a leader.
+        self.has_outage = False  # No node responds, and this has been logged.
+        # Since this time, calls have been waiting and no node has named a leader.
+        self.leaderless_since = FOREVER
         self.lacks_leader = False  # The missing leader was logged.
         self.calls: Dict[Call, None] = {}
         self.bytes = 0
         self.queues: Dict[str, "OrderedDict[Call, None]"] = {}  # Calls to be sent, by destination.
         self.calls_due = FOREVER  # At or before the next time at which a call is due.
-        self.late: "OrderedDict[str, float]" = OrderedDict()  # When copies cease to be live, by request id.
+        # For request ids of calls that ended with an unknown outcome: the time at which their copies cease to
+        # be live.
+        self.late: "OrderedDict[str, float]" = OrderedDict()
         # When `late` is full, its oldest entry is dropped. This is the latest time of all dropped entries. It
         # applies to every id, because any id may have been dropped.
         self.late_dropped = 0.0
@@ -224,7 +229,8 @@ class Core:
         if call.node:  # A copy has been sent, or may be sent at any moment.
             call.node.slots[call.msgid].call = None
             self.put_in_doubt(call)
-        error = copy(call.error or self.trouble)  # If a connection is lost, its calls share one error.
+        # Copied, because all calls of a lost connection share one error.
+        error = copy(call.error or self.trouble)
         if not call.error and any(node.ready for node in self.nodes):
             error = Timeout("The time ran out before a node answered.")
         done_in_part = any(not isinstance(one, QuorderError) for one in call.results)
@@ -251,7 +257,7 @@ class Core:
         self.queues.setdefault(call.to, OrderedDict())[call] = None
 
     def rest(self, call: Call, until: float) -> None:
-        """Repeats a call at the given time, or ends it if its time is over by then."""
+        """Repeats a call at the given time, or ends it now if its deadline comes first."""
         call.node = None
         if until >= call.deadline:
             self.give_up(call)
@@ -262,7 +268,7 @@ class Core:
     def rest_a_while(self, call: Call, error: Optional[QuorderError] = None) -> None:
         """Repeats a call after the pause that the node has requested, or else after the back-off."""
         requested = error.details.get("retry_after_ms") if error else None
-        if isinstance(requested, int):  # Up to a quarter more, so that not all calls are repeated at once.
+        if isinstance(requested, int):  # Up to 25% of jitter, so that the calls are not all repeated at once.
             wait = min(requested / 1000, RETRY_AFTER_MOST) * (1 + random.random() / 4)
         else:
             wait = judge.backoff(call.attempts, RETRY_LEAST, RETRY_MOST, random.random())
@@ -284,9 +290,9 @@ class Core:
         assert call.node is None and node.ready, "one copy at a time, after the greeting"
         left = call.deadline - self.now
         if 0 < call.wait >= left:
-            # An earlier copy has waited, or this one has been in the queue, so less time than `wait` is left.
-            # A node must not wait beyond the end of the call: it could take an order for a caller that has
-            # gone.
+            # Less time than `wait` is left, because an earlier copy has used some or the call has been in the
+            # queue. A node must not wait beyond the call's deadline: it could assign an order to a caller
+            # that has already given up.
             call.wait = max(left, 0.0) / 2
             call.request = call.request.waiting(int(1000 * call.wait))
         timeout_ms = judge.copy_timeout_ms(call.copy_timeout, call.deadline - call.wait - self.now)
@@ -303,7 +309,8 @@ class Core:
             call.live_until = max(call.live_until, judge.live_until(self.now, call.copy_time))
 
     def remember_late(self, call: Call) -> None:
-        """Keeps the request ids of a call with live copies. While these are live, no refusal is final."""
+        """Remembers the request ids of a call that ends while its copies are live. If the program repeats the
+        call, no refusal is final until these copies have expired."""
         for one in call.request_ids if call.live_until > self.now else ():
             self.late[one] = max(call.live_until, self.late.pop(one, 0.0))
             if len(self.late) > LATE_MAX:
@@ -314,7 +321,8 @@ class Core:
         errors = [error]
         if error is None and call.request_id is None and "results" in result:
             errors = self.take_results(call, result["results"])
-        del node.slots[call.msgid]  # After the answer was read: if it is invalid, the copy counts as lost.
+        # Removed only now: if reading the answer above raises an error, the copy counts as lost.
+        del node.slots[call.msgid]
         live = call.sent_live and call.is_write
         if any(judge.is_doubtful(one) for one in errors):
             self.put_in_doubt(call)
@@ -339,8 +347,8 @@ class Core:
 
     @staticmethod
     def take_results(call: Call, answers: List[Any]) -> List[Optional[QuorderError]]:
-        """Updates the results of a batch with separate operations, and returns the errors. An operation
-        keeps its receipt, even if the answer to a later copy has none."""
+        """Updates the results of a batch that is not atomic, and returns the errors. An operation keeps its
+        receipt, even if the answer to a later copy has none."""
         known = call.results or [None] * len(answers)
         call.results = [
             old if old is not None and not isinstance(old, QuorderError)
@@ -360,7 +368,8 @@ class Core:
     # -- Nodes -------------------------------------------------------------------------------------
 
     def find_node(self, address: str) -> Optional[Node]:
-        """The node with that address, which is added if necessary. None: there are too many nodes."""
+        """Returns the node with that address, adding it if necessary. Returns None if there are too many
+        nodes."""
         for node in self.nodes:
             if node.address == address:
                 return node
@@ -374,7 +383,7 @@ class Core:
         return self.nodes[-1]
 
     def choose_node(self, to: str) -> Optional[Node]:
-        """The node to which a call should be sent now. None: it has to wait."""
+        """Returns the node to which a call should be sent now, or None if the call has to wait."""
         if to not in (LEADER, ANY):
             node = self.find_node(to)
             return node if node and node.ready else None
@@ -382,14 +391,15 @@ class Core:
             if self.leader.ready:
                 return self.leader
             if self.leader.failures == 0:
-                return None  # Its connection is being made.
+                return None  # The client is still connecting to the leader.
         ready = [node for node in self.nodes if node.ready]
         good = [node for node in ready if node.knows_leader and self.now >= node.suspect_until]
         return next(iter(good or ready), None)
 
     def knows_epoch(self) -> bool:
-        """Whether to accept an answer that a position of the feed is lost. The client must have tried all
-        endpoints, so that it knows the highest epoch, and must be connected to the leader."""
+        """Whether to trust an answer that a position of the feed is lost. A node with outdated data, from an
+        older epoch, gives this answer too. To rule that out, the client must have tried all endpoints, so
+        that it knows the highest epoch, and must be connected to the leader."""
         tried = all(node.ready or node.failures for node in self.nodes if node.given)
         return tried and self.leader is not None and self.leader.ready
 
@@ -399,7 +409,8 @@ class Core:
             self.leader = node
 
     def watch_leader(self, leader: Optional[str]) -> None:
-        """Logs once that calls wait because no node names a leader, and once that there is one again."""
+        """Logs once when calls are waiting because no node names a leader, and once when there is one
+        again."""
         if leader or not self.calls:
             self.leaderless_since = FOREVER
         else:
@@ -412,7 +423,8 @@ class Core:
             _log.warning("No node knows a leader; calls that need one wait until their time is over.")
 
     def suspect(self, node: Node) -> None:
-        """Handles a node that did not act as the leader: ignores for a while that other nodes name it."""
+        """Handles a node that did not act as the leader. For a while, the client does not accept it as the
+        leader, even if other nodes name it."""
         node.suspect_until = self.now + SUSPECT
         if self.leader is node:
             self.leader = None
@@ -422,7 +434,8 @@ class Core:
         self.send_hello(node, token)
 
     def send_hello(self, node: Node, token: str = "") -> None:
-        """Only the first hello of a connection has the token: the node remembers who the client is."""
+        """Sends hello. Only the first hello of a connection has the token, because the node remembers the
+        client's identity."""
         node.asked_at = self.now
         node.shows_token = bool(token)
         hello = Request("hello", {**self.hello.params, "token": token}) if token else self.hello
@@ -433,14 +446,14 @@ class Core:
         if error.details.get("needs") == "tls":
             self.lose(node, Unreachable(f"{node.address}: the node requires TLS; set ca_file."))
         elif node.shows_token:
-            # After a hello without the token, the node rejects each call with the reason. This is clearer
-            # than a lost connection.
+            # The node has rejected the token, so hello is sent again without it. The node then rejects each
+            # call with an error that gives the reason, which is clearer than a lost connection.
             self.send_hello(node)
         else:
             raise ValueError(f"it has refused hello: {error}")
 
     def greeted(self, node: Node, hello: Any) -> None:
-        """Learns from the answer to hello. Raises ValueError if the node must not be used."""
+        """Handles the answer to hello. Raises ValueError if the node must not be used."""
         if not hello or hello["protocol"] != 1:
             raise ValueError("it does not support version 1 of the protocol")
         if self.cluster_id is None:
@@ -493,8 +506,8 @@ class Core:
             self.lose(node, ProtocolError(f"{node.address} is not a node of this cluster: {fault}."))
 
     def lose(self, node: Node, error: QuorderError) -> None:
-        """Closes a connection, or notes its end. A copy that was not passed to the link completely had no
-        effect; every other copy is in doubt."""
+        """Closes a connection, or records that it has ended. A copy that was not passed to the link
+        completely had no effect; every other copy is in doubt."""
         link, slots, written = node.link, node.slots, node.written
         assert written <= node.queued
         node.is_unreachable = not node.ready
@@ -559,7 +572,7 @@ class Core:
         return min(due, node.slots_due)
 
     def check_calls(self) -> None:
-        """Ends calls whose time is over, and queues those that have rested."""
+        """Ends the calls whose deadline has passed, and queues those whose back-off has ended."""
         self.calls_due = FOREVER
         for call in list(self.calls):
             if self.now >= call.deadline:

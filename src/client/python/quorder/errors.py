@@ -5,7 +5,7 @@
     UnknownOutcome  the call may have had an effect, or may still have one: repeat it with the same
                     request id
 
-All of them are QuorderError. The details of an error are its attributes, such as `error.allowed`.
+All are subclasses of QuorderError. The details of an error are its attributes, such as `error.allowed`.
 """
 
 from typing import Any, Dict, List, Mapping, Optional, Sequence, Type
@@ -16,14 +16,14 @@ class QuorderError(Exception):
 
     number = 0
     code = "unknown_code"
-    applied: Optional[bool] = False  # None: unknown.
+    applied: Optional[bool] = False  # Whether the call had an effect; None if that is unknown.
 
     def __init__(self, message: str, details: Optional[Dict[str, Any]] = None) -> None:
         super().__init__(message)
         self.details: Dict[str, Any] = details or {}
-        self.request_id: Optional[str] = None  # Of a create, a transition or an atomic batch.
-        # A command can have effects on other orders. If another order refused its effect, and therefore the
-        # whole command was refused: the id of that order.
+        self.request_id: Optional[str] = None  # Set for a creation, a transition or an atomic batch.
+        # A command can have effects on other orders. If the command was refused because another order refused
+        # such an effect, this is the id of that order.
         self.order: Optional[str] = self.details.get("order")
 
     def __getattr__(self, name: str) -> Any:
@@ -45,8 +45,8 @@ class UnknownOutcome(QuorderError):
     """The time ran out, and the call may have had an effect or may still have one.
 
     Repeat the call with this error's `request_id`, on the same client. The client then reports no refusal
-    while the cluster may still accept the first call. `results`: the known result of each operation of a
-    batch that is not atomic.
+    while the cluster may still accept the first call. For a batch that is not atomic, `results` has the known
+    result of each operation.
     """
 
     number, code = 302, "unknown_outcome"
@@ -78,14 +78,15 @@ class Unauthorized(Refused):
 
 
 class Forbidden(Refused):
-    """The program has no right to do this. `needs` is the missing right, or "role", "machine" or "tls"."""
+    """The program is not permitted to do this. `needs` is the missing permission, or "role", "machine" or
+    "tls"."""
 
     number, code = 103, "forbidden"
     needs: str
 
     @property
     def roles(self) -> Optional[Sequence[str]]:
-        """If `needs` is "role": the roles of which the program needs one."""
+        """If `needs` is "role", the program needs one of these roles."""
         return self.details.get("roles")
 
 
@@ -108,7 +109,7 @@ class AlreadyExists(Refused):
 
 
 class InvalidTransition(Refused):
-    """The order's state does not accept the event, only those in `allowed`."""
+    """The order's state does not accept the event. `allowed` lists the events that it accepts."""
 
     number, code = 202, "invalid_transition"
     event: str
@@ -207,7 +208,7 @@ class Timeout(Failed):
 
 
 class Overloaded(Failed):
-    """A queue or the disk of the cluster is full, or a rate is exceeded."""
+    """A queue or the disk of the cluster is full, or a rate limit is exceeded."""
 
     number, code = 400, "overloaded"
 
@@ -250,7 +251,8 @@ BY_NUMBER = {one.number: one for family in _FAMILIES for one in family.__subclas
 
 
 def _missing(what: str, params: Mapping[str, Any]) -> Optional[str]:
-    """Names the thing that does not exist, if the request has its name. The node reports only its kind."""
+    """Returns a message that names the missing object, or None if the request does not contain its name. The
+    node reports only the kind of object."""
     machine = params.get("machine")
     if what == "order" and "id" in params:
         return f"The order `{params['id']}` " + (
@@ -266,18 +268,18 @@ def _missing(what: str, params: Mapping[str, Any]) -> Optional[str]:
 
 
 def explain(error: QuorderError, params: Mapping[str, Any]) -> QuorderError:
-    """Completes the sentence of an error with the parameters of the request."""
+    """Adds the name of the missing object, from the request's parameters, to the message of a NotFound."""
     operations = params.get("operations")
     if operations:
         params = operations[error.details.get("index", 0)]
-    # With `order`, the error concerns an effect on another order, which is not in the request.
+    # If `order` is set, the error concerns an effect on another order, so the name is not in the request.
     if isinstance(error, NotFound) and error.order is None:
         error.args = (_missing(error.what, params) or str(error),)
     return error
 
 
 def error_of(answer: Any) -> QuorderError:
-    """The error in a node's answer: `[number, sentence, details]`."""
+    """Converts the error in a node's answer, `[number, message, details]`, to an exception."""
     number, sentence, details = answer
     known = BY_NUMBER.get(number)
     family = Refused if number < NotLeader.number else Failed if number < Internal.number else Internal

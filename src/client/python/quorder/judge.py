@@ -1,17 +1,18 @@
 """Decides how a call continues after an answer, or without one: the rules of "exactly once".
 
-A call is a request of the program; a copy is one request on one connection. A call may send several
+A call is a request of the program; a copy is one transmission of that request. A call may send several
 copies, one at a time and all with the same request id. The cluster lets at most one have an effect.
 
 A copy is in doubt if its effect is unknown: its connection ended before the answer, or the node answered
-that it does not know the effect. Until its time is over, a copy in doubt is live: a node may still execute
-it. A refusal describes only the copy that it answers, so it is not final while another copy is live. In this
-case, the call waits until no copy is live, and then sends a new one. If the new copy is refused, this is
-final: if an earlier copy had been executed, the cluster would have recognised the request id and returned
-the receipt.
+that it does not know the effect. Until its timeout has passed, a copy in doubt is live: a node may still
+execute it. A refusal describes only the copy that it answers, so it is not final while another copy is live.
+In this case, the call waits until no copy is live, and then sends a new one. A refusal of the new copy is
+final, because if an earlier copy had been executed, the cluster would have recognised the request id and
+returned the receipt.
 
-The cluster cannot recognise a repeat of a write without a request id, such as resource.put. After a copy in
-doubt, a refusal of such a write proves nothing: the effect of that copy may be its cause.
+The cluster cannot recognise a repeat of a write without a request id, such as resource.put. If an earlier
+copy of such a write is in doubt, a refusal proves nothing: the earlier copy may have had its effect, and this
+effect may be the reason for the refusal.
 """
 
 import enum
@@ -19,7 +20,7 @@ from typing import Optional
 
 from .errors import Internal, NotLeader, QuorderError, Refused, UnknownOutcome
 
-LATE_MARGIN = 0.1  # Seconds added to a copy's time, for clocks of different speed.
+LATE_MARGIN = 0.1  # Seconds added to a copy's timeout, because clocks run at different speeds.
 
 
 class Verdict(enum.IntEnum):
@@ -33,8 +34,9 @@ class Verdict(enum.IntEnum):
 
 
 def judge(error: Optional[QuorderError], live: bool, unrecognised: bool = False) -> Verdict:
-    """Judges one answer; None is success. `live`: an earlier copy of this write is live. `unrecognised`: an
-    earlier copy is in doubt, and the cluster does not recognise a repeat of it."""
+    """Judges one answer. `error` is None for a success. `live` is true if an earlier copy of this write is
+    live. `unrecognised` is true if an earlier copy is in doubt and the cluster cannot recognise a repeat of
+    this write."""
     if error is None:
         return Verdict.FINAL
     if isinstance(error, Refused) or (isinstance(error, Internal) and not is_doubtful(error)):
@@ -55,18 +57,19 @@ def is_doubtful(error: Optional[QuorderError]) -> bool:
 
 
 def live_until(now: float, copy_timeout: float) -> float:
-    """When a copy that is in doubt since `now` ceases to be live. Its time starts with the doubt, not with
-    the sending, because a node may have started to read it at the last moment."""
+    """Returns when a copy that has been in doubt since `now` ceases to be live. The timeout is counted from
+    `now`, not from the sending, because it starts when a node reads the copy, which may have happened just
+    now."""
     return now + copy_timeout + LATE_MARGIN
 
 
 def copy_timeout_ms(wanted: float, left: float) -> int:
-    """The time for one copy: a little less than the rest of the call, so that the node can still report
-    "no effect" before the call ends."""
+    """Returns the timeout for one copy: `wanted`, but at most 7/8 of the time `left` for the call. The margin
+    lets a node report "no effect" before the call ends."""
     return max(1, int(1000 * min(wanted, left * 7 / 8)))
 
 
 def backoff(attempts: int, least: float, most: float, chance: float) -> float:
-    """How long to wait before the next attempt. The time doubles from `least` to `most`; half of it is
-    random (`chance` is from 0 to 1)."""
+    """Returns how long to wait before the next attempt. The time starts at `least` and doubles with each
+    attempt, up to `most`. Jitter then shortens it by up to half; `chance` is a random number from 0 to 1."""
     return min(most, least * 2.0 ** min(attempts, 32)) * (1 + chance) / 2

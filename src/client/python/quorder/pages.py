@@ -8,8 +8,8 @@ from .errors import NotLeader, Overloaded, ProtocolError, Timeout, Unavailable, 
 from .records import Event
 
 T = TypeVar("T")
-# Sends a request and returns the answer. In this file, the only positional argument has the parameters, since
-# the method is already set.
+# A function that sends a request and returns the answer. In this file, the protocol method is already bound,
+# so the only positional argument is the dictionary of parameters.
 Ask = Callable[..., Awaitable[Any]]
 
 FEED_LIMIT = 1_000  # Events in one page.
@@ -25,7 +25,7 @@ class Pages(AsyncIterator[T], Generic[T]):
         self.params = params  # For the next page.
         self.items: Deque[T] = deque()
         self.is_last = False
-        self.complete = True  # False: items may be missing, because an index is still being built.
+        self.complete = True  # False if items may be missing, because an index is still being built.
 
     async def next_page(self) -> List[T]:
         """Requests a page. Sets `params` for the next page, or `is_last` if there is none."""
@@ -85,7 +85,8 @@ class Feed(Pages[Event]):
         self.has_news = False
 
     async def next_page(self) -> List[Event]:
-        # The first request does not wait for events. Its answer has the position if the program gave none.
+        # The first request does not wait for events. If the program gave no position, the answer provides
+        # one.
         wait_ms = FEED_WAIT_MS if self.is_begun else None
         # A node without new events may lag or be cut off, so the next request goes to the leader.
         to = ANY if self.has_news else LEADER

@@ -10,7 +10,8 @@ from typing import Any, ClassVar, Dict, FrozenSet, List, Optional
 class Record(Dict[str, Any]):
     """A dictionary whose keys are attributes."""
 
-    may_lack: ClassVar[FrozenSet[str]] = frozenset()  # Keys that can be missing: the attribute is None then.
+    # Keys that may be missing. Their attribute is then None.
+    may_lack: ClassVar[FrozenSet[str]] = frozenset()
 
     def __getattr__(self, name: str) -> Any:
         try:
@@ -33,8 +34,8 @@ class Receipt(Record):
     seq: int
     at: int
     epoch: int
-    replayed: bool  # True: the request was a repeat, and this is the receipt of the first one.
-    chosen: Any  # The value that the cluster chose from `first_of`: a string, a list or counts. Else None.
+    replayed: bool  # True if the request was a repeat, and this is the receipt of the original.
+    chosen: Any  # The value that the cluster chose from `first_of` (a string, a list or counts), or None.
     may_lack = frozenset({"chosen"})
 
 
@@ -57,7 +58,7 @@ class Order(Record):
 
 
 class Event(Record):
-    """One step of an order. `from` is None for a creation."""
+    """One change of an order. `from` is None for a creation."""
 
     seq: int
     kind: str  # "order". Skip events of other kinds.
@@ -74,7 +75,7 @@ class Event(Record):
     reason: Optional[str]
     request_id: Optional[str]
     trace: Optional[str]
-    attributes: Dict[str, Any]  # Those that this event has changed.
+    attributes: Dict[str, Any]  # The attributes that this event has changed.
     cause: Optional[Dict[str, Any]]  # The event of another order that caused this one: `id` and `seq`.
     resources: Optional[Dict[str, Dict[str, int]]]  # The change in free resources, by kind and name.
     not_done: Optional[List[Dict[str, str]]]  # Optional effects on other orders that were refused.
@@ -87,7 +88,7 @@ class Counts(Record):
 
     states: Dict[str, int]
     total: int
-    complete: bool  # False: the true numbers may be higher.
+    complete: bool  # If False, the true numbers may be higher.
 
 
 class Refusal(Record):
@@ -103,7 +104,7 @@ class Refusal(Record):
 
 
 class Resource(Record):
-    """Something that orders use."""
+    """Something that orders use and that has a limited capacity, such as a table or an item in stock."""
 
     name: str
     capacity: int

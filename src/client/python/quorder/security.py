@@ -7,12 +7,13 @@ from typing import Optional
 
 
 def _option(value: Optional[str], variable: str) -> str:
-    """The option of the program, else the environment variable. An empty string turns it off."""
+    """Returns the program's option, or the environment variable if the option is None. An empty string turns
+    the option off."""
     return os.environ.get(variable, "") if value is None else os.fspath(value)
 
 
 class Security:
-    """The options. Their files are read for each connection, so that changed files need no restart."""
+    """The options for tokens and TLS. Files are read for each connection, so changes need no restart."""
 
     def __init__(self, token: Optional[str] = None, token_file: Optional[str] = None,
                  ca_file: Optional[str] = None, cert_file: Optional[str] = None,
@@ -33,7 +34,7 @@ class Security:
             raise ValueError("cert_file, key_file and server_name need ca_file")
 
     def token(self) -> str:
-        """The present token, or "". Raises OSError if its file cannot be read."""
+        """Returns the current token, or "". Raises OSError if its file cannot be read."""
         if not self._token_file:
             return self._token
         with open(self._token_file, "rb") as file:

@@ -9,7 +9,7 @@ from .errors import BadRequest
 
 MESSAGE_MAX = 1_048_576  # Bytes, in both directions.
 MSGID_MAX = 2**32 - 1
-_LONGEST_HEAD = 64  # Most bytes that a message has besides the parameters.
+_LONGEST_HEAD = 64  # The most bytes that a message needs in addition to its parameters.
 _TIMEOUT_KEY = msgpack.packb("timeout_ms")
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
@@ -44,16 +44,17 @@ class Request:
         return cast(Dict[str, Any], msgpack.unpackb(self._params, strict_map_key=False))
 
     def waiting(self, wait_ms: int) -> "Request":
-        """The same request with another `wait_ms`. Keeps `size`: the client has added it to the total size of
-        its requests, and subtracts it when the call ends."""
+        """Returns the same request with another `wait_ms`. `size` stays the same, because the client has
+        added it to the total size of its requests, and subtracts it when the call ends."""
         other = Request(msgpack.unpackb(self._method), dict(self.params, wait_ms=wait_ms))
         other.size = self.size
         return other
 
     def copy(self, msgid: int, timeout_ms: int) -> bytes:
-        """The message `[0, msgid, method, [params]]`, with `timeout_ms` appended to the map of parameters. A
-        map with at most 15 keys starts with 0x80 plus their number, and no method has more than 14 parameters
-        besides `timeout_ms`."""
+        """Returns the message `[0, msgid, method, [params]]`, with `timeout_ms` appended to the encoded map
+        of parameters. The first byte of a MessagePack map with at most 15 keys is 0x80 plus the number of
+        keys, so adding a key increments that byte. No method has more than 14 parameters besides
+        `timeout_ms`."""
         return b"".join((b"\x94\x00", msgpack.packb(msgid), self._method, b"\x91",
                          bytes((self._params[0] + 1,)), self._params[1:],
                          _TIMEOUT_KEY, msgpack.packb(timeout_ms)))
@@ -73,7 +74,7 @@ class Messages:
                 if not isinstance(message, list) or not message:
                     raise ValueError("it sent an invalid message")
                 if message[0] == 2:
-                    continue  # A notification of a later release: this client subscribes to none.
+                    continue  # A notification from a later release. This client subscribes to none.
                 kind, msgid, error, result = message
                 if kind != 1:
                     raise ValueError("it sent a request")

@@ -209,8 +209,8 @@ was_done(const struct call *call, size_t index)
 
 /* Judges the answer to a copy. In a batch that is not atomic, each operation is judged.
  *
- * `state.live` is true if a node could still execute an earlier copy when this copy was sent. What
- * counts is the time of sending, not the time of the answer: the cluster may have refused this copy
+ * `state.live` is true if a node could still execute an earlier copy when this copy was sent. The
+ * time of sending matters here, not the time of the answer: the cluster may have refused this copy
  * first and executed the earlier one afterwards, before the answer arrived. */
 static enum verdict
 judge_result(struct call *call, const struct qo_result *result)

@@ -1,5 +1,5 @@
-/* Audit records by number: see store/principals.h. Thread: the header names it for each function.
- */
+/* Stores audit records by number: see store/principals.h. Thread: the header names it for each
+ * function. */
 #include "bounds.h"
 #include "common/assert.h"
 #include "rows.h"

@@ -1,13 +1,13 @@
 /*
  * batch: collects the rows of one write for rocks_write().
  *
- * If two rows have the same key, the later one counts. A deletion of a range does not affect rows
+ * If two rows have the same key, the later one wins. A deletion of a range does not affect rows
  * that are put after it. The state thread sorts the rows before it writes them, because RocksDB
- * then inserts them faster: all memtables except that of `orders` are skip lists, which remember
+ * then inserts them faster. All memtables except that of `orders` are skip lists, which remember
  * their last insertion. If a key directly follows the previous one, inserting it takes one or two
- * comparisons, otherwise a search from the top. Each command of an entry adds rows in several
- * places, such as unique values, indexes and resources, so successive keys are far apart. After
- * sorting, most keys directly follow the previous one.
+ * comparisons. Any other key needs a full search of the skip list. Each command of an entry adds
+ * rows in several key ranges, such as unique values, indexes and resources, so in an unsorted batch
+ * successive keys are far apart. After sorting, most keys directly follow the previous one.
  *
  * Thread: one at a time.
  */
@@ -37,8 +37,8 @@ void batch_delete(struct batch *batch, enum family family, const struct key *key
 void batch_delete_range(struct batch *batch, enum family family, const struct key *from,
                         const struct key *end);
 
-/* Sorts by family and key, and keeps the order of rows with the same key. Ranges are not allowed.
- */
+/* Sorts by family and key, and keeps the order of rows with the same key. The batch must not
+ * contain the deletion of a range. */
 void batch_sort(struct batch *batch);
 
 struct batch_row {

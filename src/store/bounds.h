@@ -1,7 +1,7 @@
 /*
- * bounds: limits of the store that are lower in the simulator (QO_SMALL_BOUNDS, tests/simulation),
- * since a simulation has only some thousand events and should reach every limit. Other limits:
- * common/limits.h.
+ * bounds: limits of the store that are lower in the simulator (QO_SMALL_BOUNDS, tests/simulation).
+ * A simulation has only a few thousand events, and should still reach every limit. All other limits
+ * are in common/limits.h.
  */
 #ifndef STORE_BOUNDS_H
 #define STORE_BOUNDS_H
@@ -10,12 +10,13 @@
 
 #ifndef QO_SMALL_BOUNDS
 enum {
-    /* A run is several events or list rows in one row of RocksDB (lists/runs.h). It ends at about
-     * this size, but can consist of one larger event. This is also the size of a block in a file,
-     * because RocksDB reads a whole block even for a single event. */
+    /* A run is several events or list rows in one row of RocksDB (lists/runs.h). A run is closed
+     * when it reaches about this size, but a single event may be larger. The blocks in RocksDB's
+     * files have the same size, because RocksDB reads a whole block even for a single event. */
     RUN_BYTES = 8 * 1024,
-    SWEEP_BLOCK_SHIFT = 14,      /* The blocks in lists/sweep.h have 2^14 seqs. */
-    SWEEP_LOOKED_ROWS_MIN = 256, /* Blocks with fewer rows are deleted only when all are stale. */
+    SWEEP_BLOCK_SHIFT = 14, /* The blocks in lists/sweep.h have 2^14 seqs. */
+    /* The sweeper deletes a block with fewer rows only when all its rows are stale. */
+    SWEEP_LOOKED_ROWS_MIN = 256,
     SWEEP_COUNTERS_MAX = QO_SWEEP_COUNTERS_MAX,
     SWEEP_BACKLOG_MAX = QO_SWEEP_BACKLOG_MAX,
     SWEEP_UNKNOWN_MAX = QO_SWEEP_UNKNOWN_MAX,

@@ -34,7 +34,8 @@ checkpoint_path(char path[CHECKPOINT_PATH_MAX], const char *directory, const cha
     }
 }
 
-/* The name of each receiver's checkpoint, and the temporary name that RocksDB uses for it. */
+/* For each receiver of a copy (another member or a backup): the name of its checkpoint, and the
+ * temporary name that RocksDB uses while it creates this checkpoint. */
 static const char *const given[][2] = {
     [STORE_FOR_MEMBER] = {CHECKPOINT_FOR_MEMBER, CHECKPOINT_FOR_MEMBER ".tmp"},
     [STORE_FOR_BACKUP] = {CHECKPOINT_FOR_BACKUP, CHECKPOINT_FOR_BACKUP ".tmp"},
@@ -104,8 +105,8 @@ prune_checkpoints(const char *checkpoints, uint32_t kept)
     }
 }
 
-/* Besides reading the applied point, checks that the database can be opened and contains its last
- * event, unless that event was removed. */
+/* Reads how far the checkpoint has executed the log (see store/files.h). Also checks that the
+ * database can be opened and contains its last event, unless that event was removed. */
 void
 files_applied(const char *path, uint32_t shards, struct applied_point *applied_out)
 {

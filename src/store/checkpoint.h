@@ -9,8 +9,8 @@
  *   <directory>/given                    a copy for another member (store/files.h)
  *   <directory>/backup                   a copy for a backup
  *
- * When the store is opened, all except the first two are removed, since they belong to an earlier
- * process.
+ * When the store is opened, all directories except `db` and the complete checkpoints are removed,
+ * because they are left over from before the restart.
  *
  * The files of a checkpoint are hard links to those of the database. So a checkpoint only needs
  * space for files that the live database has replaced since. Thread: any, one at a time.
@@ -30,7 +30,8 @@ enum {
 
 /* Writes the path `directory`/`name` and a NUL. Ends the node if the path is too long. */
 void checkpoint_path(char path_out[CHECKPOINT_PATH_MAX], const char *directory, const char *name);
-/* Creates the directory for checkpoints, and removes what an earlier process has left behind. */
+/* Creates the directory for checkpoints, and removes the temporary checkpoints and copies that are
+ * left over from before the restart. */
 void checkpoint_prepare(const char *directory);
 /* Makes all earlier writes to the store durable, by creating a checkpoint and removing it. */
 void checkpoint_flush(struct store *store);

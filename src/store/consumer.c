@@ -88,7 +88,7 @@ consumer_key_due(uint32_t consumer, int64_t due, uint64_t seq, bool resumes)
 
 /* -- Values -------------------------------------------------------------------------------- */
 
-/* A string that may be absent. */
+/* Appends a string that may be absent. */
 static void
 put_text(struct buf *out, struct bytes text)
 {
@@ -407,7 +407,8 @@ consumer_lease_parse(struct bytes name, struct consumer_lease *lease)
     }
     *lease = (struct consumer_lease){(uint32_t)parts[0], (uint32_t)parts[1], (uint8_t)parts[2],
                                      parts[3]};
-    /* strtoull() also accepts other forms, for example with spaces, a sign or `0x`. */
+    /* strtoull() also accepts other forms, for example with spaces, a sign or `0x`. Comparing the
+     * name with its printed form rejects them. */
     (void)consumer_lease_print(lease, again);
     return strcmp(text, again) == 0;
 }

@@ -35,8 +35,8 @@ store_view_get_consumer_row(struct store_view *view, const struct consumer_key *
 
 struct consumer_rows {
     struct rocks_walk *walk;
-    size_t prefix_size; /* The bytes before `key_out` in each key of the store. */
-    bool stands;        /* The walk is on a row. */
+    size_t prefix_size; /* The length of the prefix that is cut off each returned key. */
+    bool stands;        /* The iterator `walk` is at a row. */
     bool given;         /* The caller already has this row. */
 };
 

@@ -1,16 +1,18 @@
 /*
  * erasures: the time of the oldest erasure whose data may still be in files of this node.
  *
- * Data is erased by order.forget, and when its machine's `keep` period is over. Files still contain
- * it until the next cleaning (store/clean.h).
+ * Data is erased by order.forget, and when the retention period (`keep`) of its machine is over.
+ * Files still contain it until the next cleaning (store/clean.h).
  *
- * Each erasure is recorded after the store has written it. A cleaning discards the records from
- * before it began. If the record came first, a cleaning could begin between the record and the
- * write: it would discard the record, but not remove the data.
+ * Each erasure is recorded here after it has been written to the store. The order matters, because
+ * a cleaning resets all erasures that were recorded before it began. If the erasure were recorded
+ * first, a cleaning could begin before the write. This cleaning would reset the erasure without
+ * removing its data.
  *
- * An erasure by order.forget is also recorded before the write. The thread that fills a new index
- * may have read the order before the erasure, and write the erased value into the index after it.
- * So it then checks whether an erasure is recorded, and deletes such rows (lists/index.c).
+ * An erasure by order.forget is additionally recorded before the write, for the thread that fills a
+ * new index. That thread may read an order before the erasure, and write the erased value into the
+ * index after the erasure. So after each write, it checks whether an erasure is recorded, and if so
+ * deletes the rows with erased values (lists/index.c).
  *
  * Thread: any; erasures_cleaned(): background, one at a time.
  */
@@ -22,8 +24,9 @@
 #include <stdint.h>
 
 struct erasures {
-    /* The log's time of the oldest erasure, and of the first erasure since the last cleaning began;
-     * 0: none. */
+    /* `since` is the time of the oldest erasure, and `later` is the time of the first erasure since
+     * the last cleaning began. Both are timestamps of log entries, or 0 if there is no such
+     * erasure. */
     _Atomic int64_t since, later;
 };
 
@@ -44,7 +47,9 @@ erasures_cleaned(struct erasures *erasures)
 {
     int64_t later = atomic_load(&erasures->later);
     atomic_store(&erasures->since, later);
-    if (later == 0) { /* Meanwhile, erasures_note() may have set only `later`. */
+    if (later == 0) {
+        /* A concurrent erasures_note() may have set `later` after the load above, while `since`
+         * still had its old value. */
         later = atomic_load(&erasures->later);
         if (later != 0) {
             atomic_store(&erasures->since, later);

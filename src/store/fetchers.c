@@ -1,4 +1,4 @@
-/* See fetchers.h. Thread: state, and a fetcher in run_fetcher(). */
+/* See fetchers.h. Thread: state, except run_fetcher() and the functions that it calls. */
 #include "fetchers.h"
 
 #include <pthread.h>
@@ -16,7 +16,8 @@ struct job {
     const struct store_order_key *keys;
     struct bytes *records;
     uint32_t count, part_size;
-    uint32_t begun, finished; /* Numbers of orders. */
+    /* How many orders were assigned to a thread, and how many were read. */
+    uint32_t begun, finished;
 };
 
 struct fetcher {
@@ -53,8 +54,8 @@ read_orders(struct rocks *rocks, const struct store_order_key *keys, uint32_t co
     }
 }
 
-/* Reads parts of the job until all are begun. The caller holds the mutex, which is unlocked during
- * each read. */
+/* Reads parts of the job until no part is left to start. The caller holds the mutex, which is
+ * unlocked during each read. */
 static void
 read_parts(struct fetchers *fetchers, struct arena *arena)
 {

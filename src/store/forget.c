@@ -19,8 +19,8 @@
 
 /* -- Replacing events ---------------------------------------------------------------------- */
 
-/* An item of store->replaced: an event that gets new bytes. They are in store->replaced_bytes, from
- * offset `at` on. */
+/* An item of store->replaced: an event that is being replaced. Its new bytes are in
+ * store->replaced_bytes, from offset `at` on. */
 struct replaced_event {
     uint64_t seq;
     size_t at, size;
@@ -41,8 +41,8 @@ store_replace_event(struct store *store, uint64_t seq, struct bytes event)
     buf_append(&store->replaced, &replaced, sizeof replaced);
 }
 
-/* Sorts by seq. If an event is replaced several times, only the last replacement is written, so it
- * is sorted first. */
+/* Sorts by seq. If an event is replaced several times, only its last replacement must be written.
+ * take_replacement() uses the first one that it finds, so the last replacement is sorted first. */
 static int
 compare_replaced(const void *left, const void *right)
 {
@@ -69,8 +69,8 @@ take_replacement(struct replacing *replacing, uint64_t seq)
     return found;
 }
 
-/* Rewrites the row that contains the next replaced event. It is a run: several events in one row
- * (lists/runs.h). */
+/* Rewrites the row that contains the next replaced event. Such a row is a run, which has several
+ * neighbouring events (lists/runs.h). */
 static void
 rewrite_run(struct store *store, struct rocks_walk *events, struct replacing *replacing)
 {
@@ -220,7 +220,7 @@ store_view_get_forgotten(struct store_view *view, struct bytes id,
 
 struct store_forgets {
     struct rocks_walk *rows;
-    bool stands; /* The walk is on a row. */
+    bool stands; /* The iterator `rows` is at a row. */
     bool given;  /* The caller already has the id of this row. */
 };
 

@@ -86,8 +86,8 @@ store_put_keep(struct store *store, const struct store_keep *keep)
         store->removes_more =
             store->removes_more || keep->first[i] > atomic_load(&store->first_kept[i]);
     }
-    /* Published before the write: a reader that does not find an order must already know that
-     * orders are removed. */
+    /* Publishes the removal before the batch is written. A reader treats a missing order as
+     * corruption, unless it already knows that orders are being removed. */
     keep_publish(store, keep);
 }
 
@@ -205,8 +205,8 @@ store_view_keep(struct store_view *view)
 
 /* -- Ended orders -------------------------------------------------------------------------- */
 
-/* Deletes the rows 'R' (keys.h) of an order. The walk also finds rows of longer ids that begin with
- * this id. Their keys are longer and are skipped. */
+/* Deletes the rows with an order's old request ids ('R' in keys.h). The range also has the rows of
+ * other orders whose ids begin with this id. Their keys are longer, so the loop skips them. */
 static void
 delete_spilled(struct store *store, struct bytes id, uint32_t shard)
 {
@@ -323,7 +323,8 @@ keep_find_time(struct store_view *view, uint64_t from, int64_t time, int64_t *ol
     uint64_t low = from == 0 ? 1 : from, high = view->applied.seq + 1;
     *oldest_out = view->applied.time;
     for (bool at_low = true; low < high; at_low = false) {
-        /* The search begins with the oldest event, because it is usually young enough. */
+        /* The search begins with the oldest event, because usually even this event is not older
+         * than `time`. */
         uint64_t middle = at_low ? low : low + (high - low) / 2;
         struct store_events *events = store_events_begin(view, middle, false);
         struct event_record event;

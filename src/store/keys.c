@@ -45,8 +45,8 @@ key_add_id(struct key *key, struct bytes id)
     key->size += (uint32_t)id.size;
 }
 
-/* Adds a byte 0 and the value. If the value has more than `max` bytes, adds a byte 1 and its hash
- * instead. */
+/* Appends a zero byte and the value. If the value has more than `max` bytes, appends the byte 1 and
+ * the value's hash instead. */
 static void
 key_add_value(struct key *key, struct bytes value, size_t max)
 {

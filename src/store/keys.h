@@ -31,10 +31,10 @@
  *           'U'                                                     at:le64 (removal.c)
  *           'X' machine:be16 attribute:be16                         an index being filled (index.c)
  *
- * A run is several small rows stored as one. A row 'R' has old versions of an order whose request
- * ids have the same fingerprint (apply/request_ids.c). No row has the key of eight zero bytes:
- * before a checkpoint, rocks.c deletes this key in every family, so that each family has something
- * to flush.
+ * A run is a row that contains several small items, such as neighbouring events. A row 'R' lists
+ * the old versions of an order whose request ids have the same hash, called the fingerprint
+ * (apply/request_ids.c). The key that consists of eight zero bytes is reserved. Before a
+ * checkpoint, rocks.c deletes this key in every family, so that each family has something to flush.
  *
  * RocksDB calls the family `meta` "default". Numbers in keys are big-endian, so that RocksDB sorts
  * them correctly. An id is at the end of a key or followed by fields of fixed size, so that no two
@@ -53,8 +53,8 @@
 #include "common/limits.h"
 
 enum {
-    KEY_UNIQUE_VALUE_MAX = 128, /* In rows 'U', a longer value is replaced by its hash. */
-    KEY_INDEXED_VALUE_MAX = 64, /* The same in rows 'V'. */
+    KEY_UNIQUE_VALUE_MAX = 128, /* In 'U' keys, a longer value is replaced by its hash. */
+    KEY_INDEXED_VALUE_MAX = 64, /* The same limit for 'V' keys. */
     KEY_MAX = 1 + 2 + 2 + 1 + KEY_INDEXED_VALUE_MAX + 8 + QO_ID_MAX,
     KEY_LIST_SIZE = 1 + 2 + 2 + 8,
     KEY_FORMAT = 2, /* The first byte of all values except records of orders. */
@@ -83,23 +83,26 @@ struct key key_page(uint32_t shard, struct bytes id, uint8_t place);
 struct key key_spilled(uint32_t shard, struct bytes id, uint64_t fingerprint);
 struct key key_refusal(uint64_t number);
 struct key key_audit(uint64_t number);
-/* BYTES_NONE: the row of access control, which comes before all principals. */
+/* If `name` is BYTES_NONE, returns the key of the row that stores whether access control is on.
+ * This key sorts before all principals. */
 struct key key_principal(struct bytes name);
 enum { KEY_FORGET_ID = 2 }; /* The position of the id in a key of key_forget(). */
-/* `kind`: enum store_forget_kind. If `id` is BYTES_NONE: the lowest possible key of the kind. */
+/* `kind` is an enum store_forget_kind. If `id` is BYTES_NONE, returns the lowest possible key of
+ * this kind. */
 struct key key_forget(uint8_t kind, struct bytes id);
-/* The beginning of all keys of kind 'U' or 'V' for an attribute. */
+/* Returns the common prefix of all keys of kind 'U' or 'V' for an attribute. */
 struct key key_values(char kind, uint16_t machine, uint16_t attribute);
 struct store_indexed;
-/* Without an id: the lowest possible key of this creation time. */
+/* If `row` has no id, returns the lowest possible key with the row's value and creation time. */
 struct key key_indexed(const struct store_indexed *row);
-/* An index that is being filled. */
+/* Returns the key of the row that records the progress of filling a new index. */
 struct key key_filling(uint16_t machine, uint16_t attribute);
 /* key_before() returns the highest possible key before this one. key_behind_prefix() returns the
  * lowest key after all keys that begin with the first `size` bytes of this one. */
 struct key key_before(const struct key *key);
 struct key key_behind_prefix(const struct key *key, size_t size);
-/* BYTES_NONE: the lowest possible key of the kind. */
+/* If `name` is BYTES_NONE, returns the key of the kind's own row, which sorts before all its
+ * resources. */
 struct key key_resource(uint16_t kind, struct bytes name);
 struct consumer_key;
 struct key key_consumer(const struct consumer_key *part);
@@ -119,7 +122,7 @@ enum meta_key {
 };
 struct key key_meta(enum meta_key kind);
 
-/* Decode a key of RocksDB. Returns false if it is of another kind. */
+/* The functions below decode a key. They return false if the key belongs to another kind of row. */
 struct list_key {
     uint16_t machine, state;
     uint64_t entered_seq;

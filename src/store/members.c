@@ -1,4 +1,4 @@
-/* See store/members.h. Thread: state, or before it starts. */
+/* See store/members.h. Thread: the state thread, or any thread before the state thread starts. */
 #include "store/members.h"
 
 #include "batch.h"

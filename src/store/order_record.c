@@ -3,8 +3,8 @@
  * pure.
  *
  * There are two formats. Both begin with `format:u8 crc:le32`, where `crc` is CRC-32C over all
- * following bytes. It protects the data on its whole way through memtable, cache, file and
- * compaction. Format 2 has the complement of `crc`, so that a damaged `format` is found, too. Both
+ * following bytes. It protects the data all the way through memtable, cache, file and compaction.
+ * Format 2 has the complement of `crc`, so that a damaged `format` byte is detected, too. Both
  * formats end with the attributes, which are the remaining bytes.
  *
  * Format 1 has numbers of fixed size, little-endian:
@@ -15,9 +15,9 @@
  *   prefixes:le64 each, popcount(version) of them
  *   fingerprints:le32 each, those set, in order of slot
  *
- * Format 2 (LEVEL_5) takes about half of that. Most numbers are differences that are small, and a
- * number `n` takes 1 to 9 bytes. `z` is a signed number in zigzag encoding: the sign is the lowest
- * bit.
+ * Format 2 takes about half as much space, and is written once the cluster has LEVEL_5. It stores
+ * most numbers as small differences. Below, `n` is an unsigned number of 1 to 9 bytes. `z` is such
+ * a number in zigzag encoding, in which the lowest bit is the sign.
  *
  *   flags:u8 definition:n state:n version:n seq:n created_at:z (updated_at - created_at):z
  *   (seq - entered_seq):n (version - entered_version):n (entered_at - updated_at):z
@@ -27,10 +27,10 @@
  *   with the flag 2: fingerprints_set:le32; otherwise each of the last 32 versions has a request id
  *   fingerprints:le32 each, as above
  *
- * A number below 2^(7 k) with k of at most 8 takes k bytes, little-endian. Their lowest k bits are
- * a 1 followed by k - 1 zeros, so the first byte shows the size. A larger number takes a byte 0 and
- * le64. The numbers come before `chain`, so that eight bytes can be read and written at once
- * without passing the end of the record.
+ * A number below 2^(7*k) takes k bytes, little-endian, for k from 1 to 8. The lowest k bits of
+ * these bytes are a 1 followed by k - 1 zeros, so the first byte shows the size. A larger number is
+ * stored as a zero byte and le64. The numbers come before `chain`, so that eight bytes can be read
+ * and written at once without passing the end of the record.
  */
 #include "store/record.h"
 
@@ -47,7 +47,7 @@ enum {
     NUMBER_MAX = 9, /* The size of the largest number. */
     PACKED_NUMBERS = 10,
     CHAIN_SIZE = 32,
-    /* Without prefixes, fingerprints and attributes. */
+    /* The maximum size of format 2 without prefixes, fingerprints and attributes. */
     PACKED_SIZE_MAX = CHECKED_FROM + 1 + PACKED_NUMBERS * NUMBER_MAX + CHAIN_SIZE + 4,
 };
 
@@ -67,7 +67,8 @@ popcount64(uint64_t value)
     return popcount32((uint32_t)value) + popcount32((uint32_t)(value >> 32));
 }
 
-/* Returns a bit for each slot that versions 1 to `version` can have used. */
+/* Returns a mask with a bit for each slot of `fingerprints` that versions 1 to `version` can have
+ * used. */
 static uint32_t
 fingerprints_possible(uint64_t version)
 {
@@ -311,7 +312,7 @@ order_record_pack(const struct order_record *record, struct buf *out)
     out->size += size;
 }
 
-/* Reads all numbers and moves behind them. Returns false if they are not those of a record. */
+/* Reads all numbers and moves past them. Returns false if they cannot belong to a valid record. */
 static inline bool
 unpack_numbers(struct numbers *numbers, uint8_t flags, struct order_record *record)
 {

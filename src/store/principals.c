@@ -1,7 +1,8 @@
 /*
  * See store/principals.h. Thread: state writes; any thread reads under the lock.
  *
- * The rows, with the values after their format byte (keys.h). `on`: whether access control is on.
+ * The table shows the keys of the rows, and their values after the format byte (keys.h). `on` is 1
+ * if access control is on.
  *
  *   index 'S'        on:u8
  *   index 'S' name   rights:le32 roles machines tokens
@@ -22,7 +23,7 @@ const struct principal principal_root = {.rights = RIGHTS_ALL};
 /* A principal in memory. */
 struct held {
     struct principal principal; /* First, so that principal_release() can cast it. */
-    _Atomic uint32_t users;     /* The last one to release the principal frees it. */
+    _Atomic uint32_t users;     /* Reference count. The last release frees the principal. */
     uint8_t *strings;           /* The memory of the principal's strings. */
 };
 
@@ -206,8 +207,8 @@ store_access_changes(const struct store *store)
     return atomic_load(&store->principals.changes);
 }
 
-/* Returns the principal at this place and counts one more user of it, or returns NULL if there is
- * none. Called with the lock. */
+/* Returns the principal at index `at` and increments its reference count. Returns NULL if `at` is
+ * past the end. The caller holds the lock. */
 static const struct principal *
 use_principal(const struct principals *table, uint32_t at)
 {

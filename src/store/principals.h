@@ -14,13 +14,13 @@ struct held;
 
 struct principals {
     pthread_mutex_t lock;
-    _Atomic bool on;          /* Access control. */
+    _Atomic bool on;          /* Whether access control is on. */
     _Atomic uint64_t changes; /* The number of changes since the store was opened. */
     uint32_t count;
     struct held **items; /* Room for QO_PRINCIPALS_MAX, sorted by name. */
 };
 
-/* Loads the table from the store's rows. Thread: that of store_open(). */
+/* Loads the table from the store's rows. Thread: the one that calls store_open(). */
 void principals_open(struct store *store);
 void principals_close(struct store *store);
 

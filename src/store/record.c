@@ -1,9 +1,9 @@
 /*
- * Events: see store/record.h. Thread: any; pure.
+ * Encodes and decodes events: see store/record.h. Thread: any; pure.
  *
- * Encodings. Numbers are little-endian and of fixed size. `crc` is CRC-32C over the seq and all
- * following bytes, so that bytes under another key do not decode. The checksum protects the data on
- * its whole way through memtable, cache, file and compaction.
+ * Numbers are little-endian and of fixed size. `crc` is CRC-32C over the seq and all following
+ * bytes, so that an event that is stored under the wrong key does not decode. The checksum protects
+ * the data all the way through memtable, cache, file and compaction.
  *
  *   event   format:u8 crc:le32 body chain:32 personal
  *   body    flags:u8 kind:u8 shard:u8 operation:le16 operations:le16 epoch:le32 definition:le16
@@ -13,13 +13,13 @@
  *   personal  actor_size:le32 reason_size:le32 attributes_size:le32 held_size:le32
  *           actor reason attributes held; a size of 2^32 - 1 means absent
  *
- * `personal` has the fields that can contain data about a person. It includes `held`, because
- * `held` repeats attributes of earlier events.
+ * `personal` has the fields that can contain data about a person. It includes `held`, a copy of all
+ * attributes of the order, because `held` repeats values from earlier events.
  *
- * An event with a cause, resources or refused effects has format 2: its body ends with
- * cause_seq:le64 cause_size:u8 cause, and its personal part has two more sizes and parts, resources
- * and not_done. An amendment (order.amend) has format 3, whose body continues with left:le16, the
- * definition of the state `from`.
+ * An event with a cause, resources or refused effects has format 2. Its body ends with
+ * `cause_seq:le64 cause_size:u8 cause`, and its personal part has two more fields with their sizes:
+ * `resources` and `not_done`. An amendment (order.amend) has format 3, which is format 2 with
+ * `left:le16` at the end of the body. `left` is the definition to which the state `from` belongs.
  */
 #include "store/record.h"
 
@@ -277,8 +277,8 @@ event_chain_hash(uint64_t seq, const struct sha256 *previous, struct bytes body,
     return hash_sha256(bytes_make(input, (size_t)(at - input)));
 }
 
-/* Appends the encoded event, and returns its chain hash: event->chain if `previous` is NULL,
- * otherwise a new one. */
+/* Appends the encoded event, and returns its chain hash. If `previous` is NULL, this is
+ * event->chain. Otherwise the hash is computed from `previous`. */
 static inline struct sha256
 event_encode(const struct event_record *event, const struct sha256 *previous, struct buf *out)
 {

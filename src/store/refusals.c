@@ -1,4 +1,5 @@
-/* Refusals by number: see store/store.h. Thread: the header names it for each function. */
+/* Stores refusals, the records of refused operations, by number: see store/store.h. Thread: the
+ * header names it for each function. */
 #include "bounds.h"
 #include "common/assert.h"
 #include "rows.h"

@@ -3,8 +3,8 @@
  *
  * Data is only appended. A count is raised with release order after the items that it counts were
  * written, and read with acquire order, so a reader sees complete data that never changes. Numbers
- * of states and attributes need no tables: they are in the definitions, which are searched from the
- * newest to the oldest. */
+ * of states and attributes need no separate tables. They are stored in the definitions, and a
+ * lookup searches these from the newest to the oldest. */
 #include "store/registry.h"
 
 #include <stdatomic.h>
@@ -31,7 +31,7 @@ struct entry {
     uint32_t states_count;      /* Number of state names of the machine up to this definition. */
     bool *ends;                 /* For each state: it is final in all versions that have it. */
     uint32_t attributes_count;
-    uint32_t kinds_count; /* Number of kinds in the registry up to this definition. */
+    uint32_t kinds_count; /* Number of resource kinds in the registry up to this definition. */
 };
 
 struct registry {
@@ -39,10 +39,12 @@ struct registry {
     /* The newest definition of each machine, by its number. Written by the adding thread, read by
      * all. */
     _Atomic(const struct entry *) newest[QO_DEFINITIONS_MAX];
-    _Atomic uint16_t slots[SLOTS]; /* Machine number + 1, by the hash of the name; 0: free. */
-    struct registry_kind *kinds;   /* Allocated for the maximum, so that kinds never move. */
-    uint32_t added;                /* Used by the adding thread only. */
-    uint64_t bytes;                /* Of all definitions; used by the adding thread only. */
+    /* Machine number + 1, by the hash of the name. 0 in a free slot. */
+    _Atomic uint16_t slots[SLOTS];
+    struct registry_kind *kinds; /* Allocated for the maximum, so that kinds never move. */
+    uint32_t added;              /* Used by the adding thread only. */
+    /* The size of all definitions. Used by the adding thread only. */
+    uint64_t bytes;
     _Atomic uint32_t published;
 };
 
@@ -121,11 +123,12 @@ registry_machine(const struct registry *registry, enum registry_view view, struc
 {
     int32_t number;
     slot_find(registry, machine, &number);
-    /* If the machine's first definition is not in the view, the machine's number is too high. */
+    /* If the machine's first definition is not in the view, the machine's number is not below the
+     * view's count of machines. */
     return number >= 0 && (uint32_t)number < registry_machines_count(registry, view) ? number : -1;
 }
 
-/* The machine's newest definition in the view; NULL: none. */
+/* Returns the machine's newest definition in the view, or NULL. */
 static const struct entry *
 newest_in_view(const struct registry *registry, enum registry_view view, uint32_t machine_number)
 {
@@ -333,8 +336,8 @@ number_kinds(struct registry *registry, struct entry *entry)
     }
 }
 
-/* Numbers the names of a definition that follows `before`. Known names keep their number, new ones
- * get the next. */
+/* Numbers the names of a definition that follows `before`. Known names keep their number, and new
+ * names get the next free numbers. */
 static void
 number_names(struct entry *entry, const struct entry *before)
 {
@@ -418,7 +421,8 @@ registry_fits(const struct registry *registry, const struct machine *machine)
     if (number < 0) {
         return true;
     }
-    /* Counts every name as new, which wastes the numbers of one definition at most. */
+    /* This counts every state and attribute as a new name. So the check can fail too early, but by
+     * at most the number of names in one definition. */
     const struct entry *newest = newest_in_view(registry, REGISTRY_STATE, (uint32_t)number);
     return indexes_with(newest, machine) <= QO_DECLARED_ATTRIBUTES_MAX &&
            newest->states_count + machine_state_count(machine) <= NUMBERS_MAX &&

@@ -103,8 +103,9 @@ removes_more(const struct removal *removal, const struct store_keep *keep)
 
 /* Makes removed events droppable when the removal is on disk and all earlier views have ended
  * (removal.h). removal_view_begins() reads the current generation before it counts the view. If the
- * generation changes in between, the view is counted in the earlier generation. So a generation
- * must have no views before it becomes the current one again. */
+ * generation changes in between, the view is counted in the earlier generation. So the earlier
+ * generation can still gain a view, and this function checks that it has none before it makes it
+ * the current generation again. */
 static void
 advance_droppable(struct store *store)
 {
@@ -162,8 +163,8 @@ removal_filter(void *context, struct bytes key, struct bytes value, struct rocks
         kept += event.size > 0 && !drops;
         seq++;
         size_t left = drops ? 0 : event.size;
-        /* A run can be too large for `changed` if it has a single event, or if none of its events
-         * is dropped. Such a run is kept or dropped as a whole, so `changed` is not used. */
+        /* A run can be too large for `changed` only if it has a single event, or if none of its
+         * events is dropped. Such a run is kept or dropped as a whole, so `changed` is not used. */
         if (size + 4 + left <= sizeof changed->bytes) {
             put_le32(changed->bytes + size, (uint32_t)left);
             memcpy(changed->bytes + size + 4, event.data, left);

@@ -8,16 +8,16 @@
  *
  * An event may only be dropped if no reader needs it any more:
  *   - After a crash, entries are executed again and must find the same events. So the removal must
- *     be on disk. To check this, keep.c reads the row that describes the removal only from files,
- *     not from the memtable.
+ *     be on disk. To check this, the row that describes the removal is read from the files only,
+ *     ignoring the memtable (keep_get_durable()).
  *   - The filter of RocksDB ignores snapshots: it would also drop events that an open view
  *     (struct store_view) still shows. So all open views must have begun after the removal was on
  *     disk. To check this, views are counted in two generations. As soon as the removal is found on
- *     disk, a new generation begins, which counts all later views. The events may be dropped when
- *     the earlier generation has no open view left.
+ *     disk, a new generation begins, and all later views are counted in it. The events may be
+ *     dropped when the earlier generation has no open view left.
  *
- * Thread: any for `droppable`. `lock` protects `awaited`, and is held while one row is read.
- * `cleaning` protects `cleaned`, and is held while events are compacted.
+ * Thread: any thread may read `droppable`. `lock` protects `awaited`, and is held while one row is
+ * read. `cleaning` protects `cleaned`, and is held while events are compacted.
  */
 #ifndef STORE_REMOVAL_H
 #define STORE_REMOVAL_H
@@ -54,14 +54,14 @@ void removal_open(struct store *store);
 void removal_close(struct store *store);
 
 /* Stores the time of the oldest removal whose events are still in the files (store->removed.since),
- * for the next start. 0: there is none. */
+ * so that it survives a restart. `at` is 0 if there is no such removal. */
 void removal_put_time(struct store *store, int64_t at);
 
-/* Reports whether the filter may drop all events that are removed by `keep`. If not, the removal is
- * not durable yet, or an older view is still open. */
+/* Reports whether the filter may drop all events that are removed by `keep`. Returns false if the
+ * removal is not durable yet, or if an older view is still open. */
 bool removal_may_drop(struct store *store, const struct store_keep *keep);
-/* Deletes the droppable events from the files. If store_clean_events() is running, waits for its
- * end. */
+/* Deletes the droppable events from the files. If store_clean_events() is running, waits until it
+ * has finished. */
 void removal_clean(struct store *store);
 
 /* Counts a new view, and returns its generation for removal_view_ends(). Must be called before the

@@ -3,9 +3,10 @@
  *   record  capacity:le64 held:le64 count:u8 (holder:bytes8)*
  *
  * `count` is the number of holders. The initial capacity is 1 for kinds of names, and 0 for
- * countable kinds. If `capacity` is the initial one, the resource has no capacity of its own, and
- * the capacity of its kind applies. There is one exception: a resource can have the initial
- * capacity as its own, while its kind has another one. Then the highest bit of `count` is set.
+ * countable kinds. If `capacity` equals the initial capacity, this normally means that the resource
+ * has no capacity of its own, and that the capacity of its kind applies. But a resource may have
+ * its own capacity that happens to equal the initial one, while its kind has a different capacity.
+ * The highest bit of `count` marks this case.
  */
 #include "store/resource.h"
 
@@ -111,7 +112,7 @@ store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes nam
 
 struct store_resources {
     struct rocks_walk *rows;
-    bool stands; /* The walk is on a row. */
+    bool stands; /* The iterator `rows` is at a row. */
     bool given;  /* store_resources_next() has returned this row. */
 };
 

@@ -1,9 +1,9 @@
 /*
  * rows: reads and writes single rows.
  *
- * All values except records of orders begin with the byte KEY_FORMAT. Values that do not decode end
- * the node (FATAL_CORRUPT). A `snapshot` of NULL reads the present state. Thread: any, except where
- * noted.
+ * All values except records of orders begin with the byte KEY_FORMAT. These functions end the node
+ * if a value does not decode (FATAL_CORRUPT). A `snapshot` of NULL reads the present state. Thread:
+ * any, except where noted.
  */
 #ifndef STORE_ROWS_H
 #define STORE_ROWS_H
@@ -15,11 +15,12 @@
  * exist. */
 bool row_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum family family,
              const struct key *key, struct buf *out);
-/* The same, but reads only what is on disk: the state that would remain after a crash. */
+/* Like row_get(), but reads only what is on disk: the state that would remain after a crash. */
 bool row_get_durable(struct rocks *rocks, enum family family, const struct key *key,
                      struct buf *out);
 
-/* Returns the value of a row that is a single number:le64, or 0 if the key does not exist. */
+/* Returns the value of a row of `meta` that consists of one 64-bit number, or 0 if the key does not
+ * exist. */
 uint64_t row_get_number(struct rocks *rocks, const struct rocks_snapshot *snapshot,
                         const struct key *key);
 
@@ -28,13 +29,14 @@ uint64_t row_get_number(struct rocks *rocks, const struct rocks_snapshot *snapsh
 void row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint32_t shards,
                      struct applied_point *applied_out);
 
-/* Finds an event in its run (lists/runs.h) and appends it to `out`. `events`: a walk over all
- * events. Returns false if it is not found. */
+/* Finds an event in the row that stores it together with its neighbours (lists/runs.h), and appends
+ * it to `out`. `events` must be an iterator over the whole family `events`. Returns false if the
+ * event does not exist. */
 bool row_find_event(struct rocks_walk *events, uint64_t seq, struct buf *out);
 
 /* Puts a row into the open batch, which the next store_commit() writes. Thread: state. */
 void row_put(struct store *store, enum family family, const struct key *key, struct bytes value);
-/* The same, and adds the format byte. `value` must not be in store->scratch. */
+/* Like row_put(), but adds the format byte. `value` must not be in store->scratch. */
 void row_put_value(struct store *store, enum family family, const struct key *key,
                    struct bytes value);
 /* Deletes a row of `index`. Thread: state. */

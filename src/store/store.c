@@ -1,4 +1,4 @@
-/* See store/store.h. Thread: state, except for opening and sizes. */
+/* See store/store.h. Thread: state, except store_open() and store_sizes(). */
 #include "store/store.h"
 
 #include <stdlib.h>
@@ -472,7 +472,9 @@ store_get_order(struct store *store, struct bytes id, uint32_t shard, struct buf
 bool
 store_get_event(struct store *store, uint64_t seq, struct buf *out)
 {
-    /* Rare: the state thread reads an old event only if a request id may have been used before. */
+    /* Creating an iterator for each call is acceptable, because the state thread rarely reads old
+     * events: for a request id that may be a repeat, for order.forget, and for some commands of
+     * consumers. */
     struct rocks_walk *events =
         rocks_walk(store->rocks, &(struct rocks_range){.family = FAMILY_EVENTS});
     bool found = seq > 0 && row_find_event(events, seq, out);

@@ -46,9 +46,11 @@ struct store {
     /* Older events that the open batch replaces, and their new bytes: see forget.c. */
     struct buf replaced, replaced_bytes;
     bool definitions_put;
-    bool keep_put;                /* The open batch has a new struct store_keep. */
-    bool erases, removes_more;    /* The open batch erases or removes data: see erasures.h. */
-    struct applied_point applied; /* Of the last commit. */
+    bool keep_put; /* The open batch has a new struct store_keep. */
+    /* Whether the open batch erases data for order.forget, and whether it removes data for
+     * retention: see erasures.h. */
+    bool erases, removes_more;
+    struct applied_point applied; /* As of the last commit. */
     struct store_counters counters;
     struct sweep_counters sweep_counters;
     struct deadlines deadlines;
@@ -69,8 +71,8 @@ struct store {
     /* Used by the sweeping thread only. */
     struct sweeper sweeper;
 
-    /* Used by the cleaning thread only. Seconds since 1970. `clean_begun_s` is 0 while no cleaning
-     * is in progress. */
+    /* Used only by the thread that deletes erased data from the files (store/clean.h). The times
+     * are in seconds since 1970. `clean_begun_s` is 0 while no cleaning is in progress. */
     int64_t clean_begun_s, clean_ended_s;
     struct store_keep clean_keep; /* The removals that the cleaning covers. */
     uint64_t clean_seq; /* After the cleaning, no file has data that was erased up to this seq. */
@@ -86,19 +88,21 @@ struct listed_row {
 struct store_view {
     struct store *store;
     const struct rocks_snapshot *snapshot;
-    struct rocks_walk *events; /* To read single events; NULL before the first one. */
+    /* An iterator for reading single events. NULL until it is first needed. */
+    struct rocks_walk *events;
     struct applied_point applied;
-    uint32_t generation; /* The one that counts this view: removal.h. */
+    uint32_t generation; /* The generation in which this view is counted: see removal.h. */
     bool keep_known;     /* `keep` was read. */
     struct store_keep keep;
 };
 
 /* Reads the record of an order to which a row refers. Returns false if the order has been removed.
- * If no order was ever removed, a missing record ends the node. `stands` completes the sentence of
- * that error, for example "is in a list". `record_out` points into `bytes`. */
+ * If no order was ever removed, a missing record ends the node. `stands` is a phrase for that error
+ * message, and describes which row refers to the order, for example "is in a list". `record_out`
+ * points into `bytes`. */
 bool view_find_order(struct store_view *view, struct bytes id, const char *stands,
                      struct buf *bytes, struct order_record *record_out);
-/* The same for an order that cannot have been removed. */
+/* Like view_find_order(), but always ends the node if the order is missing. */
 void view_read_order(struct store_view *view, struct bytes id, const char *stands,
                      struct buf *bytes, struct order_record *record_out);
 /* Does the same as store_events_next(), and decodes the event. */
@@ -116,7 +120,8 @@ void index_defined(struct store *store, const struct definition *definition);
 void keep_publish(struct store *store, const struct store_keep *keep);
 /* Reads the struct store_keep from the disk only: the values that would remain after a crash. */
 void keep_get_durable(struct store *store, struct store_keep *keep_out);
-/* Reports whether the event may have been removed: the first kept seq of some machine is higher. */
+/* Reports whether the event may have been removed, which is the case if the first kept seq of any
+ * machine is above `seq`. */
 bool keep_removes(struct rocks *rocks, uint64_t seq);
 /* The same as store_list_open(), for the state of the last store_commit() and without a row limit.
  * Thread: state. */

@@ -112,8 +112,8 @@ struct store_events {
     bool ended;
 };
 
-/* Opens the run at the current position of `events->runs`. `stands` is false if the position is
- * after the last run. */
+/* Opens the run (a row with several events, see lists/runs.h) at the current position of
+ * `events->runs`. `stands` is false if the position is after the last run. */
 static void
 run_load(struct store_events *events, bool stands)
 {

@@ -192,7 +192,8 @@ census_seq(const struct store_view *view)
 
 /* -- Events since the census --------------------------------------------------------------- */
 
-/* Calls `add` for each change of a count by the events after `seq`. */
+/* Reads the events after `seq`, and calls `add` for each state that an order has left or
+ * entered. */
 static void
 count_events_since(struct store_view *view, uint64_t seq,
                    void (*add)(void *context, uint16_t machine, uint16_t state, int64_t more),
@@ -239,7 +240,7 @@ census_open(struct store *store)
         store_view_end(view);
     }
     bool due = store->applied.seq - seq > CENSUS_EVERY;
-    if (due) { /* Otherwise every reader would count these events again. */
+    if (due) { /* Without new rows, every reader would count these events again. */
         put_census_rows(store, &store->batch, store->applied.seq);
     }
     return due;

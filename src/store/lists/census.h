@@ -2,14 +2,15 @@
  * census: the number of orders in each state of each machine.
  *
  * Each order that enters or leaves a state changes a counter in memory, which costs a transition
- * two additions. The counters are written once in CENSUS_EVERY events. Readers also count the
- * events after the last write. So a number is exact for the state of their view, and takes the same
- * time for any number of orders.
+ * two additions. The counters are written to the store once every CENSUS_EVERY events. A reader
+ * takes the stored counters from its view (a snapshot), and adjusts them for the events since they
+ * were written. So the result is exact for this view, and the time to compute it does not depend on
+ * the number of orders.
  *
  *   meta 'N'                  the seq of the last event that the rows below include
  *   meta 'N' machine:be16     (state:le16 count:le64)*
  *
- * Thread: the state thread counts; store_state_count() any.
+ * Thread: the state thread changes the counters. Any thread may call store_state_count().
  */
 #ifndef STORE_LISTS_CENSUS_H
 #define STORE_LISTS_CENSUS_H
@@ -30,14 +31,15 @@ enum {
 
 struct census_page {
     _Atomic int64_t counts[CENSUS_PAGE];
-    /* Increases by one for each order that enters the state. Not 0 at the start if the state has
-     * orders. */
+    /* Increases by one for each order that enters the state. At startup, it is above 0 if the state
+     * has orders. */
     _Atomic uint64_t entered[CENSUS_PAGE];
 };
 
 struct census_machine {
     _Atomic(struct census_page *) pages[CENSUS_PAGES]; /* Allocated when needed, and kept. */
-    bool changed;                                      /* Since the last write of its row. */
+    /* A count has changed since the machine's row was written. */
+    bool changed;
 };
 
 struct census {
@@ -46,14 +48,15 @@ struct census {
     uint64_t written_seq;
 };
 
-/* Reads the rows and counts the events after them. If an older release without a census has written
- * the store, these are all events. If there are more than CENSUS_EVERY of them, puts the new
- * numbers into the open batch and returns true: the caller must write the batch. */
+/* Loads the stored counters, and adjusts them for the events since they were written. If the store
+ * comes from an older release without these counters, the function has to read all events. If it
+ * has read more than CENSUS_EVERY events, it puts the new counters into store->batch and returns
+ * true. The caller must then write this batch. */
 bool census_open(struct store *store);
 void census_close(struct store *store);
 void census_add(struct store *store, uint16_t machine, uint16_t state, int64_t more);
-/* Adds the rows to the batch that is about to be written, if they are due: once in CENSUS_EVERY
- * events, and when old orders are removed. Returns whether they were due. */
+/* Adds the rows to the batch that is about to be written, if they are due. They are due once every
+ * CENSUS_EVERY events, and when old orders are removed. Returns whether they were due. */
 bool census_commit(struct store *store, uint64_t seq);
 
 #endif

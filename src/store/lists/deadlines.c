@@ -57,8 +57,8 @@ remove_counter(struct deadlines *deadlines, struct deadline_counter *counter)
     deadlines->count--;
 }
 
-/* Counts `orders` that got the deadline from entry `index`. `after`: the log's time before that
- * entry. */
+/* Counts `orders` that got the deadline from entry `index`. `after` is the timestamp of the
+ * previous log entry. */
 static void
 count_orders(struct deadlines *deadlines, int64_t deadline, uint64_t index, int64_t after,
              uint32_t orders)
@@ -66,7 +66,8 @@ count_orders(struct deadlines *deadlines, int64_t deadline, uint64_t index, int6
     struct deadline_counter *counter = find_counter(deadlines, deadline);
     if (counter->deadline == deadline) {
         counter->put += orders;
-        /* The deadline has several rows now. They stay until it has passed. */
+        /* The deadline has several rows now. The counter can identify only one row, so all of them
+         * stay until the deadline has passed. */
         counter->index = 0;
     } else if (deadlines->count < DEADLINE_COUNTERS_MAX) {
         *counter = (struct deadline_counter){
@@ -214,7 +215,7 @@ deadline_place_before(struct deadline_place a, struct deadline_place b)
     return a.deadline != b.deadline ? a.deadline < b.deadline : a.index < b.index;
 }
 
-/* The first place after all deadlines up to `to`. */
+/* Returns the first scan position after all deadlines up to `to`. */
 static struct deadline_place
 place_after(int64_t to)
 {

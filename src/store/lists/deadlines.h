@@ -1,22 +1,23 @@
 /*
  * deadlines: the rows that list when the timeouts of orders expire.
  *
- * All orders that get the same deadline from one log entry share a row (a run, see runs.h). An
- * order that leaves its state deletes nothing: its item becomes stale, which readers notice because
- * the order's record has another deadline or version. Rows whose items are all stale are deleted in
- * two ways:
+ * All orders that get the same deadline from one log entry share a row, in which each order has an
+ * item (see runs.h). When an order leaves its state, nothing is deleted. Its item becomes stale,
+ * which readers notice because the order's record has another deadline or version. Rows whose items
+ * are all stale are deleted in two ways:
  *
- * Counted: for each deadline, the state thread counts the orders that got it and that left it,
- * since the counter was created. When all have left, the commit of the last one deletes the row. An
- * order may have got its deadline before the counter was created: before a restart, or while there
- * was no room for a counter. Then its item is in an older row, so the order is not counted when it
- * leaves. The log's time shows which orders these are. If an entry has the same time as the entry
- * before it, the orders that got their deadline from it are not counted when they leave either,
- * because the time cannot distinguish them from earlier ones.
+ * Counted: for each deadline, the state thread counts the orders that got it and the orders that
+ * lost it. When all orders have lost the deadline, the same commit deletes the row. An order may
+ * have got its deadline before the counter was created, either before a restart or while there was
+ * no room for a counter. Such an order is in an older row, so it must not be counted when it loses
+ * the deadline. It is recognized by the timestamp of the log entry that set its deadline (see
+ * `after` below). If the entry that creates a counter has the same timestamp as the previous entry,
+ * its own orders look like such older orders. They are then not counted when they lose the
+ * deadline, and the row stays.
  *
  * Passed: all other rows stay until their deadline has passed. No order can get such a deadline
- * any more, so the sweeper deletes the row once all items are stale. Counters of passed deadlines
- * are removed.
+ * any more, so the sweeper (a background thread, see sweep.h) deletes the row once all items are
+ * stale. Counters of passed deadlines are removed.
  *
  * Thread: state, except deadlines_sweep() (the sweeping thread) and store_scan_deadlines() (any).
  */
@@ -41,23 +42,24 @@ enum {
 
 struct deadline_counter {
     int64_t deadline; /* 0: the slot is free. */
-    uint64_t index;   /* Of the log entry that has put the row; 0: there are several rows. */
-    /* The log's time before the entry that created the counter. All orders that got the deadline
-     * later are counted in `put`. */
+    uint64_t index;   /* The log entry that wrote the row, or 0 if the deadline has several rows. */
+    /* The timestamp of the log entry before the one that created the counter. All orders that got
+     * the deadline after this time are counted in `put`. */
     int64_t after;
-    uint32_t put, left; /* Orders that got the deadline, and that left it. A free slot has 0. */
+    /* How many orders got the deadline, and how many lost it. Both are 0 in a free slot. */
+    uint32_t put, left;
 };
 
-/* An order that gets a deadline in the open batch. */
+/* An order that gets a deadline in the open batch, which the next store_commit() writes. */
 struct deadline_item {
     int64_t deadline;
     uint64_t entered_version;
     uint32_t id_at, id_size; /* In `ids`. */
     uint32_t shard;
-    uint32_t place; /* Position in the batch, by which equal deadlines are sorted. */
+    uint32_t place; /* Position in the batch. Breaks ties when the items are sorted. */
 };
 
-/* A deadline that an order leaves in the open batch. */
+/* A deadline that an order loses in the open batch. */
 struct deadline_left {
     int64_t deadline;
     int64_t given_at;
@@ -77,13 +79,13 @@ void deadlines_open(struct store *store);
 void deadlines_close(struct store *store);
 bool deadlines_empty(const struct store *store); /* Whether everything is committed. */
 
-/* Adds the rows of the open batch, which belongs to the entry `applied`, and deletes rows that are
- * completely stale now. */
+/* Adds the new deadline rows to the open batch, and deletes rows whose items are now all stale.
+ * `applied` describes the log entry that is being committed. */
 void deadlines_commit(struct store *store, const struct applied_point *applied);
 
 /* Adds to `batch` the deletion of rows whose deadline has passed and whose items are all stale.
- * Begins at `*from`, and sets it to the deadline at which the next call continues. Reads no
- * further row after `*looks_left` items, and subtracts the number of items that it has read.
+ * Begins at `*from`, and sets it to the deadline at which the next call continues. Subtracts the
+ * number of items that it reads from `*looks_left`, and starts no further row once that is 0.
  * Returns the number of deleted items. */
 uint64_t deadlines_sweep(struct store_view *view, struct batch *batch, int64_t *from,
                          uint64_t *looks_left);

@@ -1,13 +1,14 @@
 /*
- * See store/index.h. `Late rows` are rows that are not written yet (late.h).
+ * See store/index.h. "Late rows" are index rows whose write the store has delayed (late.h).
  *
  * Thread: the header names it for each function.
  *
  * Index rows may be stale. The thread that fills a new index reads an order's record and then
- * writes its row, while the state thread may change the order: then the row has a value that the
- * order has lost. Collecting late rows after a restart (late.c) may cause stale rows, too. They do
- * no harm, since readers check the order's record. But when an order has been forgotten, its
- * personal values must not stay in any row: delete_erased() deletes these rows.
+ * writes its row, while the state thread may change the order in between. The row then has a value
+ * that the order no longer has. Collecting late rows after a restart (late.c) may cause stale rows,
+ * too. Stale rows do no harm, since readers check the order's record. But when order.forget has
+ * erased an order's personal values, they must not stay in any row, so delete_erased() deletes such
+ * rows.
  *
  * A row in `meta` describes an index that is still being filled:
  *   'X' machine:be16 attribute:be16   next_seq:le64 last_seq:le64
@@ -27,8 +28,9 @@
 struct store_matches {
     struct store_view *view;
     struct rocks_walk *rows;
-    struct key first, end;   /* The range of all rows with the value. */
-    struct store_indexed of; /* The value, and the place of the last row that was read. */
+    struct key first, end; /* The range of all rows with the value. */
+    /* The wanted value, and the creation time and id of the last row that was read. */
+    struct store_indexed of;
     uint8_t id[QO_ID_MAX];
     struct bytes name; /* Name of the attribute. */
     struct buf record;
@@ -62,7 +64,7 @@ compare_match_places(const struct store_matches *matches, const struct late_plac
     return matches->descending ? -order : order;
 }
 
-/* The next row that is not written yet; NULL: none. */
+/* Returns the next late row, or NULL if there is none. */
 static const struct late_place *
 next_late(const struct store_matches *matches)
 {
@@ -72,7 +74,8 @@ next_late(const struct store_matches *matches)
                                               : &late->list[matches->late_taken];
 }
 
-/* Skips the late rows up to `last`, the last row returned. Its id is BYTES_NONE at the start. */
+/* Skips the late rows up to `last`, the last row returned. If no row was returned yet, `last->id`
+ * is BYTES_NONE. */
 static void
 skip_late_rows(struct store_matches *matches, const struct store_indexed *last)
 {
@@ -117,7 +120,7 @@ store_matches_begin(struct store_view *view, const struct store_indexed *from, b
     return matches;
 }
 
-/* Reads the current row. Returns false if it has another value. */
+/* Reads the current row. Returns false at the end of the rows with the wanted value. */
 static bool
 read_row_place(struct store_matches *matches, struct late_place *place_out)
 {
@@ -295,8 +298,9 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
 }
 
 /* Adds the rows of orders in the machine's state lists, for a machine whose oldest events were
- * removed. An order that changes its state meanwhile is found again later in the lists, so the work
- * ends only at the end of the lists. */
+ * removed. The lists are sorted by the seq at which an order entered its state, so an order that
+ * changes its state meanwhile moves to the end. Therefore the filling must continue to the end of
+ * the lists, and cannot stop at a fixed seq. */
 static uint64_t
 fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled,
                 struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t orders_max)
@@ -362,8 +366,9 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
         put_filling(&batch, key, next, last);
     }
     rocks_write(store->rocks, &batch);
-    /* If data was erased after `view` began, `since` is not 0: only a cleaning sets it to 0, and a
-     * cleaning waits until older views have ended. */
+    /* If data was erased after `view` began, `since` is certainly not 0 here. Only a cleaning
+     * (store/clean.h) resets it to 0, and the cleaning waits until older views, including this one,
+     * have ended. */
     if (atomic_load(&store->erased.since) != 0) {
         delete_erased(store, &row, &filled);
     }

@@ -1,4 +1,4 @@
-/* See late.h. Thread: see there. */
+/* See late.h. Thread: the header names it for each function. */
 #include "late.h"
 
 #include <stdlib.h>

@@ -1,12 +1,13 @@
 /*
- * late: writes the rows of attribute indexes some thousand events later than all other rows.
+ * late: writes the rows of attribute indexes up to a few thousand events later than all other rows.
  *
  * Index rows are sorted by the value of the attribute, and the values come in random order. So
- * inserting a single index row takes a search through the whole memtable: as much work as all other
- * rows of a creation together. Therefore index rows are collected, and written in sorted order with
- * the next census: the numbers of orders in each state, which are written once in CENSUS_EVERY
- * events (census.h). Until then, readers find the index rows through the events since the last
- * census. After a restart, the rows are collected again from these events.
+ * inserting a single index row takes a search through the whole memtable. That is as much work as
+ * inserting all other rows of a new order. Therefore index rows are collected, and written in
+ * sorted order with the next census. The census is the number of orders in each state, and is
+ * written once every CENSUS_EVERY events (census.h). Until then, readers derive the missing index
+ * rows from the events since the last census. After a restart, the rows are collected again from
+ * these events.
  */
 #ifndef STORE_LISTS_LATE_H
 #define STORE_LISTS_LATE_H
@@ -14,13 +15,13 @@
 #include "common/arena.h"
 #include "store/index.h"
 
-/* Collects the rows that the previous process has not written. Call it before census_open(),
- * because the rows may be written from then on. */
+/* Collects the rows that were not written before the restart. Call it before census_open(), which
+ * may produce a new census that must be written together with these rows. */
 void late_open(struct store *store);
 /* Reports whether the commit of the next event may write all collected rows. Thread: state. */
 bool late_due(const struct store *store);
-/* Adds the collected rows to the batch that is about to be written, if it contains the census
- * (`counted`). Thread: state. */
+/* Adds the collected rows to the batch that is about to be written, if `counted` is true, which
+ * means that this batch contains a census. Thread: state. */
 void late_commit(struct store *store, bool counted);
 
 /* The position of an order among all orders with the same value. */
@@ -34,8 +35,8 @@ struct late_places {
     struct late_place *list; /* Sorted. In the arena. */
     uint32_t count;
 };
-/* Finds the orders that got the value of `of` since the last census; `name` is the attribute. Some
- * may have lost the value again, or have their row already. Thread: the view's. */
+/* Finds the orders whose attribute `name` was set to `of->value` since the last census. Some of
+ * them may have lost the value again, or may already have an index row. Thread: the view's. */
 struct late_places late_find(struct store_view *view, const struct store_indexed *of,
                              struct bytes name, struct arena *arena);
 

@@ -3,10 +3,11 @@
  * them without reading the records of their orders.
  *
  * When an order leaves a state, its row stays in the list of this state until it is swept
- * (sweep.h). There can be a hundred thousand stale rows. A row has the seq of the event with which
- * the order entered the state, and each of the last LEFT_SLOTS seqs has a slot. When the order
- * leaves the state, the slot gets the last seq of the commit (store_commit()) in which it left. A
- * reader skips the row if its view includes this commit.
+ * (sweep.h). There can be a hundred thousand stale rows. A row is identified by the seq of the
+ * event with which the order entered the state. A table in memory has a slot for each of the last
+ * LEFT_SLOTS seqs. When the order leaves the state, the slot gets the last seq of the commit
+ * (store_commit()) in which it left. A reader skips the row if its view (its snapshot of the store)
+ * includes this commit.
  *
  * After LEFT_SLOTS events, another seq uses the slot. Then readers must read the record to find out
  * whether the earlier row is stale. After a restart, all slots are empty.
@@ -23,7 +24,8 @@
 #include "bounds.h"
 
 struct left {
-    _Atomic uint64_t *commits; /* LEFT_SLOTS slots: the last seq of a commit; 0: never used. */
+    /* LEFT_SLOTS slots. Each has the last seq of a commit, or 0 if it was never used. */
+    _Atomic uint64_t *commits;
 };
 
 void left_open(struct left *left);

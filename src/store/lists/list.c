@@ -13,20 +13,21 @@
 #include "runs.h"
 #include "store_state.h"
 
-/* The rows of one state, from `row` on, without those that are known to be stale (left.h). */
+/* A cursor over the rows of one state, currently at `row`. It skips the rows that are known to be
+ * stale (left.h). */
 struct list_cursor {
     const struct store_view *view;
     struct rocks_walk *runs; /* NULL: not started. */
     struct cursor run;       /* The rest of the current run. */
     uint64_t run_seq;        /* The seq of the run's first row. */
     struct list_key row;
-    struct bytes id; /* Of `row`, in the run. */
+    struct bytes id; /* The order id of `row`. Points into the run. */
     bool ended;
 };
 
 struct store_list {
     struct store_view *view;
-    struct store_view *own_view; /* Freed with the list; NULL: none. */
+    struct store_view *own_view; /* A view that is freed with the list, or NULL. */
     struct list_cursor *cursors;
     uint32_t cursors_count;
     bool descending;
@@ -218,7 +219,7 @@ list_open_committed(struct store *store, const struct store_listing *listing)
     return list;
 }
 
-/* The cursor with the next row; NULL: no more rows. */
+/* Returns the cursor that has the next row, or NULL if all cursors have ended. */
 static struct list_cursor *
 next_cursor(const struct store_list *list)
 {

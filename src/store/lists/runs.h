@@ -2,10 +2,11 @@
  * runs: several small rows stored as one.
  *
  * Each row costs some microseconds when it is put, whatever its size, and again when the memtable
- * is flushed. Events, list rows and deadlines come in ascending order, many in one log entry, and
- * are rarely changed. So neighbouring items of the same entry are stored as one row, a run, under
- * the key of the first item. A run of events or list rows ends after about RUN_BYTES. All items of
- * a list run are in one block of seqs (sweep.h).
+ * is flushed. Events, the rows of state lists, and deadlines are written in ascending order, many
+ * in one log entry, and are rarely changed. So neighbouring items of the same entry are stored as
+ * one row, a run, under the key of the first item. A run of events or list rows ends after about
+ * RUN_BYTES. A run of list rows never crosses the boundary between two blocks, the ranges of seqs
+ * that sweep.h deletes as a whole.
  *
  *   event run  format { size:le32 event }*            seq = the key's + position, from 0
  *   list run   format { delta:le32 size:u8 id }*      entered_seq = the key's + delta, ascending
@@ -36,9 +37,11 @@ struct due_item {
 };
 void run_add_due(struct buf *run, uint64_t entered_version, uint8_t shard, struct bytes id);
 
-/* A cursor for the functions below. Ends the node if the format is unknown (FATAL_CORRUPT). */
+/* Returns a cursor over the items of a run, for the functions below. Ends the node if the format is
+ * unknown (FATAL_CORRUPT). */
 struct cursor run_open(struct bytes value);
-/* Read the next item. Returns false at the end. Bytes that do not decode end the node. */
+/* These functions read the next item, and return false at the end of the run. They end the node if
+ * the bytes do not decode. */
 bool run_next_event(struct cursor *run, struct bytes *event_out);
 bool run_next_listed(struct cursor *run, uint32_t *delta_out, struct bytes *id_out);
 bool run_next_due(struct cursor *run, struct due_item *item_out);

@@ -1,5 +1,5 @@
-/* See sweep.h and store/store.h. Thread: state for the counters; for store_sweep() any, one at a
- * time. */
+/* See sweep.h and store/store.h. Thread: the state thread updates the counters. Any thread may call
+ * store_sweep(), but only one at a time. */
 #include "sweep.h"
 
 #include <stddef.h>
@@ -20,7 +20,8 @@ sweep_open(struct store *store)
     uint64_t seq = store->applied.seq;
     counters->slots = mem_zalloc(SWEEP_SLOTS * sizeof counters->slots[0]);
     counters->open_block = seq >> SWEEP_BLOCK_SHIFT;
-    /* The first block without any rows. In an empty store, this is block 0. */
+    /* Counting starts with the first block that has no rows yet. In an empty store, this is block
+     * 0. */
 #if !defined(QO_MUTANT_SWEEP_TRUSTS_OLD_BLOCK)
     counters->tracked_from = seq == 0 ? 0 : (seq + SWEEP_BLOCK_SEQS) >> SWEEP_BLOCK_SHIFT;
 #endif
@@ -116,7 +117,8 @@ sweep_put(struct store *store, uint16_t machine, uint16_t state, uint64_t entere
         }
         if (counters->count == SWEEP_COUNTERS_MAX) {
             if (!counter_evict(counters)) {
-                /* A counter that starts later would miss this row. */
+                /* This row cannot be counted. A counter that was created later for this block would
+                 * miss it, so the block must not get one. */
                 counters->tracked_from = block + 1;
                 return;
             }
@@ -176,8 +178,8 @@ counter_offer(struct store *store, struct sweep_counter *counter)
     return false;
 }
 
-/* Offers all closed blocks to the sweeper. Reads all counters, which take 1 MiB, once in
- * SWEEP_BLOCK_SEQS events. */
+/* Offers all closed blocks to the sweeper. Reads all counters, which take 1 MiB, but is called only
+ * once every SWEEP_BLOCK_SEQS events. */
 static void
 offer_closed_blocks(struct store *store)
 {
@@ -252,7 +254,7 @@ sweep_backlog_count(struct store *store)
 
 /* -- Sweeping: one background thread ------------------------------------------------------- */
 
-/* One call of store_sweep(). */
+/* The state of one call of store_sweep(). */
 struct sweep_run {
     struct store *store;
     struct store_view *view;
@@ -282,7 +284,8 @@ block_compare(const void *left, const void *right)
     return a->block < b->block ? -1 : a->block > b->block;
 }
 
-/* Takes all waiting blocks, sorted by key, so that neighbours can be deleted as one range. */
+/* Takes all waiting blocks, sorted by key, so that neighbouring blocks can be deleted as one
+ * range. */
 static void
 collect_backlog(struct store *store)
 {
@@ -483,8 +486,8 @@ store_sweep(struct store *store, uint64_t rows_max)
     if (run.view == NULL) {
         run.view = store_view_begin(store);
     }
-    /* Under load, the lists may use up the limit in every call, so deadlines always get a
-     * share. */
+    /* Under load, the lists may use up `rows_max` in every call. Deadlines get an extra allowance,
+     * so that they are swept even then. */
     uint64_t looks_left = run.looks_left + rows_max / 4 + 1;
     run.removed += deadlines_sweep(run.view, &run.batch, &sweeper->deadline_from, &looks_left);
     run_write(&run);

@@ -1,19 +1,22 @@
 /*
- * sweep: deletes stale list rows without a write for each transition.
+ * sweep: deletes stale rows from the lists of the orders in each state. The sweeper, a background
+ * thread, does this in bulk, so that a transition does not have to delete a row.
  *
  * A transition adds a row to the list of the order's new state. (RocksDB stores several of these
  * rows as one, see runs.h.) The row in the old list becomes stale. The seq of a row is that of the
  * event with which the order entered the state. Readers compare it with the seq in the order's
- * record, and skip the row if they differ. A stale row never becomes valid again, because its seq
- * belongs to one event. So it may be deleted at any time. Until then it takes space, and each
- * reader has to skip it, which is fast as long as left.h knows the row.
+ * record, and skip the row if they differ. A stale row never becomes valid again: if the order
+ * returns to the state, it gets a new row with a new seq. So a stale row may be deleted at any
+ * time. Until then it takes space, and each reader has to skip it, which is fast as long as the
+ * table of left.h remembers that the row is stale.
  *
  * Blocks   The rows of a (machine, state) are counted in blocks of SWEEP_BLOCK_SEQS seqs: how many
- *          were put, and how many are stale. A block is closed when the store's last seq is behind
- *          it, since no more rows are added then. A closed block in which all rows are stale is
- *          deleted as one range, without reading any row. If only most rows are stale, the block is
- *          read row by row, with a get of the order for each one. This happens only after
- *          SWEEP_PATIENCE_BLOCKS further blocks, because by then all rows may be stale.
+ *          were put, and how many are stale. A block is closed once the store's last seq has passed
+ *          its end, because it can get no more rows then. A closed block in which all rows are
+ *          stale is deleted as one range, without reading any row. If only most rows are stale, the
+ *          block is read row by row, and each row is compared with its order's record. The sweeper
+ *          first waits for SWEEP_PATIENCE_BLOCKS further blocks, because by then all rows may be
+ *          stale, which saves the reads.
  * Trust    A counter exists only if this process has seen the first put of its block. So if the
  *          counter has as many stale rows as puts, all rows of the block are stale. Blocks that
  *          began before the store was opened, or for which there was no room, have no counter
@@ -21,14 +24,16 @@
  * Order    A block is passed to the sweeper after the commit that made its rows stale. Otherwise,
  *          after a crash, the disk could have the deletion without that commit.
  * Unknown  For stale rows without a counter, only their total number is known. After the store was
- *          opened, and each time SWEEP_UNKNOWN_MAX such rows have appeared, the sweeper reads all
- *          lists up to the highest seq of these rows.
- * Removed  Retention removes ended orders in the order of their list rows (apply/keep.c). In states
- *          that are final in all versions, these rows are not counted: the sweeper deletes all rows
- *          below the machine's first kept seq (store/keep.h) as one range.
- * Limits   The state thread has SWEEP_COUNTERS_MAX counters. If all are in use, it removes one with
- *          few stale rows, which then are unknown. SWEEP_BACKLOG_MAX blocks can wait for the
- *          sweeper. If there is no room, a block is offered again at the end of the next block.
+ *          opened, and each time SWEEP_UNKNOWN_MAX such rows have appeared, the sweeper does a
+ *          walk: it reads all lists up to the highest seq of these rows.
+ * Removed  Retention removes ended orders in the order of their list rows (apply/keep.c). If a
+ *          state is final in all versions of its machine, the rows of removed orders are not
+ *          counted as stale. Instead, the sweeper deletes all rows below the machine's first kept
+ *          seq (store/keep.h) as one range.
+ * Limits   The state thread has SWEEP_COUNTERS_MAX counters. If all are in use, it drops a counter
+ *          with few stale rows, and these rows then count as unknown. SWEEP_BACKLOG_MAX blocks can
+ *          wait for the sweeper. If this backlog is full, the state thread tries again when the
+ *          next block closes.
  *
  * Thread: `sweep_counters` belong to the state thread, `sweeper` to the sweeping thread. They share
  * `sweep_backlog`, whose lock is held for a few instructions, several times per second.
@@ -47,23 +52,24 @@
 enum {
     SWEEP_BLOCK_SEQS = 1 << SWEEP_BLOCK_SHIFT,
     SWEEP_SLOTS = 2 * SWEEP_COUNTERS_MAX, /* See common/probing.h. */
-    SWEEP_STALE_PERCENT = 90,             /* From this share on, reading each row is worth it. */
-    SWEEP_PATIENCE_BLOCKS = 4,            /* See `Blocks` above. */
+    /* A block with this share of stale rows is worth reading row by row. */
+    SWEEP_STALE_PERCENT = 90,
+    SWEEP_PATIENCE_BLOCKS = 4, /* See `Blocks` above. */
 };
 
 struct sweep_counter {
     uint64_t block; /* seq / SWEEP_BLOCK_SEQS */
     uint16_t machine, state;
-    uint16_t put, stale; /* put == 0: the slot is free. At most SWEEP_BLOCK_SEQS. */
+    uint16_t put, stale; /* Numbers of rows, at most SWEEP_BLOCK_SEQS. `put` is 0 in a free slot. */
 };
 
 struct sweep_counters {
     struct sweep_counter *slots; /* SWEEP_SLOTS */
     uint32_t count;
     uint32_t hand;         /* The slot where the search for a counter to remove continues. */
-    uint64_t tracked_from; /* Blocks below it get no counter. */
+    uint64_t tracked_from; /* Blocks with a lower number get no counter. */
     uint64_t open_block;   /* The block of the last committed seq. */
-    struct buf left;       /* struct list_key: rows that became stale in the open batch. */
+    struct buf left;       /* struct list_key: rows that become stale with the next commit. */
     uint64_t unknown;      /* Stale rows without a counter since the last walk was requested. */
     uint64_t unknown_seq;  /* The highest seq of these rows. */
 };
@@ -87,14 +93,15 @@ struct sweep_backlog {
 struct sweeper {
     struct sweep_block *blocks; /* From the backlog; `next` to `count` are still to do. */
     uint32_t next, count;
-    uint64_t resume_seq; /* Where to continue in the block at `next`; 0: at its start. */
+    uint64_t resume_seq; /* Where to continue in block `next`, or 0 for its start. */
     bool walking;
     uint64_t walk_to;
     struct key walk_at; /* Where the walk continues. */
     struct buf record;
     struct buf kept;       /* Valid items of a run. */
     int64_t deadline_from; /* Where the search for passed deadlines continues. */
-    /* The block of each machine below which the rows of removed orders were deleted. */
+    /* For each machine, a block number. In all lower blocks, the rows of removed orders have been
+     * deleted. */
     uint64_t removed[QO_DEFINITIONS_MAX];
 };
 

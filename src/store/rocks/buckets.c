@@ -13,7 +13,7 @@ static const uint64_t secret = UINT64_C(0xbe4ba423396cfeb8);
 static const uint64_t prime_1 = UINT64_C(0x9e3779b1);
 static const uint64_t prime_2 = UINT64_C(0xc2b2ae3d27d4eb4f);
 static const uint64_t prime_3 = UINT64_C(0x165667b19e3779f9);
-/* Their inverses modulo 2^64. */
+/* The multiplicative inverses of the three primes, modulo 2^64. */
 static const uint64_t inverse_1 = UINT64_C(0xcfa4a56b0e8b2f51);
 static const uint64_t inverse_2 = UINT64_C(0x0ba79078168d4baf);
 static const uint64_t inverse_3 = UINT64_C(0xe9e9f4c41d6df849);
@@ -68,7 +68,8 @@ static char *
 extract_prefix(void *state, const char *key, size_t size, size_t *size_out)
 {
     /* RocksDB borrows the prefix. When it reads many keys in one call, it first collects all their
-     * prefixes, and then looks them up in a Bloom filter. So they must stay valid together. */
+     * prefixes, and then looks them up in a Bloom filter. So each thread has a ring of buffers, in
+     * which all prefixes of such a call stay valid. */
     static _Thread_local char prefixes[2 * ROCKS_GET_ORDERS_MAX][PREFIX_BYTES];
     static _Thread_local uint32_t next;
     char *prefix = prefixes[next++ % (2 * ROCKS_GET_ORDERS_MAX)];

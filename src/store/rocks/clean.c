@@ -19,8 +19,8 @@ enum {
     /* If more orders than this were forgotten, the whole family `orders` is compacted, because most
        of its files contain some of these orders. */
     ORDERS_ALONE_MAX = 32,
-    /* If the seqs of two events differ by at most this, one compaction covers both. A file has some
-       300,000 events. */
+    /* If the seqs of two events differ by at most this, one compaction covers both. A file has
+     * about 300,000 events. */
     EVENTS_APART = 65536,
     /* More events than any run has. A run is a row with several events (lists/runs.h). */
     RUN_EVENTS_MAX = 256,
@@ -42,8 +42,9 @@ store_erased_since_clean(const struct store *store)
     return atomic_load(&store->erased.later) != 0 || atomic_load(&store->removed.later) != 0;
 }
 
-/* Reads the row 'E' of the family `meta`: a seq. Each order.forget leaves an event `@forget`. The
- * data that was erased by these events up to this seq is no longer in any file. */
+/* Returns the seq up to which the files are clean (row 'E' of the family `meta`). Each order.forget
+ * adds an event `@forget`. If the seq of that event is not above the result, the erased data is no
+ * longer in any file. */
 static uint64_t
 read_clean_seq(const struct store_view *view)
 {
@@ -218,9 +219,9 @@ compact_indexes(struct store *store, const struct unclean *unclean)
 }
 
 /* Erases the refusals of forgotten and removed orders. The value of a refusal begins with at:le64
- * id:bytes8 (apply/refusals.c). The rows stay, without content, because the number of the next
- * refusal is that of the newest row plus one. If the state thread deletes an old row while this
- * function runs, the function may write the row again, without content. */
+ * id:bytes8 (apply/refusals.c). The rows are emptied instead of deleted, because after a restart
+ * the next refusal gets the number of the newest row plus one. If the state thread deletes an old
+ * row while this function runs, the function may write the row again, without content. */
 static void
 erase_refusals(struct store *store, struct store_view *view, store_judge_refusal *is_of_removed)
 {
@@ -274,7 +275,7 @@ may_drop_removed(struct store *store)
     return removal_may_drop(store, &store->clean_keep);
 }
 
-/* Compacts whole families, because removed orders were in all of their files. */
+/* Compacts whole families, because removed orders are spread over all files of these families. */
 static void
 compact_removed(struct store *store)
 {

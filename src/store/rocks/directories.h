@@ -1,6 +1,7 @@
 /*
- * directories: the directories of databases. Together with rocks.h and store/files.h, this is the
- * part of the module that the simulator (tests/simulation) replaces by an implementation in memory.
+ * directories: creates, lists, renames and removes the directories of databases. The simulator
+ * (tests/simulation) replaces these functions, and those of rocks.h and store/files.h, with an
+ * implementation in memory.
  *
  * Failure ends the node with FATAL_STORAGE, or with FATAL_DIRECTORY if directory_make() cannot use
  * the path. Thread: any.
@@ -18,8 +19,8 @@ void directory_names(const char *path, void (*each)(void *context, const char *n
                      void *context);
 /* Removes a directory and its files, if it exists. It must not contain directories. */
 void directory_remove(const char *path);
-/* Renames a directory durably. If `to` exists, makes its name durable, changes nothing else and
- * returns false. */
+/* Renames a directory durably. If `to` already exists, the function only syncs the parent directory
+ * of `to`, and returns false. */
 bool directory_rename(const char *from, const char *to);
 
 #endif

@@ -33,10 +33,11 @@ check_error(char *error, const char *doing)
     }
 }
 
-/* Replaces the function of the C library that handles failed assertions in RocksDB. One assertion
- * fails if RocksDB writes to a file again after a failed write. RocksDB does that with LOG, the
- * file for its messages, because it ignores errors of this file. The cause is the storage, usually
- * a full disk, and not a wrong state of the node. */
+/* Replaces the function of the C library that handles failed assertions in RocksDB. One of these
+ * assertions fails if RocksDB writes to a file again after a failed write. This happens with LOG,
+ * RocksDB's file of diagnostic messages, because RocksDB ignores write errors for this file. The
+ * cause is then the storage, usually a full disk, and not a bug. So the function reports this
+ * assertion as a storage failure. */
 void
 __assert_fail(const char *assertion, const char *file, unsigned int line, const char *function)
 {
@@ -140,7 +141,7 @@ rocks_close(struct rocks *rocks)
     if (spare != NULL) {
         rocksdb_writebatch_destroy(spare);
     }
-    /* Handles first: RocksDB's assertions demand this order. */
+    /* RocksDB asserts that the handles are destroyed before the database is closed. */
     for (uint32_t family = 0; family < FAMILIES; family++) {
         rocksdb_column_family_handle_destroy(rocks->families[family]);
     }
@@ -333,7 +334,8 @@ rocks_walk(struct rocks *rocks, const struct rocks_range *range)
                                                     walk->end.size);
     }
     rocksdb_readoptions_set_fill_cache(walk->options, !range->passing);
-    /* Otherwise RocksDB could skip rows whose prefix is not that of the key of the seek. */
+    /* Without this option, RocksDB could skip rows whose prefix differs from the prefix of the key
+     * that was sought. */
     rocksdb_readoptions_set_total_order_seek(walk->options, 1);
     walk->iterator =
         rocksdb_create_iterator_cf(rocks->db, walk->options, rocks->families[range->family]);

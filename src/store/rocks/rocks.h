@@ -1,5 +1,6 @@
 /*
- * rocks: everything that the store needs from RocksDB: sorted rows in a few families.
+ * rocks: everything that the store needs from RocksDB: sorted rows in a few column families. An
+ * iterator is called a walk.
  *
  * The simulator replaces these functions (tests/simulation/media/media.c). All code that calls them
  * runs there unchanged, also through simulated crashes.
@@ -15,10 +16,10 @@
  *
  * Atomic    Reads, snapshots, checkpoints and a restart after a crash show a write completely or
  *           not at all, in all families.
- * Durable   A write is not durable when it returns, since RocksDB has no log here. After a crash,
- *           the database has all writes up to a certain one, and no later write, in all families.
- *           It has at least the writes before the last checkpoint. rocks_close() makes everything
- *           durable.
+ * Durable   A write is not durable when it returns, because RocksDB's write-ahead log is turned
+ *           off. After a crash, the database has all writes up to a certain one, and no later
+ *           write, in all families. It has at least the writes before the last checkpoint.
+ *           rocks_close() makes everything durable.
  * Snapshot  Shows the database as it was when the snapshot was created, between two writes.
  * Failure   A disk error or a damaged file ends the node here (FATAL_STORAGE, FATAL_CORRUPT).
  *
@@ -50,10 +51,10 @@ typedef enum rocks_verdict (*rocks_filter_fn)(void *context, struct bytes key, s
 struct rocks_options {
     uint32_t shards;                 /* The first byte of the keys of `orders` is below this. */
     uint64_t block_cache_bytes;      /* 0: the default. */
-    uint64_t memtable_bytes;         /* Of each family except `meta`; 0: the default. */
+    uint64_t memtable_bytes;         /* For each family except `meta`. 0: the default. */
     uint64_t compaction_bytes_per_s; /* 0: the default. */
     bool read_only;                  /* Leaves the files unchanged. Writes are not allowed. */
-    rocks_filter_fn filter;          /* NULL: none. Called by any thread. */
+    rocks_filter_fn filter;          /* May be NULL. Any thread may call it. */
     void *filter_context;
 };
 
@@ -72,15 +73,16 @@ struct rocks_snapshot;
 const struct rocks_snapshot *rocks_snapshot(struct rocks *rocks);
 void rocks_snapshot_end(struct rocks *rocks, const struct rocks_snapshot *snapshot);
 
-/* Appends the value of `key` to `out`, from the snapshot (NULL: the present state). Returns false
- * if it is not found. */
+/* Appends the value of `key` to `out`, as the snapshot shows it. If `snapshot` is NULL, reads the
+ * current value. Returns false if the key does not exist. */
 bool rocks_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum family family,
                const struct key *key, struct buf *out);
 /* The same as rocks_get(), but reads only what is on disk: the state that would remain after a
  * crash. */
 bool rocks_get_durable(struct rocks *rocks, enum family family, const struct key *key,
                        struct buf *out);
-/* Reads many keys of `orders` in one call. The values are in `arena`; BYTES_NONE: not found. */
+/* Reads many keys of `orders` in one call. The values are allocated in `arena`. The value of a
+ * missing key is BYTES_NONE. */
 enum { ROCKS_GET_ORDERS_MAX = 64 };
 void rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count,
                       struct arena *arena, struct bytes *values_out);
@@ -89,9 +91,10 @@ void rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t coun
  * not in files yet, which can take a second. */
 struct rocks_range {
     enum family family;
-    const struct rocks_snapshot *snapshot; /* NULL: the state when the walk begins. */
-    const struct key *end; /* The first key after the range; NULL: to the end. Copied. */
-    bool passing;          /* Do not keep the blocks in the cache. */
+    const struct rocks_snapshot *snapshot; /* If NULL, the walk shows the state at its start. */
+    /* The first key after the range, or NULL for no limit. The walk copies the key. */
+    const struct key *end;
+    bool passing; /* Do not keep the blocks in the cache. */
 };
 struct rocks_walk;
 struct rocks_walk *rocks_walk(struct rocks *rocks, const struct rocks_range *range);

@@ -24,9 +24,9 @@ enum {
     INFO_LOG_BYTES = 4 * MIB,
     INFO_LOGS = 2,
     INFO_LOG_LEVEL_WARN = 2,
-    /* Each change of the files starts a new manifest, RocksDB's list of files. An older manifest
-     * would still have the first and last keys of deleted files. These keys may contain erased
-     * values. */
+    /* With this limit, RocksDB starts a new manifest (its list of files) whenever the set of files
+     * changes. A manifest that was continued would still have the first and last keys of deleted
+     * files, and these keys may contain erased personal data. */
     MANIFEST_BYTES = 1,
     OPEN_FILES_MAX = 4096,
 };
@@ -62,14 +62,16 @@ options_of_database(rocksdb_options_t *options, uint64_t bytes_per_s)
     rocksdb_ratelimiter_destroy(limiter);
 }
 
-/* The size of a memtable's filter, as a part of the size of the memtable. */
+/* The size of a memtable's Bloom filter, as a fraction of the size of the memtable. */
 static const double memtable_bloom_ratio = 0.05;
 
-/* The filter of a memtable contains prefixes. In the family `index`, the prefix is the whole key,
- * and only the kinds of rows below have one: they are often read by key. Most other rows are
- * iterated, and there are very many of them. Adding them to the filter took a tenth of the time of
- * writing them, because each row uses another cache line of the filter. With the filter, reads of
- * absent rows take 8 % of the CPU time of apply_execute() instead of 21 %. */
+/* Reports whether a key of the family `index` goes into the memtable's Bloom filter. The filter
+ * contains key prefixes, so the keys that belong in it are their own prefix, and all other keys
+ * have no prefix. Only the kinds of rows below are included, because they are often read by key.
+ * The other rows are mostly read by iteration, and there are very many of them. Adding them to the
+ * filter took a tenth of the time of writing them, because each row touches a different cache line
+ * of the filter. With the filter, reads of absent rows take 8 % of the CPU time of apply_execute()
+ * instead of 21 %. */
 static unsigned char
 is_got_by_key(void *state, const char *key, size_t size)
 {
@@ -122,10 +124,10 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks_with_high_priority(table, 1);
     rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
-    /* Filters are partitioned, because the cache consists of parts of 4 MiB (if it has 256 MiB).
-     * With some million rows, a whole filter would be larger than such a part, and would be read
-     * from the file for every get. Measured without partitions: a thousand transitions a second
-     * instead of fifty thousand. */
+    /* Filters are partitioned, because the cache consists of shards, which have 4 MiB each in a
+     * cache of 256 MiB. With a few million rows, a whole filter would not fit into a shard, and
+     * would be read from the file for every get. Without partitions, a benchmark reached a thousand
+     * transitions a second instead of fifty thousand. */
     rocksdb_block_based_options_set_index_type(
         table, rocksdb_block_based_table_index_type_two_level_index_search);
     rocksdb_block_based_options_set_partition_filters(table, 1);
@@ -151,8 +153,9 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
     rocksdb_options_set_write_buffer_size(
         options, family == FAMILY_META ? (size_t)MEMTABLE_META_MIB * MIB : (size_t)memtable_bytes);
     if (family == FAMILY_INDEX) {
-        /* The record of an order has only its last request ids. If an order has had more request
-         * ids, each command looks up a row that usually does not exist. */
+        /* The record of an order covers only its latest request ids. For an order with a longer
+         * history, each command also looks for its request id in a row of this family, which
+         * usually does not exist. The memtable's Bloom filter makes such lookups fast. */
         rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, memtable_bloom_ratio);
         rocksdb_options_set_prefix_extractor(
             options, rocksdb_slicetransform_create(NULL, no_state, whole_key, is_got_by_key,

@@ -12,8 +12,8 @@ struct rocks {
     rocksdb_t *db;
     rocksdb_column_family_handle_t *families[FAMILIES];
     rocksdb_cache_t *cache;
-    rocksdb_readoptions_t *newest; /* To read the newest state. Never changed. */
-    rocksdb_writeoptions_t *write; /* Never changed. Without a write-ahead log. */
+    rocksdb_readoptions_t *newest; /* For reads without a snapshot. Constant. */
+    rocksdb_writeoptions_t *write; /* Disables the write-ahead log. Constant. */
     /* The batch of the last write, to reuse its memory; NULL while a thread uses it. */
     _Atomic(rocksdb_writebatch_t *) spare;
     rocksdb_compactionfilter_t *filter; /* NULL: none. */
@@ -22,8 +22,9 @@ struct rocks {
     char *read_only; /* The directory of a read-only database; otherwise NULL. */
 };
 
-/* rocks_options.c: a cache of `bytes` (0: the default), and the options of a family. The options of
- * FAMILY_META also contain those of the whole database. */
+/* Implemented in rocks_options.c. rocks_cache() creates a block cache of `bytes`, or of the default
+ * size if `bytes` is 0. rocks_options_of() creates the options of a family. The options of
+ * FAMILY_META also contain the options of the whole database. */
 rocksdb_cache_t *rocks_cache(uint64_t bytes);
 rocksdb_options_t *rocks_options_of(enum family family, const struct rocks_options *given,
                                     rocksdb_cache_t *cache);

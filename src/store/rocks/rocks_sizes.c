@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns the number of flushes of a family: each flush writes one file to its level 0. RocksDB's C
- * interface reports this number only in a table for human readers, in column Comp(cnt) of row L0.
- * Returns 0 if the table has another layout. */
+/* Returns the number of flushes of a family. This is the number of files that were written to its
+ * level 0, since each flush writes one. RocksDB's C interface reports this number only in a table
+ * for human readers, in column Comp(cnt) of row L0. Returns 0 if the table has another layout. */
 static uint64_t
 count_flushes(const struct rocks *rocks, enum family family)
 {

@@ -1,14 +1,15 @@
 /*
  * clean: deletes erased and removed data from the files of this node.
  *
- * order.forget erases data from rows (store/forget.h), and a machine with `keep` removes old data
- * (store/keep.h). But the data stays in files of RocksDB, in checkpoints, and in commands of the
- * log. Three steps remove it:
+ * order.forget erases personal data from rows (store/forget.h), and old data is removed if the
+ * definition of its machine sets a retention period with `keep` (store/keep.h). In both cases, the
+ * bytes stay in the files of RocksDB, in checkpoints, and in the commands of the Raft log. A
+ * cleaning deletes them in three steps:
  *   1. store_clean() rewrites the files of RocksDB.
  *   2. The caller turns store_replace_checkpoints() on, and makes the log take a checkpoint and
  *      drop its old segments.
  *   3. store_cleaned() records that the data is gone.
- * If the process ends before step 3, the next process must begin with step 1 again.
+ * If the process ends before step 3, the cleaning must begin with step 1 again after the restart.
  *
  * Thread: see each function.
  */
@@ -23,21 +24,23 @@
 struct store;
 struct store_view;
 
-/* The log's time of the oldest erasure whose bytes may still be in files, or 0. Thread: any. */
+/* Returns the time of the oldest erasure whose bytes may still be in files, or 0 if there is none.
+ * The time is that of the erasure's log entry. Thread: any. */
 int64_t store_unclean_since(const struct store *store);
 
-/* Returns whether data was erased since store_clean() began last. Thread: any. */
+/* Returns whether data was erased since the last cleaning began. Thread: any. */
 bool store_erased_since_clean(const struct store *store);
 
-/* Finds the erasures by order.forget that earlier processes have not cleaned, for
- * store_unclean_since(). Called once after the start. Thread: background. */
+/* Finds the erasures by order.forget that were not cleaned before the last restart, so that
+ * store_unclean_since() includes them. Called once at startup. Thread: background. */
 void store_find_unclean(struct store *store);
 /* Reports whether a refusal, the encoded record of a refused operation (apply/refusals.h), belongs
  * to a removed order. */
 typedef bool store_judge_refusal(struct store_view *view, struct bytes refusal);
 /* Rewrites all files that may contain data that was erased before the call. Takes as long as it
- * takes to read and write these files. Returns false if an older view, which shows the old data, is
- * still open: call the function again later. Thread: background, one at a time. */
+ * takes to read and write these files. Returns false if an older view (a snapshot, see
+ * store/store.h), which shows the old data, is still open: call the function again later. Thread:
+ * background, one at a time. */
 bool store_clean(struct store *store, store_judge_refusal *is_of_removed);
 /* While this is on, a new checkpoint replaces all earlier ones, not only the oldest. Thread: any.
  */

@@ -1,10 +1,13 @@
 /*
- * consumer: the stored state of consumers: definitions, positions, leases and failed events.
+ * consumer: the stored state of consumers: definitions, positions, leases and failed events. A
+ * consumer is a named reader of the events, whose progress the cluster stores. Its workers are the
+ * clients that process these events.
  *
  * Words
  *   shard         a fixed part of all orders, selected by a hash of the order's id
  *   lease         the events of a shard that one worker may process until a certain time
- *   stream        the events of a shard that pass the filters, without those of parked orders
+ *   stream        the events of a shard that the consumer's filters accept, except the events of
+ *                 parked orders
  *   position      the first event of the stream that is possibly not done yet; each shard has one
  *   parked order  an order with a failed event. It has its own position, behind that of its shard,
  *                 and stays parked until it has caught up
@@ -24,8 +27,8 @@
  *                                                             order has passed
  *   CONSUMER_REQUEST      consumer:be32 request id            shard:u8 that the request leased
  *
- * Thread: any; pure. The functions for rows, at the end, name their thread. Memory: decoded records
- * point into the bytes from which they were decoded.
+ * Thread: any; pure. The functions in the section "Rows" are exceptions, and state their thread.
+ * Memory: decoded records point into the bytes from which they were decoded.
  */
 #ifndef STORE_CONSUMER_H
 #define STORE_CONSUMER_H
@@ -56,11 +59,11 @@ struct consumer_key {
     uint32_t size;
 };
 
-/* The key of CONSUMER_COUNT, or the beginning of all keys of CONSUMER_MAIN. */
+/* Returns the key of the row CONSUMER_COUNT, or the common prefix of all CONSUMER_MAIN keys. */
 struct consumer_key consumer_key_kind(enum consumer_row kind);
 struct consumer_key consumer_key_main(struct bytes name);
-/* The key of a row CONSUMER_FILTERS. For the kinds below it in the table above, the beginning of
- * all keys of one consumer. */
+/* For CONSUMER_FILTERS, returns the key of the consumer's row. For CONSUMER_SHARD and the later
+ * kinds in the table above, returns the common prefix of the consumer's keys of this kind. */
 struct consumer_key consumer_key_of(enum consumer_row kind, uint32_t consumer);
 struct consumer_key consumer_key_shard(uint32_t consumer, uint8_t shard);
 /* The key of a row CONSUMER_FAILED or CONSUMER_LETTER. */
@@ -80,10 +83,10 @@ struct consumer_definition {
     uint32_t lease_ms;
     uint32_t retries_count;
     uint32_t retry_ms[QO_CONSUMER_RETRIES_MAX];
-    uint32_t max_leases; /* 0: the number of shards. */
+    uint32_t max_leases; /* 0 allows one lease for each shard. */
     uint32_t max_failures;
     bool skip_dead;
-    struct bytes url; /* data NULL: none */
+    struct bytes url; /* `data` is NULL if the consumer has no URL. */
     uint32_t secret_version;
 };
 
@@ -91,7 +94,7 @@ struct consumer_record {
     uint32_t number;
     uint64_t from_seq; /* The position of shards without a row CONSUMER_SHARD. */
     struct consumer_definition definition;
-    struct bytes stopped;  /* The reason; data NULL: not stopped. */
+    struct bytes stopped;  /* Why the consumer was stopped. `data` is NULL if it is running. */
     uint64_t orders;       /* Parked orders, including those whose next event is not known. */
     uint64_t waiting;      /* Failed events that wait for a retry. */
     uint64_t dead;         /* Dead letters. */
@@ -103,16 +106,18 @@ struct consumer_record {
 
 struct consumer_shard {
     uint64_t position; /* The next event of the stream. */
-    /* The number of changes of this row. Each proposed lease contains the number on which it is
-     * based, and is ignored if the row has changed since. */
+    /* The number of changes of this row. When the leader proposes a lease, it includes the number
+     * that it has read. If the row has changed by the time the command is executed, the command is
+     * ignored. */
     uint64_t changes;
     uint64_t leases; /* The number of the last lease. */
-    /* The number of events to deliver one by one, because their lease has expired. */
+    /* The number of events to deliver one by one. Their lease has expired, so one of them may have
+     * crashed the worker. */
     uint32_t suspects;
     bool leased;
     bool done;      /* The last lease ended by consumer.done. */
-    uint32_t epoch; /* Of the last lease. */
-    /* These belong to the present lease, and are stored only while `leased`. */
+    uint32_t epoch; /* The cluster's epoch when the last lease began. */
+    /* The remaining fields describe the current lease, and are stored only while `leased`. */
     int64_t until;
     uint64_t next;   /* The position once all events are done. */
     uint32_t parked; /* The number of events of parked orders, which come first in `events`. */
@@ -124,8 +129,9 @@ struct consumer_shard {
 struct consumer_failed {
     uint8_t shard;
     uint32_t attempts;
-    int64_t retry_at; /* 0: a dead letter. */
-    /* The number of the event's row CONSUMER_LETTER; 0 until its order has passed the event. */
+    int64_t retry_at; /* 0 if the event is a dead letter. */
+    /* The number of the event's row CONSUMER_LETTER. It is 0 unless the order has continued without
+     * this event (`skip_dead`). */
     uint64_t letter;
     struct bytes id, error;
 };
@@ -133,13 +139,17 @@ struct consumer_failed {
 /* A parked order. */
 struct consumer_order {
     uint8_t shard;
-    uint64_t seq, version; /* The next event of the order; with `resumes`, the last one passed. */
-    bool resumes;          /* `seq` is passed. The next event of the order is not known yet. */
-    int64_t due; /* The time in its row CONSUMER_DUE. 0: no row, as `seq` is a dead letter. */
+    /* The order's next event to deliver. If `resumes` is set, they identify the last event that the
+     * consumer has finished with instead. */
+    uint64_t seq, version;
+    bool resumes; /* The order's next event after `seq` has not been found yet. */
+    /* The time in the order's row CONSUMER_DUE. It is 0 if event `seq` is a dead letter, which has
+     * no such row. */
+    int64_t due;
 };
 
-/* Append the encoding, or decode it. Return false if the bytes are invalid. Then the caller must
- * end the node. */
+/* The encoders append to `out`. The decoders return false if the bytes are invalid; the caller must
+ * then end the node. */
 void consumer_count_encode(const struct consumer_count *count, struct buf *out);
 bool consumer_count_decode(struct bytes encoded, struct consumer_count *out);
 void consumer_definition_encode(const struct consumer_definition *definition, struct buf *out);
@@ -153,8 +163,8 @@ bool consumer_failed_decode(struct bytes encoded, struct consumer_failed *out);
 void consumer_order_encode(const struct consumer_order *order, struct buf *out);
 bool consumer_order_decode(struct bytes encoded, struct consumer_order *out);
 
-/* Write and read the seqs of a lease, usually one or two bytes for each. `previous` is the seq
- * before it in the list, or 0. */
+/* Write and read one seq in the list of a lease's events. A seq usually takes one or two bytes.
+ * `previous` is the preceding seq in the list, or 0 for the first one. */
 void consumer_seq_put(struct buf *out, uint64_t previous, uint64_t seq);
 uint64_t consumer_seq_next(struct cursor *events, uint64_t previous);
 
@@ -182,22 +192,24 @@ bool consumer_accepts_place(const struct consumer_names filters[CONSUMER_FILTERS
 bool consumer_accepts_name(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
                            const struct event_record *event, const struct definition *definition);
 
-/* The parts of a lease's name. The name is also unique among clusters that were restored from the
- * same backup, since each has its own epoch. */
+/* The parts of a lease's name. The name includes the epoch, a number that changes when a cluster is
+ * restored from a backup. So clusters that were restored from the same backup do not use the same
+ * names. */
 #define CONSUMER_LEASE_MAX 48u
 struct consumer_lease {
     uint32_t epoch, consumer;
     uint8_t shard;
     uint64_t number;
 };
-/* Writes the name and a NUL. Returns its length. */
+/* Writes the name and a NUL. Returns the length of the name. */
 uint32_t consumer_lease_print(const struct consumer_lease *lease, char out[CONSUMER_LEASE_MAX]);
 /* Returns false if `name` is not the name of a lease. */
 bool consumer_lease_parse(struct bytes name, struct consumer_lease *lease_out);
 
 /* -- Rows ---------------------------------------------------------------------------------- */
 
-/* Write into the open batch, and read the last committed rows. Thread: state. */
+/* The first two functions add to the open batch, which the next store_commit() writes. The third
+ * reads the row as of the last store_commit(). Thread: state. */
 void store_put_consumer_row(struct store *store, const struct consumer_key *key,
                             struct bytes value);
 void store_delete_consumer_row(struct store *store, const struct consumer_key *key);
@@ -209,7 +221,7 @@ bool store_view_get_consumer_row(struct store_view *view, const struct consumer_
 
 /* Iterates over the committed rows whose keys begin with `prefix`, in order, starting at `from`
  * (NULL: at the first one). The state thread passes NULL as `view`, other threads pass their view.
- * `key_out` is without the prefix. Results are valid until the next call. */
+ * `key_out` gets the key without the prefix. Results are valid until the next call. */
 struct consumer_rows;
 struct consumer_rows *store_consumer_rows_begin(struct store *store, struct store_view *view,
                                                 const struct consumer_key *prefix,

@@ -1,13 +1,13 @@
 /*
- * files: the files of a store's state, for copying it to another member or into a backup.
+ * files: the files of a checkpoint, for copying a store's state to another member or into a backup.
  *
  * A file of a checkpoint never changes, and its name identifies it as long as the store exists.
  * Files of different stores may have the same name, but their last bytes contain a unique id. So a
- * receiver recognizes the files that it already has by their name and a checksum of these bytes,
- * `mark` in struct store_file.
+ * receiver recognizes the files that it already has by their name and a checksum of these last
+ * bytes (`mark` in struct store_file).
  *
- * Together with rocks.h and directories.h, this is the part of the module that the simulator
- * (tests/simulation) replaces by an implementation in memory. Thread: any; blocks on disk.
+ * The simulator (tests/simulation) replaces these functions, and those of rocks.h and
+ * directories.h, with an implementation in memory. Thread: any; blocks on disk.
  */
 #ifndef STORE_FILES_H
 #define STORE_FILES_H
@@ -30,7 +30,7 @@ enum { STORE_MARK_BYTES = 65536 };
 enum store_receiver { STORE_FOR_MEMBER, STORE_FOR_BACKUP };
 /* Makes everything durable that has been written to the store, and creates a checkpoint of it. The
  * checkpoint replaces the receiver's previous one. `path_out` gets the path of the new checkpoint,
- * up to QO_PATH_MAX + 1 bytes. One call at a time for each receiver. */
+ * up to QO_PATH_MAX + 1 bytes. Calls for the same receiver must not overlap. */
 void store_checkpoint_for(struct store *store, enum store_receiver receiver,
                           struct applied_point *applied_out, char *path_out);
 
@@ -56,8 +56,8 @@ bool files_remove_all(const char *directory);
 /* Renames a directory and makes the new name durable. `to` must not exist. */
 bool files_move(const char *from, const char *to);
 
-/* Opens the database in a directory and reads its applied point. Ends the process if the database
- * is damaged. */
+/* Opens the database in a directory and reads its applied point, which records how far the log was
+ * executed. Ends the process if the database is damaged. */
 void files_applied(const char *directory, uint32_t shards, struct applied_point *applied_out);
 
 #endif

@@ -2,10 +2,11 @@
  * forget: erases a person's data from rows that are already written, and lists the orders that were
  * forgotten.
  *
- * order.forget erases the personal data of an order. The order waits for this while it is live, or
- * if it has more events than one log entry may rewrite. It has a row here while it waits, and
- * another one after it was forgotten. The rows remain when the order is removed, and another order
- * may get the same id. So readers compare the row with the order's record.
+ * order.forget erases the personal data of an order. The erasure has to wait if the order has not
+ * reached a final state, or if it has more events than one log entry may rewrite. The store has one
+ * row for an order while it waits, and another row once it is forgotten. These rows remain when the
+ * order is removed, and a new order may then get the same id. So readers must check in the order's
+ * record that a row belongs to the current order.
  *
  * Thread: see each function.
  */
@@ -21,26 +22,27 @@
 
 /* An order that waits to be forgotten. */
 struct store_waiting {
-    uint64_t next_version; /* The events of earlier versions are erased already. */
+    uint64_t next_version; /* The events of the order's earlier versions are already erased. */
     struct bytes actor, reason;
 };
 
 /* An order that was forgotten. */
 struct store_forgotten {
-    uint64_t version, seq; /* Of its event `@forget`. */
+    uint64_t version, seq; /* Identify the order's event `@forget`. */
     int64_t at;
-    uint64_t refusals; /* The order's refusals up to this number are erased. */
+    /* The order's refusals (stored records of refused operations) up to this number are erased. */
+    uint64_t refusals;
 };
 
 /* -- Writing: the state thread ------------------------------------------------------------- */
 
 /* The number of events that one entry may replace, at most QO_FORGET_EVENTS_MAX. */
 uint32_t store_replaced_max(void);
-/* Replaces a committed event when the open batch is committed. Until then, reads return the old
- * event. */
+/* Replaces a stored event with the next store_commit(). Until then, reads return the old event. */
 void store_replace_event(struct store *store, uint64_t seq, struct bytes event);
-/* Write or delete a row of an attribute index with the open batch. store_put_indexed() and
- * store_delete_indexed() may do so in a later batch (src/store/lists/late.h). */
+/* Write or delete a row of an attribute index with the next store_commit(). In contrast,
+ * store_put_indexed() and store_delete_indexed() may delay the write until a later commit
+ * (src/store/lists/late.h). */
 void store_write_indexed(struct store *store, const struct store_indexed *row);
 void store_erase_indexed(struct store *store, const struct store_indexed *row);
 
@@ -59,8 +61,8 @@ void store_put_forgotten(struct store *store, struct bytes id,
 bool store_view_get_forgotten(struct store_view *view, struct bytes id,
                               struct store_forgotten *forgotten_out);
 
-/* The ids of all orders that wait, or of all that were forgotten, after `after` (BYTES_NONE: from
- * the first). An id is valid until the next call. */
+/* Iterates over the ids of all waiting orders, or of all forgotten orders. Starts after the id
+ * `after`, or at the first id if `after` is BYTES_NONE. An id is valid until the next call. */
 enum store_forget_kind { STORE_WAITING, STORE_FORGOTTEN };
 struct store_forgets;
 struct store_forgets *store_forgets_begin(struct store_view *view, enum store_forget_kind kind,

@@ -1,9 +1,9 @@
 /*
  * index: finds the orders of a machine by the value of an indexed attribute, in order of creation.
  *
- * An order has a row for each indexed attribute that it has, whatever its state and its version of
- * the machine. A row may be stale: the order no longer has the value (src/store/lists/index.c). So
- * readers also check the order's record.
+ * An order has an index row for each of its indexed attributes, regardless of its state and of the
+ * machine version that it uses. A row may be stale: the order no longer has the value
+ * (src/store/lists/index.c). So readers also check the order's record.
  *
  * Thread: see each function.
  */
@@ -16,11 +16,12 @@
 #include "common/bytes.h"
 #include "store/store.h"
 
-/* A row: an attribute (its number in the registry) and its value in canonical MessagePack. */
+/* An index row. `machine` and `attribute` are numbers from store/registry.h, and `value` is
+ * canonical MessagePack. */
 struct store_indexed {
     uint16_t machine, attribute;
     struct bytes value;
-    int64_t created_at; /* Of the order. */
+    int64_t created_at; /* When the order was created. */
     struct bytes id;
 };
 
@@ -32,9 +33,9 @@ void store_delete_indexed(struct store *store, const struct store_indexed *row);
 void store_delete_indexes(struct store *store, const struct definition *definition, struct bytes id,
                           const struct order_record *record);
 
-/* Finds the orders that have the value. `from` contains the value, and the created_at and the id of
- * the order after which the search continues. If the id is BYTES_NONE, the search begins with the
- * first order. Results are valid until the next call. Thread: the view's. */
+/* Finds the orders whose attribute has the value `from->value`. The search starts after the order
+ * that `from->created_at` and `from->id` identify. If the id is BYTES_NONE, the search begins with
+ * the first order. Results are valid until the next call. Thread: the view's. */
 struct store_matches;
 struct store_matches *store_matches_begin(struct store_view *view, const struct store_indexed *from,
                                           bool descending);
@@ -49,8 +50,8 @@ void store_matches_end(struct store_matches *matches);
 /* Reports whether the index contains all orders. If a machine with orders gets a new index, the
  * index is filled in the background. */
 bool store_index_complete(struct store_view *view, uint16_t machine, uint16_t attribute);
-/* Continues to fill new indexes. Reads at most `events_max` events or orders. To be called several
- * times per second. Thread: any, one at a time; the state thread may write meanwhile. */
+/* Continues to fill new indexes. Reads at most `events_max` events or orders. Call it several times
+ * per second. Thread: any, one at a time; the state thread may write meanwhile. */
 void store_fill_indexes(struct store *store, uint32_t events_max);
 
 #endif

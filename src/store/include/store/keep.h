@@ -1,6 +1,6 @@
 /*
- * keep: which old events and ended orders are removed, and the holds, by which operators keep data
- * longer.
+ * keep: retention. Records which old events and ended orders (orders in a final state) have been
+ * removed, and stores the holds. A hold is a named limit with which an operator delays the removal.
  *
  * A command in the log removes the oldest data of a machine by raising the machine's first kept
  * seq. This removes all its events with a lower seq, and the orders that ended with such an event.
@@ -25,12 +25,13 @@ struct store_hold {
     char name[QO_NAME_MAX + 1];
     bool one_machine; /* Otherwise the hold covers all machines. */
     uint16_t machine;
-    bool everything; /* Nothing more is removed. Otherwise, events after `seq` are kept. */
+    /* If true, nothing more is removed. If false, the events after `seq` are kept. */
+    bool everything;
     uint64_t seq;
 };
 
 struct store_keep {
-    uint64_t *first; /* The first kept seq of each machine; 0: nothing was removed. */
+    uint64_t *first; /* The first kept seq of each machine, or 0 if nothing was removed. */
     uint32_t machines_count;
     uint32_t holds_count;
     struct store_hold holds[QO_HOLDS_MAX]; /* Sorted by name. */
@@ -43,53 +44,57 @@ void keep_set_first(struct store_keep *keep, uint16_t machine, uint64_t first);
 uint64_t keep_limit(const struct store_keep *keep, uint16_t machine);
 void keep_free(struct store_keep *keep);
 
-/* Write the whole struct into the open batch, and read it from the store without this batch.
- * Thread: state. */
+/* store_put_keep() adds the whole struct to the batch that the next store_commit() writes.
+ * store_get_keep() reads it as of the last store_commit(). Thread: state. */
 void store_put_keep(struct store *store, const struct store_keep *keep);
 void store_get_keep(struct store *store, struct store_keep *keep_out);
-/* Valid until the view ends. Thread: the view's. */
+/* Returns the struct as the view shows it. The result is valid until the view ends. Thread: the
+ * view's. */
 const struct store_keep *store_view_keep(struct store_view *view);
 
 /* The same as keep_first() for the newest state. If `machine` is UINT16_MAX, returns the highest
  * value of all machines. Thread: any. */
 uint64_t store_first_kept(const struct store *store, uint16_t machine);
 
-/* Deletes all rows of an order that has ended, except those of its lists and indexes. `pages`: the
- * number of rows to delete that hold hashes of old request ids (apply/pages.h). `spilled`: whether
- * there may also be rows of store_put_spilled(). */
+/* Deletes all rows of an order that has ended, except those of its lists and indexes. `pages` is
+ * the number of the order's pages: rows with hashes of its old request ids (apply/pages.h). If
+ * `spilled` is true, the function also deletes the rows that store_put_spilled() may have written
+ * for the order. */
 void store_delete_order(struct store *store, struct bytes id, uint32_t shard, uint32_t pages,
                         bool spilled);
 
-/* Lists the orders of a machine that have ended with event `from` or a later one, sorted by this
- * event. Also lists orders whose state is final only in other versions of the machine. Ignores the
- * open batch. Results are valid until the next call. Thread: state. */
+/* Lists the orders of a machine that ended at seq `from` or later, sorted by the seq at which they
+ * ended. The list may also have live orders, if their state is final in another version of the
+ * machine. Changes since the last store_commit() are ignored. Results are valid until the next
+ * call. Thread: state. */
 struct store_list *store_ended_begin(struct store *store, uint16_t machine, uint64_t from);
 
 /* Deletes removed events from the files by compacting a range of events. Does so only if the files
- * still have at least QO_CLEAN_EVENTS removed events of one machine, or any if `all` is set.
- * Returns whether nothing is left to do. Takes up to seconds. Thread: any that may block. Returns
- * false at once if another thread is cleaning. */
+ * still have at least QO_CLEAN_EVENTS removed events of one machine. If `all` is set, a single
+ * removed event is enough. Returns whether nothing is left to do. May take seconds. Thread: any
+ * that may block. Returns false at once if another thread is cleaning. */
 bool store_clean_events(struct store *store, bool all);
 
 /* -- Periods ------------------------------------------------------------------------------- */
 
-/* The period for which a machine keeps its data, as it applies at `time`, in microseconds; 0:
- * forever. A longer period applies at once. A shorter one applies after a day, or after the new
- * period if that is less than a day. Thread: any. */
+/* Returns the retention period of a machine at `time`, in microseconds, or 0 if the machine keeps
+ * its data forever. If a new definition makes the period longer, the new period applies at once. If
+ * it makes the period shorter, the new period applies after a day, or after its own length if that
+ * is less than a day. Thread: any. */
 int64_t keep_period(const struct registry *registry, enum registry_view view, uint16_t machine,
                     int64_t time);
-/* The seq of the first event from `from` on that is not older than `time`; if all are older, the
- * seq that the next new event will get. `oldest_out` gets the time of the first event from `from`
- * on. Thread: the view's. */
+/* Searches the events with a seq of at least `from`, and returns the seq of the first one that is
+ * not older than `time`. If all are older, returns the seq that the next new event will get.
+ * `oldest_out` gets the time of the oldest event in the searched range. Thread: the view's. */
 uint64_t keep_find_time(struct store_view *view, uint64_t from, int64_t time, int64_t *oldest_out);
-/* Returns the time of the machine's first event from `from` up to `end`, exclusive, or INT64_MAX if
- * none was found. Reads at most `looks` events of other machines, reduces `looks` by their number,
- * and moves `from` after them. Thread: the view's. */
+/* Returns the time of the machine's first event with a seq in [`*from`, `end`), or INT64_MAX if
+ * none was found. Skips at most `*looks` events of other machines. Subtracts the number of skipped
+ * events from `*looks`, and moves `*from` past them. Thread: the view's. */
 int64_t keep_find_oldest(struct store_view *view, uint16_t machine, uint64_t *from, uint64_t end,
                          uint32_t *looks);
-/* Counts the ended orders that removal up to `first` would delete, at most `max`. `complete_out`:
- * whether this is the number of all such orders. Also loads their records into RocksDB's block
- * cache. Thread: the view's. */
+/* Counts the ended orders that would be deleted if `first` became the machine's first kept seq.
+ * Stops at `max`. `complete_out` reports whether all such orders were counted. Also loads their
+ * records into RocksDB's block cache. Thread: the view's. */
 uint32_t keep_count_ended(struct store_view *view, uint16_t machine, uint64_t first, uint32_t max,
                           bool *complete_out);
 

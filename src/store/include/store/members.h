@@ -1,8 +1,9 @@
 /*
- * members: data about the cluster's members that Raft's configuration does not contain: the highest
- * id that a member ever got, since ids are not reused, and the new addresses of members that moved.
+ * members: data about the cluster's members that Raft's configuration does not contain. This is the
+ * new address of each member that has moved, and the highest id that was ever assigned, which is
+ * needed because ids are never reused.
  *
- * Thread: state, or before it starts.
+ * Thread: the state thread, or any thread before the state thread starts.
  */
 #ifndef STORE_MEMBERS_H
 #define STORE_MEMBERS_H
@@ -18,12 +19,12 @@ struct store_place {
 };
 
 struct store_members {
-    uint32_t last_id; /* The highest id that a joining member got; 0: none. */
+    uint32_t last_id; /* The highest id that was given to a joining member, or 0. */
     uint32_t count;
     struct store_place moved[QO_MEMBERS_MAX]; /* Members with a new address, sorted by id. */
 };
 
-/* Adds a row to the open batch. */
+/* Adds the row to the batch that the next store_commit() writes. */
 void store_put_members(struct store *store, const struct store_members *members);
 /* Reads the row as of the last store_commit(). */
 void store_get_members(struct store *store, struct store_members *members_out);

@@ -1,6 +1,7 @@
 /*
- * principals: the names, rights and tokens of clients. The store has a row for each principal, and
- * keeps all of them in memory.
+ * principals: the names, rights and tokens of clients. A principal is a service or a person for
+ * which access control defines rights. The store has a row for each principal, and keeps all of
+ * them in memory.
  *
  * A principal in memory never changes: a new version replaces it, and the old one lives until its
  * last user releases it. The state thread writes. Other threads see a change as soon as it is
@@ -28,7 +29,7 @@ struct principal {
     uint32_t roles_count, machines_count, tokens_count;
     struct bytes roles[QO_PRINCIPAL_NAMES_MAX];    /* Sorted, without duplicates. */
     struct bytes machines[QO_PRINCIPAL_NAMES_MAX]; /* Sorted, too. If empty: all machines. */
-    struct sha256 tokens[QO_PRINCIPAL_TOKENS_MAX]; /* Hashes. */
+    struct sha256 tokens[QO_PRINCIPAL_TOKENS_MAX]; /* The hashes of the tokens. */
 };
 
 /* The principal of clients that know the cluster's secret. It has every right and no role, and is
@@ -37,14 +38,16 @@ extern const struct principal principal_root;
 
 /* Reports whether access control is on. */
 bool store_access_on(const struct store *store);
-/* Returns the number of changes of principals and of access control since the store was opened. */
+/* Returns how often principals or the access control switch have changed since the store was
+ * opened. */
 uint64_t store_access_changes(const struct store *store);
 
 /* Find a principal by its name, or by the hash of one of its tokens. Return NULL if there is no
  * such principal. Release the result with principal_release(). */
 const struct principal *store_find_principal(struct store *store, struct bytes name);
 const struct principal *store_principal_of_token(struct store *store, const struct sha256 *token);
-/* Returns the first principal after `name`, by name. `name` BYTES_NONE: the first one. */
+/* Returns the first principal whose name sorts after `name`, or NULL. If `name` is BYTES_NONE,
+ * returns the first of all principals. */
 const struct principal *store_next_principal(struct store *store, struct bytes name);
 void principal_release(const struct principal *principal);
 
@@ -61,24 +64,24 @@ uint32_t store_principals_count(const struct store *store);
 /* The same as store_find_principal(), but the result must not be released. It is valid until the
  * next write. */
 const struct principal *store_peek_principal(const struct store *store, struct bytes name);
-/* Writes a principal, or replaces the one of the same name. Copies it. */
+/* Writes a principal, or replaces the one of the same name. Copies `principal`. */
 void store_put_principal(struct store *store, const struct principal *principal);
 void store_remove_principal(struct store *store, struct bytes name);
 void store_set_access(struct store *store, bool on);
-/* Removes all tokens, for a restored cluster. */
+/* Removes the tokens of all principals. Used when a cluster is restored from a backup. */
 void store_drop_tokens(struct store *store);
 
 /* -- Audit records ------------------------------------------------------------------------- */
 
 struct store_view;
 
-/* Stores a record under `number`, which is 1 for the first record and then one higher for each.
+/* Stores an audit record (apply/audit.h) under `number`. Records are numbered consecutively from 1.
  * Removes the record `number` - QO_AUDIT_MAX. Thread: state. */
 void store_put_audit(struct store *store, uint64_t number, struct bytes record);
 /* The number of the newest record, or 0. Thread: state. */
 uint64_t store_last_audit(struct store *store);
-/* Finds the first record with this number or a higher one, and appends it to `out`. Returns false
- * if there is no such record. */
+/* Finds the first record whose number is at least `from`, and appends it to `out`. Returns false if
+ * there is no such record. */
 bool store_view_get_audit(struct store_view *view, uint64_t from, uint64_t *number_out,
                           struct buf *out);
 

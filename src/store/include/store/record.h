@@ -3,10 +3,11 @@
  *
  * The record of an order contains everything that is needed to decide its next command. An event is
  * stored under its seq, and serves as history, audit trail and feed. It never changes, except that
- * order.forget erases personal data and computes the chain hashes again. The first byte of both is
- * the version of their format; order_record.c and record.c describe the encodings. Machines, states
- * and events are stored as numbers. A number always means the same, since definitions are never
- * changed or removed (store/registry.h).
+ * order.forget erases personal data and recomputes the chain hashes, which link each event to the
+ * previous event of its order. The first byte of an encoded order or event is the version of its
+ * format; order_record.c and record.c describe the encodings. Machines, states and events are
+ * stored as numbers. The meaning of a number never changes, since definitions are never changed or
+ * removed (store/registry.h).
  *
  * Thread: any; pure. Memory: decoded records point into the bytes from which they were decoded.
  */
@@ -21,9 +22,9 @@
 #include "common/limits.h"
 
 #define RECORD_NONE 0xffffu   /* `from` and `event` of a creation. No state has this number. */
-#define RECORD_AMEND 0xfffeu  /* `event` of an amendment. No event has this number. */
+#define RECORD_AMEND 0xfffeu  /* `event` of order.amend. No event has this number. */
 #define RECORD_FORGET 0xfffdu /* `event` of order.forget. No event has this number. */
-/* `event` of an order that was placed in its state, without events that led to it. */
+/* `event` of an import, which creates an order directly in a given state. */
 #define RECORD_IMPORT 0xfffcu
 #define RECORD_PREFIXES_MAX 64u
 
@@ -35,17 +36,19 @@ struct order_record {
     uint16_t definition; /* Number in the registry. */
     uint16_t state;      /* Index in that definition. */
     uint64_t version;    /* The number of events so far. */
-    uint64_t seq;        /* Of the last event. */
+    uint64_t seq;        /* The seq of the last event. */
     int64_t created_at, updated_at;
-    /* Entry into the present state. Events that keep the order in its state do not change these. */
+    /* The seq, version and time at which the order entered its current state. Events that keep the
+     * order in its state do not change them. */
     uint64_t entered_seq, entered_version;
     int64_t entered_at;
-    int64_t deadline;    /* Microseconds; 0: none. */
+    int64_t deadline;    /* When the state's timeout expires, in microseconds, or 0. */
     struct sha256 chain; /* Chain hash of the last event. */
-    /* The seqs of `version`, and of the versions that result from repeatedly clearing its lowest
-     * set bit, oldest first. For version 13, these are the seqs of versions 8, 12 and 13. There are
-     * popcount(version) of them. The `jump` of the next event (struct event_record) is one of them,
-     * or 0. */
+    /* Shortcuts into the order's history (see struct version_place): the seq of the event of
+     * `version`, and the seqs of the versions that result from repeatedly clearing the lowest set
+     * bit of `version`, oldest first. For version 13, these are the seqs of versions 8, 12 and 13.
+     * There are popcount(version) of them. The `jump` of the next event (struct event_record) is
+     * one of them, or 0. */
     uint32_t prefixes_count;
     uint64_t prefixes[RECORD_PREFIXES_MAX];
     /* Low 32 bits of XXH64 of the request ids of the last QO_FINGERPRINTS_MAX versions. Version v
@@ -56,8 +59,8 @@ struct order_record {
     struct bytes attributes; /* A canonical list (common/attributes.h). */
 };
 
-/* Append the encoding. order_record_pack() uses a shorter format, which members understand from
- * LEVEL_5 on. */
+/* Both functions append the encoded record. order_record_pack() uses a shorter format, which may
+ * only be written if the cluster has at least LEVEL_5 (common/level.h). */
 void order_record_encode(const struct order_record *record, struct buf *out);
 void order_record_pack(const struct order_record *record, struct buf *out);
 /* Returns false if the bytes are not a record. Then the caller must end the node. */
@@ -80,33 +83,40 @@ struct event_record {
     uint64_t version;
     int64_t at;
     uint64_t prev; /* Seq of the previous version; 0 for version 1. */
-    uint64_t jump; /* Seq of version (version & (version - 1)); 0 if that version is 0. */
-    /* Fields of the order's record after this event, for reads of the order as of a time. */
+    uint64_t jump; /* Seq of version `version & (version - 1)`, or 0 if that is 0. */
+    /* Fields of the order's record after this event, for reading the order as it was at an earlier
+     * time. */
     uint64_t entered_seq;
     int64_t entered_at, deadline;
     struct content_digest content;
     struct sha256 chain;
-    struct bytes id, request_id, trace; /* request_id, trace: data NULL if absent. */
-    /* The name of the client's principal, if it is not the actor (LEVEL_5). data NULL: absent. */
+    /* `data` is NULL if the event has no request id or no trace. */
+    struct bytes id, request_id, trace;
+    /* The name of the client's principal, if it is not the actor (from LEVEL_5 on). Otherwise
+     * `data` is NULL. */
     struct bytes principal;
-    /* Personal data. The chain hash contains only its hash, see event_record_chain(). */
+    /* Personal data. The chain hash covers only a hash of this data: see event_record_chain(). The
+     * `data` of an absent field is NULL. */
     struct bytes actor, reason; /* data NULL: absent. */
-    /* The attributes that the command has changed: a canonical list. nil: removed. */
+    /* The attributes that the command has changed, as a canonical list. The value nil means that
+     * the attribute was removed. */
     struct bytes attributes;
     struct bytes held; /* All attributes, if version % QO_SNAPSHOT_EVERY == 0. */
-    /* Of an effect: the order and the seq of the event that caused it. data NULL: not an effect. */
+    /* If the event is an effect of another order's event: the id of that order, and the seq of its
+     * event. Otherwise `cause_id.data` is NULL. */
     struct bytes cause_id;
     uint64_t cause_seq;
-    /* Also personal. Canonical MessagePack, as in the protocol; data NULL: absent. */
+    /* These two fields also count as personal data. They are canonical MessagePack, as in the
+     * protocol. `data` is NULL if the field is absent. */
     struct bytes resources; /* The changes in free resources. */
     struct bytes not_done;  /* Optional effects that were refused. */
 };
 
-/* How to find the event of an earlier version: order_record_near() returns the nearest version at
- * or above it whose seq is in the order's record. Read the event of that version. It has the seqs
- * of two earlier versions: event_record_near() returns the one to read next. Repeat this until the
- * version is reached. At most about log2(version)^2 / 2 events are read, a handful for a few
- * hundred versions. */
+/* How to find the event of an earlier version: call order_record_near(). It returns the lowest
+ * version that is not below the wanted one and whose seq is in the order's record. Read the event
+ * with this seq. Each event has the seqs of two earlier versions, and event_record_near() returns
+ * the one to read next. Repeat this until you reach the wanted version. This reads at most about
+ * log2(version)^2 / 2 events, which is a handful for a few hundred versions. */
 struct version_place {
     uint64_t version, seq;
 };

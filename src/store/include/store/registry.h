@@ -1,10 +1,11 @@
 /*
- * registry: all definitions of the cluster, by number.
+ * registry: all definitions of the cluster, by number. A definition is one version of a machine.
  *
  * A definition gets the next number (0, 1, 2, ..., below QO_DEFINITIONS_MAX) when the log accepts
  * it, and keeps it forever. Machines have numbers, too. Each machine numbers the names of its
- * states, and of its unique and indexed attributes, in order of first appearance, so lists and
- * unique values span all versions. All numbers follow from the log, so they are the same on every
+ * states, and of its unique and indexed attributes, in order of first appearance. A name has the
+ * same number in all versions, so the store's lists and unique values, whose keys contain these
+ * numbers, span all versions. All numbers are determined by the log, so they are the same on every
  * member.
  *
  * Thread: registry_add() is called by the state thread, or by the thread that opens the store. All
@@ -53,13 +54,15 @@ struct definition {
     uint16_t kind_numbers[QO_KINDS_MAX];
 };
 
-/* The name of a record's event, including `create`, `@amend`, `@forget` and `@import`, which no
- * machine defines. */
+/* Returns the name of the event with this number (store/record.h). This may also be `create`,
+ * `@amend`, `@forget` or `@import`, which no machine defines. */
 struct bytes definition_event_name(const struct definition *definition, uint16_t event);
 
 enum registry_view {
-    REGISTRY_STATE,     /* Everything that was added. Thread: state. */
-    REGISTRY_PUBLISHED, /* Everything in the store and in the batch that is being written. */
+    REGISTRY_STATE, /* Everything that was added. Thread: state. */
+    /* The definitions that registry_publish() has made visible: those in the store, and those in
+     * the batch that is being written. */
+    REGISTRY_PUBLISHED,
 };
 
 uint32_t registry_count(const struct registry *registry, enum registry_view view);
@@ -84,7 +87,7 @@ int32_t registry_attribute_number(const struct registry *registry, enum registry
 bool registry_has_name(const struct registry *registry, enum registry_view view,
                        uint16_t machine_number, struct bytes name,
                        int32_t (*find)(const struct machine *machine, struct bytes name));
-/* The machine must exist. */
+/* Returns the indexed attributes of the machine, which must exist. */
 const struct machine_indexes *registry_indexes(const struct registry *registry,
                                                enum registry_view view, uint16_t machine_number);
 /* The number of different states in all versions of the machine. */
@@ -95,9 +98,9 @@ uint32_t registry_states_count(const struct registry *registry, enum registry_vi
 bool registry_state_ends(const struct registry *registry, enum registry_view view,
                          uint16_t machine_number, uint16_t state);
 
-/* The number of a kind of resources, or -1. `counts_out`: whether its resources are countable or
- * names (store/resource.h). The first definition of the cluster that uses a kind decides whether
- * its resources are countable. */
+/* Returns the number of a kind of resources, or -1 if it is unknown. `counts_out` is set to true
+ * for a countable kind, and to false for a kind of names (store/resource.h). The first definition
+ * of the cluster that uses a kind decides whether its resources are countable. */
 int32_t registry_kind(const struct registry *registry, enum registry_view view, struct bytes kind,
                       bool *counts_out);
 
@@ -109,20 +112,21 @@ uint32_t registry_kinds_count(const struct registry *registry, enum registry_vie
 /* A kind by its number. Lives as long as the registry. */
 const struct registry_kind *registry_kind_at(const struct registry *registry, uint16_t number);
 
-/* The total size of all definitions, source and compiled. Thread: the one that adds. */
+/* The total size of all definitions, source and compiled. Thread: the one that calls
+ * registry_add(). */
 uint64_t registry_bytes(const struct registry *registry);
 
-/* Reports whether there are enough numbers left for the definition and its names. Must be true
- * before registry_add(). Thread: the one that adds. */
+/* Reports whether there are enough numbers left for the definition and its names. Call
+ * registry_add() only if this is true. Thread: the one that calls registry_add(). */
 bool registry_fits(const struct registry *registry, const struct machine *machine);
 
 /* Adds the next definition. Copies `compiled` and `source`. The caller has checked the version.
  * Ends the node if `compiled` does not decode. */
 const struct definition *registry_add(struct registry *registry, struct bytes compiled,
                                       struct bytes source, int64_t at);
-/* Shows all added definitions to all threads. store_commit() calls this before it writes a batch
- * with a definition, so that every view finds the definitions of its orders. May be called again.
- */
+/* Makes all added definitions visible to all threads. store_commit() calls this before it writes a
+ * batch with a definition, so that a reader that sees an order in the store also finds its
+ * definition. Repeated calls do no harm. */
 void registry_publish(struct registry *registry);
 
 #endif

@@ -2,12 +2,13 @@
  * resource: the capacity of a resource that orders use, how much of it is held, and by which
  * orders.
  *
- * A resource has a kind and a name. Kinds are numbered by the registry. In a *countable* kind, an
- * order holds any number of units of a resource, such as 3 mugs. In a *kind of names*, an order
- * holds one unit of each resource that it names, such as driver d-7. A resource without its own
- * capacity has the capacity of its kind. The capacity of a kind is stored in a row whose key has no
- * name. Without that row, it is 1 for kinds of names and 0 for countable kinds. A row that would
- * contain only defaults is deleted, so that resources that are no longer in use take no space.
+ * A resource has a kind and a name. Kinds are numbered by the registry (store/registry.h). In a
+ * *countable* kind, an order holds any number of units of a resource, such as 3 mugs. In a *kind of
+ * names*, an order holds one unit of each resource that it names, such as driver d-7. A resource
+ * without its own capacity has the capacity of its kind. The capacity of a kind is stored in a row
+ * whose key has no name. Without that row, the capacity is 1 for kinds of names and 0 for countable
+ * kinds. A row that would contain only defaults is deleted, so that resources that are no longer in
+ * use take no space.
  *
  * Thread: see each function. Memory: records point into the bytes from which they were decoded.
  */
@@ -33,23 +34,24 @@ struct resource_record {
 
 struct resource_kind {
     bool counts;      /* True for a countable kind, false for a kind of names. */
-    int64_t capacity; /* Of each resource that has no own capacity. */
+    int64_t capacity; /* Applies to each resource that has no capacity of its own. */
 };
 
-/* Fills `kind->capacity`. `row` is the value of the kind's own row, or BYTES_NONE if it has none.
- * Returns false if it is not a record. Then the caller must end the node. */
+/* Fills `kind->capacity`. `row` is the value of the kind's own row, or BYTES_NONE if the kind has
+ * no row. Returns false if `row` does not decode. Then the caller must end the node. */
 bool resource_kind_decode(struct bytes row, struct resource_kind *kind);
 
 /* Appends the encoding. Appends nothing if the resource needs no row. */
 void resource_record_encode(const struct resource_record *record, const struct resource_kind *kind,
                             struct buf *out);
-/* `encoded`: data NULL if the resource has no row. Returns false if it is not a record. Then the
- * caller must end the node. */
+/* Pass BYTES_NONE as `encoded` if the resource has no row. Returns false if `encoded` does not
+ * decode. Then the caller must end the node. */
 bool resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
                             struct resource_record *record_out);
 
-/* These functions write into the open batch, and read the rows of the last store_commit(). If
- * `name` is BYTES_NONE, the row is that of the kind. Thread: state. */
+/* The first two functions add to the batch that the next store_commit() writes. The third reads the
+ * row as of the last store_commit(). If `name` is BYTES_NONE, they access the kind's own row.
+ * Thread: state. */
 void store_put_resource(struct store *store, uint16_t kind, struct bytes name, struct bytes record);
 void store_delete_resource(struct store *store, uint16_t kind, struct bytes name);
 bool store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct buf *out);
@@ -57,8 +59,8 @@ bool store_get_resource(struct store *store, uint16_t kind, struct bytes name, s
 /* Thread: the view's. */
 bool store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes name,
                              struct buf *out);
-/* The resources of a kind by name, after `after` (BYTES_NONE: all). Results are valid until the
- * next call. */
+/* Iterates over the resources of a kind, sorted by name. Starts after the name `after`, or at the
+ * first resource if `after` is BYTES_NONE. Results are valid until the next call. */
 struct store_resources;
 struct store_resources *store_resources_begin(struct store_view *view, uint16_t kind,
                                               struct bytes after);

@@ -1,20 +1,22 @@
 /*
  * store: the state of a node on disk. Only this module uses RocksDB.
  *
- * Four families of rows (keys.h lists all keys): `orders` (read by key, and iterated only to fill
- * an empty cache), `events` (by seq), `index` (lists, unique values, deadlines, request ids, ...)
- * and `meta` (definitions, identity, and the applied point: how far the log was executed). Orders
- * are divided into a fixed number of shards by the hash of their id. RocksDB keeps no write-ahead
- * log, since the Raft log has all entries. After a crash, entries that were not flushed are
- * executed again from the log. All families are flushed together. The only manual flushes are a
- * checkpoint, store_flush() and store_close().
+ * There are four column families, and keys.h lists all their keys. The families are `orders` (read
+ * by key, and iterated only to fill an empty cache), `events` (by seq), `index` (lists, unique
+ * values, deadlines, request ids, ...) and `meta` (definitions, identity, and the applied point:
+ * how far the log was executed). Orders are divided into a fixed number of shards by the hash of
+ * their id. RocksDB keeps no write-ahead log, since the Raft log has all entries. After a crash,
+ * entries that were not flushed are executed again from the log. All families are flushed together.
+ * Only checkpoints, store_flush() and store_close() force a flush.
  *
  * The state thread writes one batch for each log entry, with all its results and the new applied
- * point. Other threads read through a `struct store_view`: a snapshot that shows whole entries
- * only, and the applied point that belongs to it.
+ * point. This batch is called the open batch until store_commit() writes it. In this module,
+ * "committed" means written by store_commit(). Other threads read through a `struct store_view`: a
+ * snapshot that shows whole entries only, and the applied point that belongs to it.
  *
  * If the disk fails or stored bytes do not decode, these functions end the node (FATAL_STORAGE,
- * FATAL_CORRUPT). No caller could continue, and none may turn the failure into a refusal.
+ * FATAL_CORRUPT). They do not return an error: no caller could continue, and refusing the command
+ * would make this node differ from the other members.
  */
 #ifndef STORE_STORE_H
 #define STORE_STORE_H
@@ -38,32 +40,34 @@ struct store;
 
 struct store_options {
     const char *directory;
-    char cluster_id[65];        /* Must match the store's; written into a new one. */
+    char cluster_id[65];        /* An existing store must have this id. A new store records it. */
     uint32_t shards;            /* 1 to QO_SHARDS_MAX; cannot change later. */
     uint64_t block_cache_bytes; /* 0: the default. */
-    uint64_t memtable_bytes;    /* Of each family except `meta`; 0: 64 MiB. */
-    /* Limit for writing files: flushes and compactions together. 0: the default, 128 MiB. */
+    uint64_t memtable_bytes;    /* For each family except `meta`. 0 selects 64 MiB. */
+    /* Limits the rate at which flushes and compactions together write files. 0 selects the default,
+     * 128 MiB/s. */
     uint64_t compaction_bytes_per_s;
     uint32_t fetchers; /* Threads that help store_get_orders(); 0 to QO_FETCHERS_MAX. */
 };
 
 /* The progress of executing the log. Written with every entry. */
 struct applied_point {
-    uint64_t index, term; /* The log was executed up to this entry; 0: nothing. */
-    /* The last executed entry that is not one of Raft's own. `digest` belongs to this entry. */
+    uint64_t index, term; /* The log was executed up to this entry. 0 in a new store. */
+    /* The last executed entry, not counting Raft's own entries (barriers and configurations).
+     * `digest` is the value after this entry. */
     uint64_t entry_index;
-    uint64_t seq; /* Of the last event. */
-    int64_t time; /* The log's time: that of the last executed entry. Never decreases. */
+    uint64_t seq; /* The seq of the last event. */
+    int64_t time; /* "The log's time": the timestamp of the last executed entry. Never decreases. */
     uint32_t epoch;
     uint8_t level;        /* The cluster's level (common/level.h). */
     struct digest digest; /* Running hash of all outcomes (apply/digest.c). */
-    /* Running hash of the events of each shard. The first store_shards() are in use. */
+    /* Running hash of the events of each shard. Only the first store_shards() items are used. */
     struct digest shards[QO_SHARDS_MAX];
 };
 
 /* Assigns the stored state to another cluster, by writing the new cluster id and deleting the data
- * about the members of the old cluster. Must be the first write after opening a store. Durable
- * after store_close(). */
+ * about the members of the old cluster. Must be the first write after opening a store. The change
+ * is durable after store_close(). */
 void store_adopt(struct store *store, const char *cluster_id);
 
 /* Opens the store or creates it, and loads the registry. Ends the node on failure. */
@@ -82,15 +86,15 @@ const struct applied_point *store_applied(const struct store *store);
 /* `hash` is hash_xxh64(id). */
 void store_put_order(struct store *store, struct bytes id, uint64_t hash, struct bytes record);
 void store_put_event(struct store *store, uint64_t seq, struct bytes event);
-/* Adds the list row of an order that enters a state. The row in the list of its previous state
- * becomes stale. store_leave_list() reports that to the sweeper: store_sweep(), which deletes stale
- * rows. */
+/* The store has a list of the orders in each state. store_put_list() adds the row of an order that
+ * enters a state. The order's row in the list of its previous state is not deleted, but becomes
+ * stale. store_leave_list() reports this to the sweeper, store_sweep(), which deletes stale rows
+ * later. */
 void store_put_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq,
                     struct bytes id);
 void store_leave_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq);
-/* The same as store_leave_list() for an ended order that retention removes: the sweeper deletes its
- * row together with those of all other orders that ended before the first kept seq
- * (store/keep.h). */
+/* Replaces store_leave_list() if an order in a final state is removed at the end of its retention
+ * period (store/keep.h). The sweeper later deletes the list rows of all removed orders together. */
 void store_remove_listed(struct store *store, uint16_t machine, uint16_t state,
                          uint64_t entered_seq);
 /* Records that event `seq` has imported an order. Such an order entered its state earlier than the
@@ -98,29 +102,31 @@ void store_remove_listed(struct store *store, uint16_t machine, uint16_t state,
 void store_put_imported(struct store *store, uint64_t seq);
 void store_put_deadline(struct store *store, int64_t deadline, struct bytes id, uint32_t shard,
                         uint64_t entered_version);
-/* Records that an order no longer has this deadline. Its item in the row of the deadline is stale
- * from then on. `given_at`: the log's time of the entry that set the deadline, or an earlier
- * time. */
+/* Records that an order no longer has this deadline. The order's item in the row of this deadline
+ * is stale from then on. `given_at` is the time of the log entry that set the deadline, or an
+ * earlier time. */
 void store_leave_deadline(struct store *store, int64_t deadline, int64_t given_at);
 void store_put_unique(struct store *store, uint16_t machine, uint16_t attribute, struct bytes value,
                       struct bytes id);
 void store_delete_unique(struct store *store, uint16_t machine, uint16_t attribute,
                          struct bytes value);
-/* Writes a row for old request ids of order `id`, which are no longer in its record: the versions
- * whose request ids have this fingerprint, a hash (apply/request_ids.c). `versions` is in ascending
- * order. */
+/* Writes a row with the versions of order `id` whose request ids have the hash `fingerprint`. Such
+ * rows find old request ids, which are no longer in the order's record (apply/request_ids.c).
+ * `versions` is in ascending order. */
 void store_put_spilled(struct store *store, struct bytes id, uint32_t shard, uint64_t fingerprint,
                        const uint64_t *versions, uint32_t count);
-/* Replaces a page of fingerprints of order `id`. Only apply decodes it (apply/pages.h). */
+/* Replaces a page: a row with the hashes of many old request ids of order `id`. The store does not
+ * decode pages. apply/pages.h explains their format and `place`. */
 void store_put_page(struct store *store, struct bytes id, uint32_t shard, uint8_t place,
                     struct bytes page);
 /* Writes a definition that registry_add() has numbered. */
 void store_put_definition(struct store *store, const struct definition *definition);
-/* Stores a refusal, the record of a refused operation, under `number`: 1 for the first refusal, and
- * then one higher for each. Removes the refusal `number` - QO_REFUSALS_MAX. */
+/* Stores a refusal, the record of a refused operation, under `number`. Refusals are numbered
+ * consecutively from 1. Removes the refusal `number` - QO_REFUSALS_MAX. */
 void store_put_refusal(struct store *store, uint64_t number, struct bytes refusal);
-/* Reports whether store_commit() would take long: because it would wait for flushes or compactions,
- * or write the index rows of some thousand events. */
+/* Reports whether store_commit() would be slow. This is the case if it would wait for flushes or
+ * compactions, or if it would write the delayed index rows of a few thousand events
+ * (src/store/lists/late.h). */
 bool store_stalls(struct store *store);
 /* Writes the open batch and the new applied point in one write. */
 void store_commit(struct store *store, const struct applied_point *applied);
@@ -164,8 +170,8 @@ struct store_order_key {
 void store_get_orders(struct store *store, const struct store_order_key *keys, uint32_t count,
                       struct arena *arena, struct bytes *records_out);
 
-/* Calls `each` for all committed orders, in any sequence, until it returns false. This is much
- * faster than reading them one by one, but blocks until it has finished. Thread: state. */
+/* Calls `each` for all committed orders, unsorted, until it returns false. This is much faster than
+ * reading them one by one, but blocks until it has finished. Thread: state. */
 typedef bool store_each_order_fn(void *context, struct bytes id, struct bytes record);
 void store_each_order(struct store *store, store_each_order_fn *each, void *context);
 
@@ -176,17 +182,17 @@ struct store_deadline {
     uint32_t shard;
     uint64_t entered_version;
 };
-/* The position of a scan: before the row that log entry `index` put for `deadline`. Zeros: at the
- * start. */
+/* The position of a scan: just before the row that log entry `index` wrote for `deadline`. A zeroed
+ * struct is the position before all rows. */
 struct deadline_place {
     int64_t deadline;
     uint64_t index;
 };
 bool deadline_place_before(struct deadline_place a, struct deadline_place b);
 /* Finds the orders that have a deadline from `from` to `to` inclusive, in order of deadline, at
- * most `max`. Reads about QO_DEADLINE_LOOK_MAX rows. `next_out`: where the next scan can start when
- * the returned orders have been handled. All committed deadlines before that place were returned or
- * are stale. Thread: any. */
+ * most `max`. Reads about QO_DEADLINE_LOOK_MAX rows. `next_out` gets the position at which the next
+ * scan can start once the returned orders have been handled. All committed deadlines before this
+ * position were returned or are stale. Thread: any. */
 uint32_t store_scan_deadlines(struct store *store, struct deadline_place from, int64_t to,
                               struct arena *arena, struct store_deadline *rows_out, uint32_t max,
                               struct deadline_place *next_out);
@@ -197,8 +203,8 @@ struct store_view; /* A RocksDB snapshot. Thread: the one that began it. Many ca
 
 struct store_view *store_view_begin(struct store *store);
 void store_view_end(struct store_view *view);
-/* The applied point of this view. The definitions of the view are in REGISTRY_PUBLISHED, which may
- * contain newer ones too. */
+/* The applied point of this view. To look up the definitions of the view's orders, use
+ * REGISTRY_PUBLISHED (store/registry.h), which may also contain newer definitions. */
 const struct applied_point *store_view_applied(const struct store_view *view);
 struct store *store_view_store(const struct store_view *view);
 bool store_view_get_order(struct store_view *view, struct bytes id, struct buf *out);
@@ -211,48 +217,54 @@ bool store_view_get_unique(struct store_view *view, uint16_t machine, uint16_t a
 bool store_view_get_refusal(struct store_view *view, uint64_t before, uint64_t *number_out,
                             struct buf *out);
 
-/* Events in order of seq, from `from` on. An event is valid until the next call. `passing`: do not
- * keep the blocks in the cache, since no other reader will need them soon. */
+/* Iterates over the events in order of seq, starting at `from`. An event is valid until the next
+ * call. Set `passing` if no other reader will need these events soon: their blocks are then not
+ * added to RocksDB's cache. */
 struct store_events;
 struct store_events *store_events_begin(struct store_view *view, uint64_t from, bool passing);
 bool store_events_next(struct store_events *events, uint64_t *seq_out, struct bytes *event_out);
 void store_events_end(struct store_events *events);
 
 /* The seq of the last imported order (store_put_imported()), or 0. Lists are sorted by
- * `entered_seq`. Only the rows after this seq are also sorted by the time at which the orders
- * entered the state. */
+ * `entered_seq`. For rows after this seq, that is also the order of the times at which the orders
+ * entered the state. For earlier rows it may not be, because an imported order can have any earlier
+ * time. */
 uint64_t store_view_last_imported(struct store_view *view);
 
 /* Selects rows of lists. */
 struct store_listing {
     uint16_t machine;
-    const uint16_t *states; /* By number, without duplicates; NULL: all states of the machine. */
+    const uint16_t *states; /* State numbers without duplicates, or NULL for all states. */
     uint32_t states_count;
     bool descending;
-    /* Only rows with a higher `entered_seq`; if descending, with a lower one (UINT64_MAX: all). */
+    /* Selects only rows with a higher `entered_seq`, or with a lower one if `descending` is set.
+     * Use UINT64_MAX to select all rows in descending order. */
     uint64_t behind_seq;
 };
 
-/* The orders of one or several states, sorted by `entered_seq`. Stale rows are skipped. Results are
- * valid until the next call. */
+/* Iterates over the orders of one or several states, sorted by `entered_seq`. Stale rows are
+ * skipped. Results are valid until the next call. */
 struct store_list;
 struct store_list *store_list_open(struct store_view *view, const struct store_listing *listing);
-/* The same, ascending, for one state or for all (RECORD_NONE). */
+/* Like store_list_open() in ascending order, for one state. If `state` is RECORD_NONE, lists all
+ * states. */
 struct store_list *store_list_begin(struct store_view *view, uint16_t machine, uint16_t state,
                                     uint64_t after_seq);
-/* Returns false at the end, or after reading QO_LIST_LOOK_MAX records. Continue then from
- * store_list_position(). */
+/* Returns false at the end, or after reading QO_LIST_LOOK_MAX records. In the second case, open a
+ * new list at store_list_position() to continue. */
 bool store_list_next(struct store_list *list, struct bytes *id_out, struct bytes *record_out);
-/* The `entered_seq` of the last row that was read. `end_out`: no more rows. */
+/* Returns the `entered_seq` of the last row that was read. Sets `end_out` to true if there are no
+ * more rows. */
 uint64_t store_list_position(const struct store_list *list, bool *end_out);
 void store_list_end(struct store_list *list);
 
 /* Adds the number of orders in each state to `counts_out`, which has registry_states_count() items.
  * Includes final states. The numbers are exact. */
 void store_view_count(struct store_view *view, uint16_t machine, int64_t *counts_out);
-/* The present number of orders in one state, at most a moment old. Thread: any. */
+/* Returns the current number of orders in one state. The result may be slightly out of date.
+ * Thread: any. */
 int64_t store_state_count(const struct store *store, uint16_t machine, uint16_t state);
-/* Increases with every order that enters the state. Thread: any. */
+/* Returns a counter that increases with every order that enters the state. Thread: any. */
 uint64_t store_state_entered(const struct store *store, uint16_t machine, uint16_t state);
 
 /* -- Checkpoints and maintenance: background ----------------------------------------------- */
@@ -265,12 +277,12 @@ void store_checkpoint(struct store *store, struct applied_point *applied_out);
  * Blocks on disk. Thread: any, one at a time. */
 void store_flush(struct store *store);
 /* Deletes stale list rows. Reads about `rows_max` rows; rows that are known to be stale are
- * deleted without reading and do not count. To be called several times per second. Returns the
- * number of deleted rows. src/store/lists/sweep.h explains the method. Thread: any, one at a time;
- * the state thread may write meanwhile. */
+ * deleted without reading and do not count. Call it several times per second. Returns the number of
+ * deleted rows. src/store/lists/sweep.h explains the method. Thread: any, one at a time; the state
+ * thread may write meanwhile. */
 uint64_t store_sweep(struct store *store, uint64_t rows_max);
-/* Calls `each` with names and values for cluster.status: bytes, or counts of flushes and
- * checkpoints. */
+/* Calls `each` with the name and the value of each statistic for cluster.status. A value is a size
+ * in bytes, or a count, for example of flushes or checkpoints. */
 void store_sizes(struct store *store, void (*each)(void *context, const char *name, uint64_t bytes),
                  void *context);
 

@@ -1,8 +1,9 @@
 /* Executes COMMAND_ACCESS, and checks the rights of each command's caller. Thread: state.
  *
- * A principal is a service or a person with rights. Every member checks a command with the
- * principals as they are at its place in the log. So once a change of a principal is acknowledged,
- * it applies to all later commands, even if the proposing member did not know the change. */
+ * A principal is a service or a person with rights. Every member checks a command against the
+ * principals as they are at the command's position in the log. So once a change of a principal is
+ * acknowledged, it applies to all later commands, even if the proposing member did not know the
+ * change. */
 #include "common/assert.h"
 #include "common/right.h"
 #include "state.h"
@@ -240,9 +241,9 @@ caller_admitted(struct apply *apply, uint32_t number, const struct command *comm
     bool of_client = command->kind == COMMAND_GROUP || command->kind == COMMAND_TAKE;
     enum right needs = caller == NULL ? RIGHT_NONE : (enum right)caller->right;
     apply->principal = NULL;
-    /* Without a caller, operations on orders count as those of a client without a principal, and
-     * all other commands as those of a member. While access control is off, only commands that need
-     * RIGHT_ADMIN are checked. */
+    /* Without a caller, operations on orders are treated as coming from a client without a
+     * principal, and all other commands as coming from a member. While access control is off, only
+     * commands that need RIGHT_ADMIN are checked. */
     if ((caller == NULL && !of_client) || (caller != NULL && needs == RIGHT_NONE) ||
         (!on && needs != RIGHT_ADMIN)) {
         return true;

@@ -148,9 +148,9 @@ order_id(const struct command *command, uint32_t number)
     return command->kind == COMMAND_TIMER ? command->timer_id : command->operations[number].id;
 }
 
-/* Reads all orders that the entry names and the cache does not hold, with one call of the store.
- * Each step is a loop over all orders. It asks the processor to load the memory that the next step
- * reads, so that the next step seldom waits. */
+/* Reads all orders that the entry names and that are not in the cache, with one call to the store.
+ * The cache is searched in three passes over all orders. The first two passes prefetch the memory
+ * that the next pass reads, so that the CPU seldom waits for memory. */
 static void
 prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
 {
@@ -226,8 +226,8 @@ command_decide(struct apply *apply, uint32_t number, const struct prepared_comma
     }
 }
 
-/* Reports whether the command needs an audit record. A repeated request got one when it was first
- * executed. */
+/* Reports whether the command needs an audit record. A repeated request does not, because it got
+ * its record when it was first executed. */
 static bool
 is_audited(const struct command *command, const struct command_result *result)
 {

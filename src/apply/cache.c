@@ -1,9 +1,9 @@
 /*
  * See cache.h. Thread: state.
  *
- * A hash table of lists. The number of lists follows from the limit in bytes and never changes,
- * since moving millions of records to a larger table would stop the thread for seconds. The lists
- * become longer if the records are small.
+ * The cache is a hash table with a linked list for each bucket. The number of lists is derived from
+ * the limit in bytes and never changes, since moving millions of records to a larger table would
+ * stop the thread for seconds. The lists become longer if the records are small.
  */
 #include "cache.h"
 
@@ -15,7 +15,8 @@ enum {
     /* The table has one list for this many bytes of the cache's limit. A record with its id has
      * about this size, so most lists have one record. */
     BYTES_PER_LIST = 192,
-    /* The C library allocates memory in steps, and uses a part of each block itself. */
+    /* malloc() rounds sizes up to a multiple of ALLOCATION_STEP, and uses ALLOCATION_EXTRA bytes of
+     * each block itself. */
     ALLOCATION_STEP = 16,
     ALLOCATION_EXTRA = 8,
     RECORD_BITS = 20,
@@ -118,7 +119,7 @@ cache_expect_record(const struct cache *cache, uint64_t hash)
     }
 }
 
-/* Counts a use of the item. If an entry uses it several times, that counts once. */
+/* Counts a use of the item. If a log entry uses it several times, that counts once. */
 static void
 note_use(const struct cache *cache, struct item *item)
 {
@@ -140,7 +141,7 @@ cache_get(struct cache *cache, struct bytes id, uint64_t hash, struct bytes *rec
     return true;
 }
 
-/* The size of the allocated block for an item, in steps. */
+/* The size of the allocated block for an item, in units of ALLOCATION_STEP. */
 static size_t
 item_steps(struct bytes id, struct bytes record)
 {

@@ -3,16 +3,18 @@
  * contain hashes of an order's older request ids (pages.h). The key of a page is the id of the
  * order and one more byte.
  *
- * The cache is also the overlay of the entry that is being executed: it contains the newest record
- * of every order that the entry wrote. That is safe for two reasons: records are only evicted by
- * cache_trim(), which is called after the commit; and the node ends if a commit fails. Therefore
- * the cache may exceed its limit by the orders of one entry, whose size is limited too, and by the
- * small share that cache_trim() tolerates.
+ * The cache also holds the changes of the log entry that is being executed, which the store does
+ * not have yet: it contains the newest record of every order that the entry wrote. That is safe for
+ * two reasons. First, records are only evicted by cache_trim(), which is called after the changes
+ * are written to the store. Second, the node ends if this write fails. As a result, the cache may
+ * exceed its limit by the orders of one entry, whose size is limited, and by the small share that
+ * cache_trim() tolerates.
  *
- * Eviction is CLOCK with a counter: a hand moves through the table. It lowers the counter of each
- * record, or removes the record if the counter is 0. Each entry that uses a record raises its
- * counter, up to 3. Therefore, even a large number of records that are used only once does not
- * evict the records that are used often. Evictions influence speed only, never a decision.
+ * Eviction uses the CLOCK algorithm, with a counter in each record. The clock hand moves through
+ * the table. It lowers the counter of each record, or removes the record if the counter is 0. Each
+ * entry that uses a record raises its counter, up to 3. Therefore, even a large number of records
+ * that are used only once does not evict the records that are used often. Evictions influence speed
+ * only, never a decision.
  *
  * Thread: state. Memory: one allocation for each order, reused when its record changes. A record
  * from cache_get() is valid until the next cache_put() or cache_drop() of the same order, or the
@@ -37,10 +39,10 @@ void cache_close(struct cache *cache);
 /* `hash` is hash_xxh64(id) in all calls. Returns false if the record is not in the cache; the store
  * may have it. */
 bool cache_get(struct cache *cache, struct bytes id, uint64_t hash, struct bytes *record_out);
-/* Ask the processor to load the memory that cache_get() will read, and do not wait for it. Call
- * cache_expect(), which loads the place in the table, some time before cache_expect_record(), which
- * loads the record. With millions of orders, none of that is in the processor's caches.
- */
+/* These functions prefetch the memory that cache_get() will read, without waiting for it. With
+ * millions of orders, this memory is rarely in the CPU caches. cache_expect() prefetches the bucket
+ * of the hash table. cache_expect_record() reads this bucket and prefetches the record, so call it
+ * some time after cache_expect(). */
 void cache_expect(const struct cache *cache, uint64_t hash);
 void cache_expect_record(const struct cache *cache, uint64_t hash);
 /* Copies the record, and replaces the previous one. */
@@ -48,9 +50,9 @@ void cache_put(struct cache *cache, struct bytes id, uint64_t hash, struct bytes
 /* Removes the record of a deleted order, if the cache has it. */
 void cache_drop(struct cache *cache, struct bytes id, uint64_t hash);
 /* Evicts records until the cache is within its limit. One call examines about
- * QO_CACHE_TRIM_STEPS records and places in the table, so that it is short even for a large cache.
- * It examines more only while the limit is exceeded by more than 1 / QO_CACHE_OVER_SHARE. All
- * records must be committed. */
+ * QO_CACHE_TRIM_STEPS records and buckets, so that it is short even for a large cache. It examines
+ * more only while the limit is exceeded by more than 1 / QO_CACHE_OVER_SHARE. Call it only when all
+ * records have been written to the store. */
 void cache_trim(struct cache *cache);
 
 /* Reports whether the cache has reached its limit. */

@@ -1,5 +1,6 @@
-/* Writes a decided change to the batch, the cache and the overlays (overlay.h), in which later
- * decisions of the entry see it. Thread: state. */
+/* Writes a change, the result of one accepted operation (state.h), to the store's batch. Also
+ * writes it to the cache and the overlays (overlay.h), so that later commands of the same log entry
+ * see it. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"

@@ -1,6 +1,6 @@
-/* An order holds resources because of its state. This file decides which ones it claims and frees
- * with a step: a creation, a transition or an amendment. Thread: state. Writes scratch memory only:
- * see the rule in state.h. */
+/* The state of an order determines which resources it holds (store/resource.h). This file decides
+ * which resources an order claims (starts to hold) and frees with a step: a creation, a transition
+ * or an amendment. Thread: state. It writes scratch memory only: see the rule in state.h. */
 #include "machine/rules.h"
 
 #include "common/assert.h"
@@ -12,9 +12,9 @@
 
 /* -- Resources ----------------------------------------------------------------------------- */
 
-/* Replaces the definition's own numbers of the kinds of resources by the cluster's numbers. Only
- * these can be compared if an amendment moves the order to another definition. The list stays
- * sorted by the name of the kind. */
+/* Translates the numbers of the resource kinds from the definition's own numbering to the
+ * cluster's. If an amendment moves the order to another definition, only the cluster's numbers can
+ * be compared. The list stays sorted by the name of the kind. */
 static struct machine_uses
 with_cluster_kinds(struct apply *apply, const struct definition *definition,
                    struct machine_uses uses)
@@ -123,8 +123,8 @@ note_holder(struct resource_record *record, struct bytes id, bool takes)
     }
 }
 
-/* Reports whether the order spends its resources of this kind with the step, instead of
- * freeing them. */
+/* Reports whether the order spends its resources of this kind with the step. Spent resources are
+ * subtracted from the capacity instead of becoming free. */
 static bool
 spends_kind(const struct definition *definition, const struct machine_step *step, uint16_t kind)
 {
@@ -135,8 +135,8 @@ spends_kind(const struct definition *definition, const struct machine_step *step
     return index < count && machine_spends(definition->machine, step, index);
 }
 
-/* Copies the claim. The name comes from `key`, because the next decision overwrites the one in
- * `claim`. */
+/* Copies the claim. The name comes from `key`, because the next decision overwrites the memory of
+ * `claim->name`. */
 static const struct claim *
 keep_claim(struct apply *apply, const struct claim *claim, struct bytes key)
 {
@@ -146,8 +146,9 @@ keep_claim(struct apply *apply, const struct claim *claim, struct bytes key)
     return kept;
 }
 
-/* Updates the resource. Only an additional claim can be refused. `freed_out`: the increase of the
- * free capacity, which may be negative. */
+/* Applies the claim to the resource. Returns false and fills `outcome` if the order needs more
+ * units than before and too few are free. `freed_out` gets the increase of the free capacity, which
+ * may be negative. */
 static bool
 claim_settle(struct apply *apply, const struct machine_step *step, const struct claim *claim,
              struct change *change, int64_t *freed_out, struct outcome *outcome)
@@ -183,7 +184,7 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
 struct freed {
     struct buf kinds, names;
     uint32_t kinds_count, names_count;
-    int32_t kind; /* The kind whose names are being collected; -1: none yet. */
+    int32_t kind; /* The kind whose names are being collected, or -1 at first. */
     const struct registry *registry;
 };
 
@@ -314,8 +315,8 @@ claims_settled(struct apply *apply, const struct change *change, struct outcome 
 
 /* -- first_of: an attribute gets the first possible value of a list ------------------------ */
 
-/* Returns the number of units of this resource that the order itself holds. `own`: all resources
- * that it holds. */
+/* Returns the number of units of this resource that the order itself holds. `own` lists all
+ * resources that the order holds. */
 static int64_t
 count_own(const struct machine_uses *own, uint16_t kind, struct bytes name)
 {
@@ -327,8 +328,8 @@ count_own(const struct machine_uses *own, uint16_t kind, struct bytes name)
     return 0;
 }
 
-/* Reports whether `count` units of the resource are free or held by the order itself. `kind`: the
- * cluster's number. */
+/* Reports whether `count` units of the resource are free or held by the order itself. `kind` is the
+ * cluster's number of the kind. */
 static bool
 is_resource_available(struct apply *apply, uint16_t kind, const struct machine_uses *own,
                       struct bytes name, int64_t count)
@@ -339,8 +340,9 @@ is_resource_available(struct apply *apply, uint16_t kind, const struct machine_u
     struct bytes key = resource_key(apply, kind, name);
     struct resource_record resource = resource_load(apply, key);
     if (apply->applied.level < LEVEL_5 && resource.held == 0 && !resource.has_own_capacity) {
-        /* The resource has no row. Members that do not know LEVEL_5 always treat it as available,
-         * even if its capacity is 0 because another machine counts the resources of this kind. */
+        /* The resource has no row. Older releases, which do not support LEVEL_5, treat such a
+         * resource as available, and this member must decide the same. They do so even if the
+         * capacity is 0, which is the case if another machine has made the kind countable. */
         return true;
     }
     return count <= free_capacity(&resource) + count_own(own, kind, name);
@@ -459,8 +461,9 @@ claims_choose(struct apply *apply, const struct definition *definition,
     }
     const struct machine_uses own = held_before(apply, record, definition);
     struct wire_reader values = wire_reader_of(choice.value);
-    /* If no value is possible, the refusal is about the first value that the conditions allow. If
-     * they allow none, it is about the first value of the list. */
+    /* If no value is possible, the command gets the first value that the conditions allow, or the
+     * first value of the list if they allow none. The later checks then refuse the command because
+     * of this value. */
     struct bytes first = BYTES_NONE, allowed = BYTES_NONE;
     for (uint32_t left = wire_read_array(&values); left > 0; left--) {
         struct bytes value;

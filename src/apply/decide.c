@@ -1,5 +1,5 @@
-/* Decides the creation, transition or amendment of an order. The protocol defines which check comes
- * first. Thread: state. Writes scratch memory only: see the rule in state.h. */
+/* Decides the creation, transition or amendment of an order. include/PROTOCOL.md defines which
+ * check comes first. Thread: state. Writes scratch memory only: see the rule in state.h. */
 #include "state.h"
 
 #include "common/assert.h"
@@ -155,9 +155,10 @@ find_amend_target(struct apply *apply, const struct operation *operation,
     return state >= 0 || refuse_missing(outcome, "state");
 }
 
-/* If the new state has the same name as the old one, the order stays in it: it keeps its place in
- * the list, and its timeout counts from the time at which it entered the state, even if the new
- * version has a timeout of another length. */
+/* Decides an amendment (order.amend). If the new state has the same name as the old one, the order
+ * stays in its state, and keeps its position in the state's list. Its timeout still counts from the
+ * time at which it entered the state, even if the new version of the machine has a timeout of a
+ * different length. */
 static bool
 decide_amend(struct apply *apply, const struct operation *operation, struct cause *cause,
              struct order_record *record, struct outcome *outcome, struct change *change)

@@ -1,5 +1,5 @@
-/* Adds new versions of machines. Checks the rules that depend on the definitions before them in the
- * log. Thread: state. */
+/* Adds new versions of machines. Checks the rules that the compiler of definitions cannot check,
+ * because they depend on earlier definitions in the log. Thread: state. */
 #include "state.h"
 
 #include <inttypes.h>
@@ -9,8 +9,8 @@
 #include "common/level.h"
 
 /* All machines must use a kind of resources in the same way: either an attribute names the
- * resources that an order uses, or it counts how many of each. Returns false and fills `sentence`
- * if the machine and the cluster use a kind in different ways. */
+ * resources that an order uses, or it counts how many of each. If the machine uses a kind
+ * differently from earlier definitions, returns false and writes an error message to `sentence`. */
 static bool
 kinds_agree(const struct apply *apply, const struct machine *machine, char *sentence,
             size_t sentence_size)
@@ -30,7 +30,8 @@ kinds_agree(const struct apply *apply, const struct machine *machine, char *sent
     return true;
 }
 
-/* Returns false and fills `sentence` if the machine cannot become the next definition. */
+/* Returns false and writes an error message to `sentence` if the machine cannot become the next
+ * definition. */
 static bool
 version_allowed(const struct apply *apply, const struct machine *machine, size_t bytes,
                 char *sentence, size_t sentence_size)

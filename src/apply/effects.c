@@ -1,9 +1,11 @@
-/* The changes of one command: its operations, then their effects on other orders. Each effect is
+/* Collects the changes of one command: first its operations, then their effects. An effect is a
+ * creation or transition that the event of one order causes for another order. Each effect is
  * followed at once by its own effects. Thread: state. Writes scratch memory only, except in
  * changes_write().
  *
  * The overlays `group_*` (overlay.h) contain the decisions of the command so far. If an optional
- * effect is refused, it and its own effects are undone: `undo` keeps the earlier values. */
+ * effect is refused, it and its own effects are undone. For this purpose, `apply->undo` keeps the
+ * earlier values of the overlays. */
 #include "machine/rules.h"
 
 #include "common/assert.h"
@@ -224,7 +226,7 @@ note_refused_effect(struct apply *apply, struct changes *changes, struct change 
 {
     changes->some_not_done = true;
     if (parent->not_done_count == QO_EFFECTS_OF_OPERATION_MAX) {
-        return; /* The event lists no more. */
+        return; /* The event's list of refused effects is full. */
     }
     struct refused_effect *refused = arena_alloc(&apply->scratch, sizeof *refused);
     *refused = (struct refused_effect){parent->not_done, effect->order, effect->event, error};
@@ -270,8 +272,8 @@ effects_decide(struct apply *apply, struct changes *changes, struct change *chan
 
 /* -- Events with refused effects ----------------------------------------------------------- */
 
-/* Encodes the refused effects as the event records them: `[{order, event, code}]`, the first
- * refused one first. */
+/* Encodes the refused effects as the event records them: `[{order, event, code}]`, in the order in
+ * which they were refused. */
 static struct bytes
 encode_not_done(struct apply *apply, const struct refused_effect *last)
 {
@@ -297,8 +299,9 @@ encode_not_done(struct apply *apply, const struct refused_effect *last)
     return copy;
 }
 
-/* The chain hash before this change. It may differ from change->before if the command has an
- * earlier event of the same order: rewrite_event() may have changed the hash of that event. */
+/* Returns the chain hash (store/record.h) of the order's previous event. It may differ from
+ * change->before if the command has an earlier event of the same order: rewrite_event() may have
+ * changed the hash of that event. */
 static struct sha256
 chain_before(const struct changes *changes, const struct change *change)
 {

@@ -1,11 +1,11 @@
 /* See apply/entry.h. Thread: any; pure.
  *
  * A command consists of its kind:u8 and its fields. An operation has the same form. A field
- * consists of a tag:u8 and a value. The tag is the field's place in the tables below, from 1 on; it
- * determines the form of the value. If a command has a caller, the byte CALLER and the caller's
- * fields precede the command. New fields are added at the end of a table. Tags ascend, and tag 0
- * ends the list, so a command has only one encoding. Integers are little-endian. bytesN is a length
- * of N bits, then that many bytes. */
+ * consists of a tag:u8 and a value. The tag is the field's position in its table below, counted
+ * from 1, and determines the form of the value. If a command has a caller, the byte CALLER and the
+ * caller's fields precede the command. New fields are added at the end of a table. Tags ascend, and
+ * tag 0 ends the list, so a command has only one encoding. Integers are little-endian. bytesN is a
+ * length of N bits, then that many bytes. */
 #include "apply/entry.h"
 
 #include "apply/consumer.h"
@@ -47,19 +47,21 @@ enum form {
     FORM_BYTES8,     /* struct bytes; default: data NULL. */
     FORM_BYTES16,    /* the same */
     FORM_BYTES32,    /* the same */
-    FORM_U8,         /* uint8_t; default: 0, as for the next two. */
+    FORM_U8,         /* uint8_t. The default of all integers is 0. */
     FORM_LE32,       /* uint32_t */
     FORM_LE64,       /* uint64_t, int64_t */
     FORM_FLAG,       /* bool: a tag without a value. */
     FORM_CONTENT,    /* struct content_digest; omitted if the command has no operations. */
-    FORM_OPERATIONS, /* Of the command: count:le32, then each operation. */
+    FORM_OPERATIONS, /* The command's operations: count:le32, then each operation. */
 };
 
 struct field {
     enum form form;
     uint16_t offset;
-    /* For an integer whose 0 is meaningful: the offset of the bool that reports whether it is set.
-     * ALWAYS: the field is never omitted. 0: it is omitted if it has its default value. */
+    /* Determines when the field is omitted. If `has` is 0, the field is omitted if it has its
+     * default value. If `has` is ALWAYS, the field is never omitted. Any other value is the offset
+     * of a bool that reports whether the field is set. This is used for integers for which 0 is a
+     * meaningful value. */
     uint16_t has;
 };
 enum { ALWAYS = UINT16_MAX }; /* A value of `has`. */
@@ -569,7 +571,8 @@ content_read(struct cursor *cursor, struct content_digest *content)
 
 static bool operations_read(struct cursor *cursor, struct arena *arena, struct command *command);
 
-/* Rejects fields of a newer build: without them the command would have another meaning. */
+/* Reads fields into `to`. Rejects unknown fields, which come from a newer build, because skipping
+ * them would change the meaning of the command. */
 static bool
 fields_read(struct cursor *cursor, struct fields fields, struct arena *arena, void *to)
 {
@@ -610,7 +613,7 @@ fields_read(struct cursor *cursor, struct fields fields, struct arena *arena, vo
                 return false;
             }
             break;
-        case FORM_OPERATIONS: /* Their content digest must precede them. */
+        case FORM_OPERATIONS: /* The content digest must directly precede the operations. */
             if (last != tag - 1 || !operations_read(cursor, arena, to)) {
                 return false;
             }

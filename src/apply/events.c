@@ -1,4 +1,5 @@
-/* Events of the entry that is being executed, and older ones from the store. Thread: state. */
+/* Keeps the events of the log entry that is being executed, and reads these events or older ones
+ * from the store. state.h describes the functions. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"

@@ -9,8 +9,8 @@
  *
  * An entry rewrites at most QO_FORGET_EVENTS_MAX events. If an order has more, a row (struct
  * store_waiting) stores the first version that is not rewritten yet, and a later command continues
- * there. An order that has not ended gets such a row, too: the leader finds the row when the order
- * has ended (engine/forgets.h).
+ * there. An order that has not ended gets such a row, too. The leader scans these rows, and
+ * proposes the command again once the order has ended (engine/forgets.h).
  */
 #include "store/forget.h"
 
@@ -26,7 +26,7 @@ struct forgetting {
     struct bytes *personal;
     uint32_t personal_count;
     struct bytes actor, reason;
-    bool waits; /* The order has a row, which contains `next_version`. */
+    bool waits; /* The order has a struct store_waiting, which contains `next_version`. */
     uint64_t next_version;
 };
 
@@ -138,8 +138,8 @@ has_value(struct bytes list, const struct attribute *attribute)
 
 /* Deletes the index rows of the personal values in `list`, except values that are also in `kept`.
  * The rows of values in `kept` are written now, because the store may have delayed them. Until it
- * writes a delayed row, reads find the order through its events (store/lists/late.h), but the
- * caller erases the value from the events. */
+ * writes a delayed row, reads find the order through its events (store/lists/late.h), and this
+ * stops working when the caller erases the value from the events. */
 static void
 erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t created_at,
               struct bytes list, struct bytes kept)
@@ -290,8 +290,8 @@ erase_order(struct apply *apply, struct forgetting *forgetting, struct order_rec
     return FORGET_DONE;
 }
 
-/* Reads the order's row, if it has one. Actor and reason are those of the first request to forget
- * the order. */
+/* Reads the order's struct store_waiting, if it has one. Its actor and reason, which come from the
+ * first request to forget the order, replace those of the current command. */
 static void
 read_waiting(struct apply *apply, struct forgetting *forgetting)
 {

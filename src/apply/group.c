@@ -1,4 +1,5 @@
-/* A command with one or more operations, which succeed or fail together. Thread: state. */
+/* Executes a group (COMMAND_GROUP): a command with one or more operations, which succeed or fail
+ * together. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"
@@ -10,7 +11,7 @@ enum verdict { VERDICT_NEW, VERDICT_REPEAT, VERDICT_REUSED };
 struct group {
     const struct command *command;
     const struct prepared_operation *prepared;
-    uint32_t number; /* The place of the command in its entry. */
+    uint32_t number; /* The index of the command in its entry. */
     struct outcome *outcomes;
     struct change *decided; /* One for each operation. */
     struct cause *causes;
@@ -64,9 +65,9 @@ group_receipts(struct apply *apply, struct group *group, uint64_t first)
 }
 
 /* Looks up the request id in the histories of all orders of the group. The group is a repeat if one
- * earlier command with the same content has left the id in all of them. For VERDICT_REUSED, fills
- * `seq_out` with the seq of an event that has the id, and `index_out` with the first operation
- * whose order does not have it, or 0 if all orders have it. */
+ * earlier command with the same content has used the id for all these orders. For VERDICT_REUSED,
+ * fills `seq_out` with the seq of an event that has the id, and `index_out` with the index of the
+ * first operation whose order does not have the id, or with 0 if all orders have it. */
 static enum verdict
 group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_out,
                       uint64_t *seq_out)
@@ -249,9 +250,9 @@ group_decide_all(struct apply *apply, struct group *group, struct command_result
     }
 }
 
-/* Executes the command. With `only_repeat`, returns false without a result unless the command is a
- * repeat. group_repeat() and group_execute() share this function, so that each function that it
- * calls has only one caller, and the compiler can inline it. */
+/* Executes the command. If `only_repeat` is set and the command is not a repeat, does nothing and
+ * returns false. group_repeat() and group_execute() share this function, so that its helper
+ * functions each have only one caller, and the compiler can inline them. */
 static bool
 group_run(struct apply *apply, uint32_t number, const struct prepared_command *prepared,
           bool only_repeat, struct command_result *result)

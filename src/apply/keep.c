@@ -1,15 +1,15 @@
 /* Executes COMMAND_KEEP (apply/entry.h): removes events and ended orders whose retention period is
- * over, and changes the holds that delay this. Thread: state.
+ * over, and changes the holds, with which operators delay the removal. Thread: state.
  *
  * The leader determines before which seq the data of a machine is too old. Once the command is
  * executed, readers ignore events before this seq; the store deletes them from its files later
- * (store/keep.h). Ended orders are deleted at once with all their rows, because otherwise each read
- * of a row would need a check. A command deletes at most QO_KEEP_ORDERS_MAX orders. If there are
- * more, the leader proposes another command.
+ * (store/keep.h). Ended orders are deleted at once with all their rows, because otherwise every
+ * read of such a row would have to check whether its order was removed. A command deletes at most
+ * QO_KEEP_ORDERS_MAX orders. If there are more, the leader proposes another command.
  *
- * Orders are deleted after all other commands of the entry. The store has the record of a deleted
- * order until the results of the entry are written, so a later command of the entry would still
- * find it. */
+ * Orders are deleted after all other commands of the entry. The store keeps the record of a deleted
+ * order until the results of the entry are written. So if the order were deleted earlier, a later
+ * command of the same entry would still find it there. */
 #include "common/assert.h"
 #include "state.h"
 
@@ -32,8 +32,8 @@ is_hold_at(const struct store_keep *keep, uint32_t at, struct bytes name)
     return at < keep->holds_count && bytes_equal(bytes_text(keep->holds[at].name), name);
 }
 
-/* Returns the first seq from which on all events of the hold's machine, or of all machines, exist.
- */
+/* Returns the lowest seq from which all events still exist, for the machines that the hold
+ * covers. */
 static uint64_t
 first_complete(const struct store_keep *keep, const struct store_hold *hold)
 {
@@ -144,7 +144,8 @@ remove_order(struct apply *apply, const struct definition *definition, struct by
 /* Deletes at most QO_KEEP_ORDERS_MAX orders of a machine that ended before `end`. Returns the seq
  * before which all are deleted. The store's list of ended orders may also have stale rows, of
  * orders that have left their final state or were deleted since. Each member deletes stale rows at
- * its own time. They do not count towards the limit, so the result is the same on every member. */
+ * a different time. Stale rows do not count towards the limit, so the result is the same on every
+ * member. */
 static uint64_t
 remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
 {
@@ -165,7 +166,8 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
             QO_ASSERT(decoded);
         }
         if (record.seq >= apply->first_seq) {
-            /* The same entry has amended the order: the next removal continues here. */
+            /* The current entry has changed the order, so this removal stops before it. The next
+             * removal starts with this order. */
             end = entered_seq;
             break;
         }

@@ -1,12 +1,13 @@
-/* Raises the cluster's level and begins a new epoch: COMMAND_LEVEL in apply/entry.h. Thread: state.
- */
+/* Executes COMMAND_LEVEL (apply/entry.h), which raises the cluster's level (common/level.h) or
+ * begins a new epoch. The epoch is a number that changes when a cluster is restored, because seqs
+ * may then be reused for other events. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"
 #include "common/level.h"
 
-/* Returns the log's time in seconds, which is the same on all members. If that is not above the
- * last epoch, returns the last epoch plus 1. */
+/* Returns the number of the new epoch: the time of the log entry in seconds, which is the same on
+ * all members. If that is not above the last epoch, returns the last epoch plus 1. */
 static uint32_t
 next_epoch(const struct apply *apply)
 {

@@ -5,7 +5,7 @@
 #include "state.h"
 
 /* Returns whether executing the command reads nothing from the store. If an entry has several
- * operations on one order, this is only certain for the first. */
+ * operations on one order, the result is only certain for the first operation. */
 static bool
 is_command_light(struct apply *apply, const struct command *command)
 {

@@ -69,12 +69,14 @@ order_deadline_given_at(const struct machine *machine, const struct order_record
     uint16_t event;
     QO_PRE(record->deadline != 0);
     if (machine_has_rules(machine)) {
-        return record->entered_at; /* The deadline may have been set later: see state.h. */
+        /* The deadline may have been set later, but this function may return an earlier time
+         * (state.h). */
+        return record->entered_at;
     }
     bool has = machine_state_timeout(machine, record->state, &after_us, &event);
     QO_ASSERT(has);
-    /* If machine_deadline() has limited the deadline, the result is too early, which state.h
-     * allows. */
+    /* If machine_deadline() has limited the deadline, the result is earlier than the real time,
+     * which is allowed too. */
     return record->deadline - after_us;
 }
 
@@ -83,7 +85,7 @@ order_move_deadline(struct apply *apply, struct bytes id, const struct prepared_
                     struct order_record *record, int64_t deadline)
 {
     QO_PRE(record->deadline != 0 && (deadline == 0 || deadline > apply->applied.time));
-    QO_PRE(apply->group_orders.count == 0); /* An overlay would hide the new record. */
+    QO_PRE(apply->group_orders.count == 0); /* A record in the overlay would hide the new record. */
     const struct machine *machine = order_definition(apply, record)->machine;
     store_leave_deadline(apply->store, record->deadline, order_deadline_given_at(machine, record));
     record->deadline = deadline;

@@ -1,5 +1,5 @@
 /*
- * overlay: the new values of rows that the current entry, or a group in it (state.h), has changed.
+ * overlay: the new values of rows that the current log entry, or one of its commands, has changed.
  * The store does not have them yet.
  *
  * A hash table from key to value. overlay_reset() empties it in constant time. Nothing depends on

@@ -6,15 +6,16 @@
  * A block has the fingerprints of QO_FINGERPRINTS_MAX consecutive versions, in the same slots as in
  * the record (store/record.h). A page has QO_FINGERPRINT_PAGE_BLOCKS consecutive blocks. It is one
  * row of the store and one item of the cache, and is written again with each new block. So one put
- * covers 32 versions, and one read 512.
+ * covers 32 versions, and one read covers 512.
  *
  *   page   number:le64, then the blocks written so far
  *   block  set:le32, then a fingerprint:le32 for each slot; 0 if the slot's bit in `set` is 0
  *
- * Counted from 0, block n of an order has versions 32 n + 1 to 32 n + 32, and page n has blocks 16
- * n to 16 n + 15. Page n is stored at place n mod QO_FINGERPRINT_PAGES, where it overwrites an
- * earlier page. The number in a page shows which page it is. A page without blocks means that no
- * page was ever written to this place.
+ * Blocks and pages are numbered from 0. Block n of an order has the versions 32n+1 to 32n+32, and
+ * page n has the blocks 16n to 16n+15. An order has QO_FINGERPRINT_PAGES rows for pages, called
+ * places. Page n is stored at place n mod QO_FINGERPRINT_PAGES, where it overwrites an earlier
+ * page. The number in a page shows which page it is. A page without blocks means that no page was
+ * ever written to this place.
  *
  * Thread: any; pure.
  */
@@ -34,14 +35,17 @@ enum {
 };
 
 struct page_block {
-    uint64_t before; /* Slot s is version before + s; slot 0 is the last one, before + 32. */
-    uint32_t set;    /* A bit for each slot with a fingerprint. */
+    /* The version before the block's first one. Slot s belongs to version `before` + s, except slot
+     * 0, which belongs to the last version, `before` + 32. */
+    uint64_t before;
+    uint32_t set; /* A bit for each slot with a fingerprint. */
     uint32_t fingerprints[QO_FINGERPRINTS_MAX];
 };
 
 uint64_t page_block_version(const struct page_block *block, uint32_t slot);
 
-/* Return the number of the page that has the version, and the place of page `number`. */
+/* page_of() returns the number of the page that has the version. page_place() returns the place at
+ * which page `number` is stored. */
 uint64_t page_of(uint64_t version);
 uint32_t page_place(uint64_t number);
 /* Returns the number of places that may have a page if `version` is the newest version whose
@@ -50,10 +54,11 @@ uint32_t pages_places(uint64_t version);
 
 /* Makes an empty page `number` in `out`. */
 void page_begin(struct buf *out, uint64_t number);
-/* Appends the block. Blocks before it that were never added become empty ones. */
+/* Appends the block. If earlier blocks of the page are missing, they are added as empty blocks. */
 void page_add(struct buf *page, const struct page_block *block);
 
-/* Reports whether the bytes are a page of this place that has no version above `version`. */
+/* Reports whether the bytes are a valid page that belongs at `place` and has no version above
+ * `version`. */
 bool page_valid(struct bytes page, uint32_t place, uint64_t version);
 uint64_t page_number(struct bytes page);
 uint32_t page_blocks(struct bytes page);

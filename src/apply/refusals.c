@@ -7,9 +7,9 @@
  *            what:bytes8 state:bytes8 event:bytes8 attribute:bytes16 when:bytes16 held_by:bytes8
  *            resource:bytes16 order:bytes8 field:bytes8, and if forbidden: count:le32 role:bytes8*
  *
- * An absent field is stored as an empty string. So an actor that was sent as an empty string reads
- * as absent; no other field can be empty. For request_id_reused, `definition`, `event` and `at`
- * describe the first use of the id.
+ * An absent field is stored as an empty string. So an actor that was sent as an empty string is
+ * decoded as absent. For all other fields, the empty string is not a valid value. For
+ * request_id_reused, `definition`, `event` and `at` describe the first use of the id.
  */
 #include "apply/refusals.h"
 

@@ -1,13 +1,14 @@
 /* Compares a command with an earlier command that had the same request id. Thread: state.
  *
  * Actor and reason do not count as content: a payment remains the same payment if another client
- * reports it or gives another reason. The digest of a command, which its events record, covers them
- * nevertheless, because clusters of level 1 compare them. So if the digests differ, the new command
- * is hashed again with the actors and reasons of the earlier one, which are in its events.
+ * reports it or gives another reason. The events of a command record its digest, a hash of the
+ * command. This digest includes actor and reason nevertheless, because clusters of level 1
+ * (common/level.h) do compare them. So if the digests differ, the new command is hashed again with
+ * the actors and reasons of the earlier one, which are in its events.
  *
  * From level 5 on, an event of a batch records a digest of only its own operation, without actor
- * and reason. With a digest of the whole batch, values that were erased from another order of the
- * batch could be guessed and checked. */
+ * and reason. If it recorded a digest of the whole batch, personal values that order.forget has
+ * erased from another order of the batch could be guessed and checked against this digest. */
 #include "common/assert.h"
 #include "common/level.h"
 #include "state.h"

@@ -1,9 +1,10 @@
 /*
  * Finds out whether a request id was used before. Thread: state.
  *
- * An order's record keeps a fingerprint, 32 bits of the hash, of the request id of each of its last
- * QO_FINGERPRINTS_MAX versions, in slots. Older fingerprints are in the store. A fingerprint is
- * only a hint: if it matches, the event is read and the whole request id is compared.
+ * An order's record has QO_FINGERPRINTS_MAX slots, one for each of its latest versions. A slot
+ * contains a fingerprint: 32 bits of the hash of the version's request id. Older fingerprints are
+ * in the store. A fingerprint is only a hint: if it matches, the event is read and the whole
+ * request id is compared.
  *
  * Pages   Before the first slot is used again, all slots are written as one block to a page
  *         (pages.h): one put for 32 versions. Pages share the cache with the records. A page that
@@ -12,20 +13,20 @@
  *         fingerprints move to rows:
  *           (order, fingerprint)         one version whose request id has the fingerprint
  *           (order, fingerprint + 2^32)  all such versions, if there are two or more
- *         The first row is written without a look at its old value, so it has the latest version
- *         that moved to rows. The second row is written when an order gets a request id with the
- *         fingerprint of an older one. request_id_find() has then already read all versions that
- *         belong in this row.
+ *         The first kind of row is overwritten without being read, so it has the latest such
+ *         version that has moved out of a page. The second kind is written when a new request id
+ *         has the same fingerprint as an older one of the same order. request_id_find() has then
+ *         already read all versions that belong in this row.
  * Costs   The first QO_FINGERPRINTS_MAX versions of an order cost nothing. The next PAGES_VERSIONS
- *         cost one put for 32 versions, and each request id a search through at most
- *         QO_FINGERPRINT_PAGES pages. After that, each version costs one more put, and each request
- *         id one more get, usually of a row that does not exist. The rows are written 512 at a
- *         time. Each version takes 4 bytes of the cache, 17 KiB at most for an order, and adds 35
- *         bytes on average to the data that a transition writes.
+ *         versions cost one put per 32 versions, and each new request id needs a search through at
+ *         most QO_FINGERPRINT_PAGES pages. After that, each version costs one more put, and each
+ *         request id needs one more get, usually of a row that does not exist. The rows are written
+ *         512 at a time. Each version takes 4 bytes of the cache, 17 KiB at most for an order, and
+ *         adds 35 bytes on average to the data that a transition writes.
  *
- * Rows and pages contain versions, not seqs. If a fingerprint matches, the event is found through
- * `prev` and `jump`, the seqs of earlier events that each event has. That is rare except for real
- * repeats.
+ * Rows and pages contain versions, not seqs. If a fingerprint matches, the event is found by
+ * following `prev` and `jump`, the links from each event to earlier events (store/record.h). This
+ * is rarely needed, except for requests that really are repeats.
  *
  * If a command causes several events of one order, only the first has a fingerprint: they share the
  * request id, and one event is enough to find the command.
@@ -43,8 +44,8 @@ request_fingerprint(struct bytes request_id)
     return (uint32_t)hash_xxh64(request_id);
 }
 
-/* Returns the key of a row in the overlay: the fingerprint (plus 2^32 for the second row), then the
- * id of the order. */
+/* Returns the key of a row in the overlay: the fingerprint (plus 2^32 for the second kind of row),
+ * then the id of the order. */
 static struct bytes
 spilled_key(struct apply *apply, struct bytes id, uint64_t row)
 {
@@ -94,8 +95,9 @@ spilled_to(uint64_t version)
     return (version - 1) / QO_FINGERPRINTS_MAX * QO_FINGERPRINTS_MAX;
 }
 
-/* The key of a page in the cache. It differs from every order id, since ids have no control
- * characters. */
+/* The key of a page in the cache. It is the order's id followed by the page's place (pages.h) as
+ * one byte. This byte is a control character, which ids never contain, so the key differs from
+ * every order id. */
 static struct bytes
 page_key(struct bytes id, uint32_t place, uint8_t key[CACHE_KEY_MAX])
 {
@@ -106,7 +108,8 @@ page_key(struct bytes id, uint32_t place, uint8_t key[CACHE_KEY_MAX])
 }
 
 /* Returns the page at `place` from the cache, and reads it from the store first if necessary. The
- * result is valid until the page is put again. `version` is the newest version that it can have. */
+ * result is valid until the page is put again. `version` is the newest version that the page can
+ * contain. */
 static struct bytes
 page_load(struct apply *apply, struct bytes id, uint32_t shard, uint32_t place, uint64_t version)
 {
@@ -116,7 +119,8 @@ page_load(struct apply *apply, struct bytes id, uint32_t shard, uint32_t place, 
     if (!cache_get(apply->cache, key, hash, &page)) {
         buf_clear(&apply->page);
         if (!store_get_page(apply->store, id, shard, (uint8_t)place, &apply->page)) {
-            page_begin(&apply->page, place); /* An empty page: the store has none here. */
+            /* The store has no page at this place, so an empty one is cached. */
+            page_begin(&apply->page, place);
         }
         cache_put(apply->cache, key, hash, buf_bytes(&apply->page));
         bool cached = cache_get(apply->cache, key, hash, &page);
@@ -166,8 +170,8 @@ pages_with(struct apply *apply, struct bytes id, uint32_t shard, uint64_t spille
     return all;
 }
 
-/* Versions with this fingerprint, ascending, among those whose fingerprints are in the record only.
- */
+/* Returns the versions with this fingerprint, in ascending order. Considers only the versions whose
+ * fingerprints have not been copied from the record to a page yet. */
 static struct versions
 slots_with(struct apply *apply, const struct order_record *record, uint32_t fingerprint)
 {

@@ -50,8 +50,7 @@ resource_load(struct apply *apply, struct bytes key)
                                         bytes_make(key.data + 2, key.size - 2), &found);
         encoded = there ? arena_copy(&apply->scratch, buf_bytes(&found)) : BYTES_NONE;
         buf_free(&found);
-        overlay_put(&apply->resources, key,
-                    encoded); /* So the next call does not read the store. */
+        overlay_put(&apply->resources, key, encoded); /* Avoids another read of the store. */
     }
     if (!resource_record_decode(encoded, &kind, &record)) {
         qo_fatal(FATAL_CORRUPT, "the record of a resource does not decode");

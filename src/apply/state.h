@@ -2,17 +2,17 @@
  * state: the inside of `struct apply`, for the files of this module.
  *
  * Words    Entry: the log entry that is being executed. Group: a command with operations that
- *          succeed or fail together. Change: the writes that follow from one decided operation.
- *          Cause: the part of a command that its events record. Fingerprint: a short hash of a
- *          request id, which an order's record keeps instead of the id. Page: a row with older
- *          fingerprints (pages.h). Shard: a part of the feed; the id of an order determines its
- *          shard. Effect: an event that a change sends to another order, or the creation of one.
- *          Registry: all definitions, with numbers for machines, states and attributes
- *          (store/registry.h). Overlay: rows that the entry or the group has changed, but the store
- *          does not have yet.
+ *          succeed or fail together. Step: the machine's decision about one operation (struct
+ *          machine_step). Change: the writes that follow from one decided operation. Cause: the
+ *          part of a command that its events record. Fingerprint: a short hash of a request id,
+ *          which an order's record keeps instead of the id. Page: a row with older fingerprints
+ *          (pages.h). Shard: a part of the feed; the id of an order determines its shard. Effect:
+ *          an event that a change sends to another order, or the creation of one. Registry: all
+ *          definitions, with numbers for machines, states and attributes (store/registry.h).
+ *          Overlay: rows that the entry or the group has changed, but the store does not have yet.
  * Rule     Deciding writes scratch memory only. Once a whole command is decided, change.c writes to
- *          the store's write batch, the cache and the overlays. So a refused group leaves its
- *          outcome and nothing else.
+ *          the store's write batch, the cache and the overlays. So a refused group changes no
+ *          order, and only its outcome is recorded.
  * Memory   `scratch` lives until the end of the entry, `results` as long as the caller chooses.
  *          Both keep their memory for the next entry, so usually nothing is allocated.
  * Thread   state.
@@ -55,14 +55,16 @@ struct unique_write {
     struct bytes key;   /* The value's key in the overlay. */
     struct bytes value; /* As the store's functions expect it. */
     bool frees;
-    /* The order that still has the value, and must free it: see claims_settled(). `data` is NULL if
-     * the value is free, as it usually is. */
+    /* If another order still has the value, this is the id of that order. An effect of this change
+     * must then make it free the value: see claims_settled(). `data` is NULL if the value is free,
+     * as it usually is. */
     struct bytes owed_by;
 };
 
 struct resource_write {
     struct bytes key, record; /* `record` as resource_encode() returns it. */
-    /* Set if the order claims more than is free: see claims_settled(). Otherwise NULL. */
+    /* Set if the order claims more than is free, so that its effects must free the rest: see
+     * claims_settled(). Otherwise NULL. */
     const struct claim *owed;
 };
 
@@ -87,7 +89,7 @@ struct versions {
 };
 
 struct change {
-    struct change *next; /* Of the same command, in order of seq. */
+    struct change *next; /* The next change of the same command, in order of seq. */
     struct bytes id;
     uint64_t hash; /* XXH64 of `id`. */
     uint32_t shard;
@@ -99,14 +101,15 @@ struct change {
     struct bytes record; /* The order's new record, encoded. */
     /* The chain hashes (event_record_chain()) of the order's previous event and of this one. */
     struct sha256 before, chain;
-    bool entered;        /* The order enters a state and gets a list row. */
-    bool imported;       /* The client has set the time at which the order entered the state. */
-    uint16_t from;       /* The previous state, by its number in `left`; RECORD_NONE: a creation. */
+    bool entered;  /* The order enters a state and gets a list row. */
+    bool imported; /* The client has set the time at which the order entered the state. */
+    /* The previous state, by its number in `left`. RECORD_NONE for a creation. */
+    uint16_t from;
     uint16_t state;      /* The new state, by its number in `definition`. */
-    uint16_t left_state; /* As `from`, but RECORD_NONE if the order stays in its state. */
+    uint16_t left_state; /* Equals `from`, but is RECORD_NONE if the order stays in its state. */
     uint64_t left_entered_seq;
     int64_t stayed_us; /* Time in `left_state`; -1 if the order stays. For metrics only. */
-    int64_t deadline_left, deadline_put; /* The old and the new timeout; 0: none. */
+    int64_t deadline_left, deadline_put; /* The order's old and new deadline, or 0 for none. */
     /* The log's time when the order got `deadline_left`, or an earlier time. */
     int64_t left_given_at;
     uint64_t entered_version;
@@ -115,8 +118,11 @@ struct change {
     struct index_write *indexed;
     uint32_t uniques_count, resources_count, indexed_count;
     int64_t created_at;
-    struct bytes resources_freed;         /* As the event records them; data NULL: none. */
-    const struct machine_effect *effects; /* On other orders, not decided yet. */
+    /* The changes in free resources, encoded as the event records them. `data` is NULL if there are
+     * none. */
+    struct bytes resources_freed;
+    /* The effects on other orders, which are not decided yet. */
+    const struct machine_effect *effects;
     uint32_t effects_count;
     const struct refused_effect *not_done; /* Refused optional effects, the last one first. */
     uint32_t not_done_count;
@@ -124,21 +130,22 @@ struct change {
     struct versions collisions;     /* Older versions with the same fingerprint as this one. */
     uint32_t fingerprint;
     bool is_effect;
-    uint16_t event; /* The event of an effect; RECORD_NONE: a creation. */
+    uint16_t event; /* For an effect: its event, or RECORD_NONE if it creates an order. */
 };
 
 /* The part of a command that its events record. */
 struct cause {
     struct bytes request_id, trace, actor, reason;
     struct bytes principal; /* The name of the client's principal, if it is not the actor. */
-    bool limited; /* The limits of the client apply (roles, machines). Not set for effects. */
+    /* The client's roles and allowed machines restrict the operation. False for effects. */
+    bool limited;
     struct content_digest content;
     uint16_t event; /* RECORD_NONE: a creation. */
     uint16_t operation, operations;
     bool timer;
-    int64_t since;         /* When an imported order entered its state; 0: now. */
-    struct bytes cause_id; /* Of an effect: the order whose event caused it. */
-    uint64_t cause_seq;    /* Of an effect: the seq of that event. */
+    int64_t since;         /* When an imported order entered its state, or 0 for now. */
+    struct bytes cause_id; /* For an effect: the order whose event caused it. */
+    uint64_t cause_seq;    /* For an effect: the seq of that event. */
     bool remembered;       /* The record keeps the fingerprint of the request id. */
     uint32_t fingerprint;
     struct versions collisions; /* See struct change. */
@@ -151,13 +158,13 @@ struct apply {
     struct cache *cache;
     struct applied_point applied; /* Includes the executed commands of the current entry. */
     struct apply_counters counters;
-    uint64_t orders_read;         /* From the store, because they were not in the cache. */
+    uint64_t orders_read;         /* Orders that were read from the store after a cache miss. */
     struct store_members members; /* Includes the changes of the current entry. */
     struct store_keep keep;       /* Includes the changes of the current entry. */
 
     struct queue_front *fronts; /* A table of QUEUE_FRONTS fronts: see take.c. */
-    /* For each kind of resources: the capacity of a resource that has none of its own, plus 1.
-     * 0: not read yet. */
+    /* For each kind of resources: 1 plus the capacity of a resource that has no capacity of its
+     * own. 0 means that the value has not been read from the store yet. */
     int64_t *kind_capacities;
     uint64_t refusals; /* Number of the last refusal in the store. */
     uint64_t audits;   /* Number of the last audit record in the store. */
@@ -166,14 +173,18 @@ struct apply {
     struct arena scratch;
     struct arena *results;
     const struct applied_effect *effects; /* See struct apply_results. */
-    uint64_t first_seq;                   /* Of the entry's events. */
-    uint64_t next_seq; /* Of the next event; ahead of applied.seq while a command is decided. */
-    struct buf events; /* Encoded; `places` has one item for each seq from first_seq on. */
+    uint64_t first_seq;                   /* The seq of the entry's first event. */
+    /* The seq of the next event. It advances while a command is decided, whereas applied.seq
+     * advances only when the command's changes are written. */
+    uint64_t next_seq;
+    /* The entry's encoded events. `places` has the position of each one, starting with
+     * `first_seq`. */
+    struct buf events;
     struct event_place *places;
     uint32_t places_capacity;
     struct overlay unique, spilled, resources;
     struct buf trail;             /* Input of the digest: digest.c. */
-    struct overlay consumer_rows; /* Of consumers: consumers/rows.c. */
+    struct overlay consumer_rows; /* See consumers/rows.c. */
     struct consumer_written *consumer_written;
     uint64_t consumer_digest; /* A hash of the rows that the command has written. */
     uint32_t erased;          /* Events that COMMAND_FORGET has rewritten. */
@@ -181,7 +192,8 @@ struct apply {
     bool removes; /* A command removes data: keep_remove(). */
 
     /* For the command that is being decided. */
-    /* The client's principal, whose machines and roles limit the command. NULL: no limits. */
+    /* The client's principal, whose machines and roles restrict the command. NULL if there are no
+     * restrictions. */
     const struct principal *principal;
     struct machine_sender sender; /* The roles of `principal`. */
     struct overlay group_orders, group_unique, group_resources;
@@ -195,7 +207,7 @@ struct apply {
 
 /* -- events.c ------------------------------------------------------------------------------ */
 
-/* The place of the next event, which has the seq `apply->next_seq`. */
+/* Returns the item of `apply->places` for the next event, which has the seq `apply->next_seq`. */
 struct event_place *event_next_place(struct apply *apply);
 /* Reads an event of this entry or of the store. The event must exist. `*event_out` is valid until
  * the next call. */
@@ -224,8 +236,9 @@ order_encode(const struct apply *apply, const struct order_record *record, struc
     }
 }
 
-/* Prepares an order without a read of the store. The prefetch starts with this; for orders that it
- * does not look up, it is enough. */
+/* Computes the hash and the shard of an order, without reading the store. The prefetch begins with
+ * this result. It can also be passed to order_load() for an order that the prefetch has not looked
+ * up. */
 static inline struct prepared_operation
 order_prepare(const struct apply *apply, struct bytes id)
 {
@@ -238,8 +251,9 @@ order_prepare(const struct apply *apply, struct bytes id)
 bool order_load(struct apply *apply, struct bytes id, const struct prepared_operation *prepared,
                 struct order_record *record_out);
 /* Like order_load(), but ignores the writes of the group, and does not add the order to the cache.
- * Must be used while ended orders are removed: until the entry is written, the store still has
- * them. If one of them got into the cache, it would exist again on this member. */
+ * Use it instead of order_load() while ended orders are being removed. Until the entry is written,
+ * the store still has the removed orders. If one of them got into the cache, it would exist again
+ * on this member. */
 bool order_peek(struct apply *apply, struct bytes id, const struct prepared_operation *prepared,
                 struct order_record *record_out);
 /* The definition that the order follows. */
@@ -262,25 +276,25 @@ uint32_t request_fingerprint(struct bytes request_id);
 struct request_use {
     uint64_t seq;        /* The order's first event with this request id. */
     uint64_t first;      /* The seq of the first event of the command that used the id. */
-    uint16_t operations; /* Of that command. */
+    uint16_t operations; /* The number of operations of that command. */
     struct content_digest content;
 };
 /* Reports whether an event of the order has this request id. `fingerprint` is the id's
  * request_fingerprint(). If no event has the id, `collisions_out` gets the versions whose request
- * ids have the same fingerprint: nearly always none. QO_FINGERPRINT_SHARED_MAX or more such
- * versions cannot occur by chance. The function then returns true with a use that matches no
- * command, so that the id is refused as reused. */
+ * ids have the same fingerprint. This list is nearly always empty. QO_FINGERPRINT_SHARED_MAX or
+ * more such versions cannot occur by chance. If there are that many, the function returns true with
+ * a `use_out` that matches no command, so that the id is refused as reused. */
 bool request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
                      const struct order_record *record, struct bytes request_id,
                      uint32_t fingerprint, struct request_use *use_out,
                      struct versions *collisions_out);
-/* Reports whether the record and the cache are enough to execute the order's next command, which
- * has this request id (`data` NULL: none): no version shares its fingerprint, and no fingerprints
- * move to a page. */
+/* Reports whether the record and the cache are enough to execute the order's next command, without
+ * reading the store. This is the case if no version has the fingerprint of the command's request
+ * id, and no fingerprints have to move to a page. `request_id` may be BYTES_NONE. */
 bool request_id_in_memory(struct apply *apply, struct bytes id, const struct order_record *record,
                           struct bytes request_id);
-/* Writes the rows in which request_id_find() finds the request ids that the record no longer
- * has. */
+/* Writes the fingerprints that no longer fit into the order's record to pages and rows, where
+ * request_id_find() can find them. */
 void request_id_spill(struct apply *apply, const struct change *change);
 
 /* Deletes the record of an order that has ended, and all rows of its request ids. */
@@ -311,7 +325,7 @@ void resource_write(struct apply *apply, struct bytes key, struct bytes record);
 
 /* -- uniques.c ----------------------------------------------------------------------------- */
 
-/* The parts of claims_decide() and claims_settled() for unique values. */
+/* claims_decide() and claims_settled(), below, call these functions to handle unique values. */
 bool uniques_decide(struct apply *apply, const struct order_record *record,
                     const struct machine_step *step, struct change *change,
                     struct outcome *outcome);
@@ -324,8 +338,8 @@ bool uniques_settled(struct apply *apply, const struct change *change, struct ou
  * another order has the value or too little of a resource is free. */
 bool claims_decide(struct apply *apply, const struct order_record *record,
                    const struct machine_step *step, struct change *change, struct outcome *outcome);
-/* Reports whether the step may claim unique values and resources that other orders still have: its
- * own effects can free them. */
+/* Reports whether the step may claim unique values and resources that other orders still have. This
+ * is allowed if the step has effects, because they may make the other orders free them. */
 static inline bool
 claims_may_owe(const struct apply *apply, const struct machine_step *step)
 {
@@ -334,22 +348,22 @@ claims_may_owe(const struct apply *apply, const struct machine_step *step)
 /* Called after the effects of the change. Reports whether the effects have freed everything that
  * the change claims. Otherwise fills `outcome` as claims_decide() does. */
 bool claims_settled(struct apply *apply, const struct change *change, struct outcome *outcome);
-/* With `first_of`, a client offers several values for one attribute. Adds the first possible one to
- * the attributes of `command`: its resources are free and, from LEVEL_5 on, the conditions of the
- * machine allow it. `record` is as for claims_decide(). Returns false and fills `outcome` if the
- * operation is invalid. */
+/* With `first_of`, a client offers several values for one attribute. Adds the first possible value
+ * to the attributes of `command`. A value is possible if its resources are free and, from LEVEL_5
+ * on, the conditions of the machine allow it. `record` is the order before the step. Returns false
+ * and fills `outcome` if the operation is invalid. */
 bool claims_choose(struct apply *apply, const struct definition *definition,
                    const struct order_record *record, const struct operation *operation,
                    struct machine_command *command, struct outcome *outcome);
-/* Returns the chosen value for the receipt, encoded, in memory of apply->results. `brought`: the
- * attributes that claims_choose() has completed. */
+/* Returns the chosen value for the receipt, encoded, in memory of apply->results. `brought` is the
+ * command's list of attributes, to which claims_choose() has added the value. */
 struct bytes claims_chosen(struct apply *apply, const struct operation *operation,
                            struct bytes brought);
 
 /* -- indexes.c ----------------------------------------------------------------------------- */
 
-/* Decides which index rows the order gets and loses with this step. `record` is as for
- * claims_decide(). */
+/* Decides which index rows the order gets and loses with this step. `record` is the order before
+ * the step, with version 0 for a creation. */
 void indexes_decide(struct apply *apply, const struct order_record *record,
                     const struct machine_step *step, struct change *change);
 void indexes_write(struct apply *apply, const struct change *change);
@@ -367,8 +381,8 @@ bool step_decide(struct apply *apply, const struct operation *operation,
 void step_make_change(struct apply *apply, struct order_record *record,
                       const struct machine_step *step, const struct cause *cause,
                       struct change *change);
-/* Fills `outcome` with the error that the order's state does not accept the event. Returns
- * false. */
+/* Fills `outcome` with `invalid_transition`: the order's state does not accept the event. Always
+ * returns false. */
 bool step_refuse_event(struct apply *apply, const struct operation *operation,
                        const struct definition *definition, const struct order_record *record,
                        struct outcome *outcome);
@@ -384,8 +398,8 @@ bool decide_operation(struct apply *apply, const struct operation *operation, st
 
 /* -- change.c ------------------------------------------------------------------------------ */
 
-/* Fills the receipt, except `chosen`. `event` is that of struct cause. Allocates in apply->results.
- */
+/* Fills the receipt, except `chosen`. `event` is the field `event` of the change's struct cause.
+ * Allocates in apply->results. */
 void change_receipt(struct apply *apply, const struct change *change, uint16_t event,
                     struct receipt *receipt_out);
 /* Writes a decided change to the batch, the cache and the overlays. Called in order of seq. */
@@ -400,17 +414,18 @@ struct changes {
     bool some_not_done; /* An optional effect was refused. */
 };
 
-/* Called before any order is loaded: clears the overlays of the previous command. */
+/* Clears the overlays of the previous command. Call it before the command loads any order. */
 void changes_begin(struct apply *apply, struct changes *changes);
-/* Adds a decided change. If it is `staged`, later decisions of the command see it. */
+/* Adds a decided change. If `staged` is true, also puts it into the group's overlays, so that later
+ * decisions of the command see it. */
 void changes_add(struct apply *apply, struct changes *changes, struct change *change, bool staged);
 void changes_write(struct apply *apply, struct changes *changes);
-/* Decides the effects of a change, and their own effects. Returns false and fills `outcome` if an
- * effect is refused that is not optional. */
+/* Decides the effects of a change, and their own effects. Returns false and fills `outcome` if a
+ * mandatory effect is refused. */
 bool effects_decide(struct apply *apply, struct changes *changes, struct change *change,
                     const struct cause *cause, struct outcome *outcome);
 /* Decides and writes a transition of the order in `apply->record`, with its effects. If it is
- * refused, returns false, fills `outcome` and leaves no other trace. */
+ * refused, returns false, fills `outcome` and changes nothing else. */
 bool transition_execute(struct apply *apply, struct changes *changes,
                         const struct operation *operation, struct cause *cause,
                         const struct prepared_operation *prepared, struct outcome *outcome);
@@ -431,7 +446,7 @@ bool caller_admitted(struct apply *apply, uint32_t number, const struct command 
 /* Records the caller in the events of its command: as the actor, or as the principal if the command
  * names another actor. */
 void cause_set_caller(const struct caller *caller, struct cause *cause);
-/* The part of machine_is_covered() below for callers whose access is limited. */
+/* The slow path of machine_is_covered(), for commands that have a principal. */
 bool machine_is_covered_by(const struct apply *apply, const struct cause *cause,
                            const struct definition *definition, struct outcome *outcome);
 /* Reports whether the caller may use orders of this definition. Otherwise fills `outcome`. */
@@ -503,7 +518,7 @@ void consumers_stop_all(struct apply *apply, const char *reason);
 
 /* -- One function for each kind of command, in the file of its name ------------------------ */
 
-/* `number`: the place of the command in its entry. */
+/* `number` is the index of the command in its entry. */
 void group_execute(struct apply *apply, uint32_t number, const struct prepared_command *prepared,
                    struct command_result *result);
 void timer_execute(struct apply *apply, uint32_t number, const struct prepared_command *prepared,
@@ -530,8 +545,9 @@ void keep_remove(struct apply *apply, const struct prepared_command *prepared, u
 void consumer_execute(struct apply *apply, uint32_t number, const struct prepared_command *prepared,
                       struct command_result *result);
 
-/* The front of a queue (take.c): all orders that entered this state up to the seq `empty_to` have
- * left it. It saves reading their rows; no result depends on it. */
+/* The front of a state that order.take uses as a queue (take.c). All orders that entered the state
+ * up to the seq `empty_to` have left it, so their list rows need not be read. This only saves time,
+ * and no result depends on it. */
 struct queue_front {
     uint16_t machine, state;
     uint64_t empty_to;

@@ -1,5 +1,6 @@
-/* Asks the machine to decide a command, and derives the change from its decision. Thread: state.
- * Writes scratch memory only: see the rule in state.h. */
+/* Asks the machine to decide a command. From this decision, called a step, derives the change: the
+ * event, the new record and the other writes for the order. Thread: state. Writes scratch memory
+ * only: see the rule in state.h. */
 #include "state.h"
 
 #include "common/assert.h"
@@ -8,7 +9,8 @@
 
 /* -- From the machine's decision to a change ----------------------------------------------- */
 
-/* Reports whether an attribute of the order contains the time of the state's timeout. */
+/* Reports whether the state's timeout expires at a time that is stored in an attribute of the
+ * order, instead of after a fixed duration. */
 static bool
 timeout_moves(const struct machine *machine, uint16_t state)
 {
@@ -19,9 +21,9 @@ timeout_moves(const struct machine *machine, uint16_t state)
 }
 
 /* Returns the deadline of a timeout that starts at `since`. A deadline in the past becomes the
- * present time. If an attribute contains the time and a timeout has caused this step, the next
- * timeout comes a second later at the earliest: otherwise two states could trigger each other
- * without a pause. */
+ * present time. If the deadline comes from an attribute and another timeout has caused this step,
+ * the deadline is at least one second from now. Otherwise the timeouts of two states could trigger
+ * each other without a pause. */
 static int64_t
 deadline_since(const struct apply *apply, const struct machine *machine,
                const struct machine_step *step, bool timer, int64_t since)
@@ -46,8 +48,9 @@ expired_before_import(const struct apply *apply, const struct machine *machine,
            machine_deadline(machine, step->to, step->held, since) <= apply->applied.time;
 }
 
-/* Returns the time at which the order entered its new state: now, or an earlier time if the order
- * is imported, but not before it entered the previous state. */
+/* Returns the time at which the order entered its new state. This is the current time, unless the
+ * client has set an earlier time for an imported order. The result is never before the time at
+ * which the order entered its previous state. */
 static int64_t
 entered_since(const struct apply *apply, const struct order_record *record,
               const struct cause *cause)
@@ -97,16 +100,16 @@ change_entered(const struct apply *apply, struct order_record *record,
         change->deadline_put = record->deadline;
     }
     if (!change->entered && change->deadline_put == change->deadline_left) {
-        /* The timeout was restarted at the same time of the log, so the store already has this
-         * deadline. */
+        /* The timeout was restarted, but got the same deadline as before, which the store already
+         * has. */
         change->deadline_put = change->deadline_left = 0;
     }
     change->entered_version = record->entered_version;
 }
 
-/* Stores the fingerprint of the request id in the record. The record has QO_FINGERPRINTS_MAX slots,
- * which the versions use in turn. Before slot 1 is used again, `change->spill` gets a copy of all
- * slots, which will be added to a page (pages.h). */
+/* Stores the fingerprint (a short hash) of the request id in the record. The record has
+ * QO_FINGERPRINTS_MAX slots, which the versions use in turn. Before slot 1 is used again,
+ * `change->spill` gets a copy of all slots, which will be added to a page (pages.h). */
 static inline __attribute__((always_inline)) void
 change_remember(struct apply *apply, struct order_record *record, const struct cause *cause,
                 struct change *change)
@@ -176,9 +179,8 @@ change_event(struct apply *apply, const struct order_record *record,
     place->size = apply->events.size - place->at;
 }
 
-/* Inlined by force, like the functions above, since every transition runs this code. Because
- * step_make_change() uses it as well, the compiler would otherwise generate a call, which costs 70
- * instructions. */
+/* Inlined by force, like the functions above, since every transition runs this code. The function
+ * has two callers, so the compiler would otherwise generate a call, which costs 70 instructions. */
 static inline __attribute__((always_inline)) void
 make_change(struct apply *apply, struct order_record *record, const struct machine_step *step,
             const struct cause *cause, struct change *change)
@@ -240,9 +242,9 @@ refuse_creation(struct outcome *outcome)
     return false;
 }
 
-/* Some clients cannot tell an empty list from an empty map. Reports whether the machine refused one
- * of them because it expects the other. If so, `command` now has the expected one, and the machine
- * can decide again. */
+/* Some clients cannot tell an empty list from an empty map. If the machine has refused an empty
+ * list or map because it expects the other type, this function converts the value in `command` and
+ * returns true. The caller then asks the machine again. */
 static bool
 read_empty_list(struct apply *apply, const struct machine *machine,
                 const struct machine_refusal *refusal, struct machine_command *command)
@@ -276,9 +278,9 @@ ask_machine(struct apply *apply, const struct operation *operation, const struct
     return machine_transition(machine, command, &apply->machine_out, step, refusal);
 }
 
-/* Checks the machine's decision about attributes, and the size of the order's attributes. A timeout
- * may exceed the limit for clients, otherwise it could be refused forever. Returns false and fills
- * `outcome` if the command is refused. */
+/* Checks the machine's decision about attributes, and the size of the order's attributes. The event
+ * of a timeout has twice the size limit that applies to clients, because otherwise it could be
+ * refused forever. Returns false and fills `outcome` if the command is refused. */
 static bool
 check_attributes(struct apply *apply, enum qo_error decided, bool timer,
                  const struct machine_refusal *refusal, const struct machine_step *step,
@@ -317,8 +319,8 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
     }
     if (decided == QO_INVALID_TRANSITION) {
         outcome->when = refusal.when;
-        /* All members must store the refusal with the same bytes, and older releases do not set the
-         * attribute. */
+        /* All members must store the refusal with the same bytes, and releases before LEVEL_5 do
+         * not set the attribute. */
         outcome->attribute = apply->applied.level >= LEVEL_5 ? refusal.attribute : BYTES_NONE;
         return operation->kind == OPERATION_CREATE
                    ? refuse_creation(outcome)

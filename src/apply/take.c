@@ -1,12 +1,13 @@
-/* Sends an event to the oldest orders in a state, which makes the state a work queue.
+/* Executes order.take. It sends an event to the oldest orders in a state, which makes the state a
+ * work queue.
  * Thread: state.
  *
  * The list of a state also has rows of orders that have left the state, until the store sweeps
  * them. In a queue, these stale rows are the oldest ones. The store skips those that it knows to be
- * stale. For the others, the state thread remembers the front of each queue: all orders up to the
- * front have left the state, and orders that enter the state later are behind the front. Limits
- * count only rows of orders that are still in the state, so the result does not depend on sweeping
- * and is the same on every member. */
+ * stale. To skip the others, the state thread remembers a seq for each queue, called its front. All
+ * orders that entered the state up to this seq have left it, and orders that enter the state later
+ * get a higher seq. The limits of a take count only the rows of orders that are still in the state,
+ * so the result does not depend on sweeping and is the same on every member. */
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "state.h"
@@ -25,11 +26,11 @@ struct taking {
     size_t bytes; /* Size of the records of the orders that were taken. */
 };
 
-/* The orders are returned in one message. Half of it is reserved for the names of the events that
- * they accept. */
+/* The orders are returned in one message. Half of the message is reserved for the names of the
+ * events that these orders accept. */
 enum { TAKEN_BYTES_MAX = QO_MESSAGE_MAX / 2 };
 
-/* If two queues share a place in the table, each use of one resets the front of the other. */
+/* If two queues share a slot of the table, each use of one queue resets the front of the other. */
 static struct queue_front *
 front_of_queue(struct apply *apply, uint16_t machine, uint16_t state)
 {

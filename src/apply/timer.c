@@ -1,4 +1,4 @@
-/* Fires a timeout that the leader found due, if it is still due at this point of the log.
+/* Fires a timeout that the leader found due, if it is still due when its command is executed.
  * Thread: state. */
 #include "state.h"
 
@@ -6,7 +6,7 @@
 #include "common/log.h"
 
 /* Reports whether the order is still in the state that set this timeout, the timeout was not
- * restarted since, and the log's time has reached it. */
+ * restarted since, and the time of the log entry has reached the deadline. */
 static bool
 timer_due(const struct apply *apply, const struct command *command,
           const struct order_record *record)
@@ -49,9 +49,11 @@ timeout_event(const struct definition *definition, uint16_t state)
 /* Postpones or removes a timeout whose event was refused. If the timeout stayed due, the leader
  * would propose it forever.
  *
- * If the machine has no rules, the event can only be refused because the order has lost an
- * attribute that the next state must have (`has`): a client has removed it with nil. Such a timeout
- * is removed. If the machine has rules, the timeout is tried again later. */
+ * If the machine has no rules (conditions, resources, effects and the like: see
+ * machine_has_rules()), the event can only be refused because the order has lost an attribute that
+ * the next state must have (`has` in the definition). This happens if a client has set the
+ * attribute to nil. Such a timeout is removed. If the machine has rules, the timeout is tried again
+ * later. */
 static void
 timer_refused(struct apply *apply, const struct command *command,
               const struct prepared_operation *prepared, const struct outcome *outcome)

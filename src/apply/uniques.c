@@ -1,5 +1,6 @@
-/* Unique values: among the live orders of a machine, only one has each value. Thread: state. Writes
- * scratch memory only: see the rule in state.h.
+/* Unique values: among the live orders of a machine, no two may have the same value of a unique
+ * attribute. An order is live until it reaches a final state. Thread: state. Writes scratch memory
+ * only: see the rule in state.h.
  *
  * An order claims the value of a unique attribute as soon as it is set. The value is free again
  * when it is changed or removed, or when the order reaches a final state. */
@@ -17,8 +18,8 @@ unique_key(struct apply *apply, uint16_t machine, uint16_t attribute, struct byt
     return bytes_make(key, 4 + value.size);
 }
 
-/* Finds the order that has the value after the changes of this group and this entry, which are not
- * in the store yet. Returns false if no order has it. */
+/* Finds the order that has the value after the changes of the current command and log entry, which
+ * are not in the store yet. Returns false if no order has it. */
 static bool
 unique_holder(struct apply *apply, uint16_t machine, const struct unique_write *unique,
               struct bytes *holder_out)
@@ -64,7 +65,8 @@ unique_value(const struct definition *definition, uint16_t state, struct bytes a
     return claims && attributes_find(attributes, name, &attribute) ? attribute.value : BYTES_NONE;
 }
 
-/* Frees the value, unless another order has claimed it already: see claims_may_owe(). */
+/* Frees the value, unless another order has already claimed it. That can happen if this change is
+ * an effect of the other order: see claims_may_owe(). */
 static void
 unique_free(struct apply *apply, const struct definition *definition, uint16_t attribute,
             struct bytes value, struct change *change)

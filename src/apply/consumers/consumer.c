@@ -387,8 +387,8 @@ consumer_execute(struct apply *apply, uint32_t number, const struct prepared_com
     QO_ASSERT(decoded); /* entry_next() has checked it. */
     struct consumer_result *done = arena_zalloc(apply->results, sizeof *done);
     struct changes changes;
-    /* Clears the changes that the previous command prepared. If that command was refused,
-     * order_load() must not return them. */
+    /* Clears the records that the previous command has put into the overlays (state.h). If that
+     * command was refused, order_load() must not return these records. */
     changes_begin(apply, &changes);
     apply->consumer_digest = 0;
     result->consumer = done;

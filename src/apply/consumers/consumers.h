@@ -2,8 +2,9 @@
  * consumers: the parts of COMMAND_CONSUMER, for the files of this folder. store/consumer.h explains
  * the terms, such as the position of a shard and parked orders.
  *
- * Rows are read through an overlay with the rows that the entry has written. A command writes rows
- * only after all its checks, so a refused command writes none.
+ * Reads first look into an overlay (overlay.h), which has the rows that the current log entry has
+ * written, and then into the store. A command writes rows only after all its checks, so a refused
+ * command writes none.
  *
  * Thread: state. Memory: values that were read are in apply->scratch.
  */
@@ -29,7 +30,7 @@ struct consumer_listed {
     struct consumer_listed *next;
     struct bytes key, value; /* `key` is without the prefix. */
 };
-/* Returns the rows whose keys begin with `prefix`, in scratch memory. Their sequence is the same on
+/* Returns the rows whose keys begin with `prefix`, in scratch memory. Their order is the same on
  * all members. */
 struct consumer_listed *consumer_rows_list(struct apply *apply, const struct consumer_key *prefix);
 
@@ -52,15 +53,16 @@ struct consumer_shard consumer_shard_load(const struct consumer *consumer, uint8
 /* Writes the shard and increments shard->changes. */
 void consumer_shard_save(const struct consumer *consumer, uint8_t number,
                          struct consumer_shard *shard);
-/* Ends the lease, if there is one; the caller saves the shard. `done`: a consumer.done has ended
- * the lease. The shard keeps this, so that a repeat of the request gets the same answer. */
+/* Ends the lease, if there is one. The caller must save the shard. `done` is true if a
+ * consumer.done has ended the lease. The shard stores this flag, so that a repeat of that request
+ * gets the same answer. */
 void consumer_shard_free(const struct consumer *consumer, struct consumer_shard *shard, bool done);
 
 /* Fails the command. Returns its outcome, which is also in result->outcomes. */
 struct outcome *consumer_refuse(struct apply *apply, enum qo_error error, const char *what,
                                 struct command_result *result);
 
-/* Ends all leases and delivers no more events. */
+/* Stops the consumer: all its leases end, and it gets no more events. */
 void consumer_stop(struct consumer *consumer, struct bytes reason);
 
 /* -- Removed events: removal.c ------------------------------------------------------------- */
@@ -70,10 +72,10 @@ void consumer_stop(struct consumer *consumer, struct bytes reason);
 bool consumer_has_lost_position(const struct consumer *consumer);
 
 struct bytes consumer_filters_load(const struct consumer *consumer);
-/* Returns the lowest position from which the feed still has all events of the filters' machines; at
- * least 1. */
+/* Returns the lowest position from which the feed still has all events of the machines that the
+ * filters select. The result is at least 1. */
 uint64_t consumer_first_kept(const struct consumer *consumer, struct bytes filters);
-/* Fails the command, since the position is not in the feed any more. */
+/* Fails the command with `position_lost`, because the events before `first` have been removed. */
 void consumer_refuse_position(const struct consumer *consumer, uint64_t first,
                               struct command_result *result);
 
@@ -84,7 +86,8 @@ bool consumer_failed_load(const struct consumer *consumer, uint64_t seq,
                           struct consumer_failed *failed_out);
 /* Makes a failed event due now. Its attempts are counted from 1 again. */
 void consumer_failed_retry(struct consumer *consumer, uint64_t seq, struct consumer_failed *failed);
-/* Removes a failed event that was processed or skipped. Its order continues. */
+/* Removes a failed event that was processed or skipped. The later events of its order can then be
+ * delivered. */
 void consumer_failed_pass(struct consumer *consumer, uint64_t seq,
                           const struct consumer_failed *failed);
 
@@ -98,9 +101,10 @@ struct consumer_report {
     uint8_t shard;
     const uint64_t *seqs;
     uint32_t count;
-    uint32_t parked; /* The first `parked` events are of parked orders. */
+    uint32_t parked; /* The first `parked` events belong to parked orders. */
     uint32_t done;   /* The first `done` events were processed or have failed. */
-    const struct consumer_failure **failures; /* For each event; NULL if it has not failed. */
+    /* One item for each event, which is NULL if the event has not failed. */
+    const struct consumer_failure **failures;
 };
 /* Parks orders with a failed event, and resumes parked orders whose event was processed. */
 void consumer_settle(struct consumer *consumer, const struct consumer_report *report);
@@ -114,8 +118,9 @@ void consumer_expire(struct consumer *consumer, const struct consumer_command *c
                      struct consumer_result *result);
 void consumer_renew(struct consumer *consumer, const struct consumer_command *command,
                     struct command_result *result, struct consumer_result *renewed);
-/* Finds a lease and its shard. Returns false if the lease has ended or is not of this consumer. For
- * an ended lease of this consumer, both results are filled nevertheless. */
+/* Finds a lease and its shard. Returns false if the lease has ended or belongs to another consumer.
+ * If the lease belongs to this consumer, `lease_out` and `shard_out` are filled even if it has
+ * ended. */
 bool consumer_lease_find(const struct consumer *consumer, struct bytes name,
                          struct consumer_lease *lease_out, struct consumer_shard *shard_out);
 

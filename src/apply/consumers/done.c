@@ -1,11 +1,12 @@
 /* consumer.done: a worker reports which events of its lease it has processed. Executes the
- * operations in the request and moves the position of the leased shard, both or neither.
- * Thread: state. */
+ * operations in the request and advances the consumer's position in the leased shard, atomically.
+ * store/consumer.h explains these terms. Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
 
-/* Executes the operations as an atomic batch with the lease as its request id. With `repeats_only`,
- * executes nothing: returns the results if this repeats an earlier execution, otherwise false. */
+/* Executes the operations as an atomic batch with the lease as its request id. If `repeats_only` is
+ * set, nothing is executed. The function then fills `result` with the earlier results if the
+ * request is a repeat, and returns false if it is not. */
 static bool
 execute_operations(struct consumer *consumer, uint32_t number,
                    const struct prepared_command *prepared, struct bytes lease, bool repeats_only,
@@ -129,7 +130,8 @@ consumer_done(struct consumer *consumer, uint32_t number, const struct prepared_
     }
     consumer_settle(consumer, &report);
     uint32_t streamed = report.done > report.parked ? report.done : report.parked;
-    /* Retention may have moved the position past `next`. */
+    /* The removal of old events (removal.c) may have moved the position past `next` during the
+     * lease. */
     uint64_t end = shard.next > shard.position ? shard.next : shard.position;
     shard.position = streamed < report.count ? report.seqs[streamed] : end;
     shard.suspects -= shard.suspects < report.done ? shard.suspects : report.done;

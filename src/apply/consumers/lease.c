@@ -21,8 +21,8 @@ count_leases(const struct consumer *consumer)
     return count;
 }
 
-/* Reports whether the consumer may deliver these events now. The leader has checked this with an
- * older state. */
+/* Reports whether the consumer may deliver these events now. The leader checked this before it
+ * proposed the lease, but the state may have changed since. */
 static bool
 may_lease(const struct consumer *consumer, const struct consumer_command *command)
 {
@@ -34,7 +34,9 @@ may_lease(const struct consumer *consumer, const struct consumer_command *comman
         return false;
     }
     if (command->request_id.size > 0 && consumer_row_get(consumer->apply, &key).data != NULL) {
-        return false; /* A repeated request: the leader finds its lease when it searches again. */
+        /* The request is a repeat, and already has a lease. The leader will find that lease when it
+         * searches again. */
+        return false;
     }
     uint32_t max = record->definition.max_leases;
     return max == 0 || max >= consumer->apply->shards || count_leases(consumer) < max;
@@ -98,7 +100,8 @@ consumer_lease(struct consumer *consumer, const struct consumer_command *command
 }
 
 /* Ends an expired lease. One of its events may have crashed the worker. To find out which one, the
- * events are delivered again one by one. If the lease has only one event, it counts as failed. */
+ * events are delivered again one by one. If the lease has only one event, this event counts as
+ * failed. */
 void
 consumer_expire(struct consumer *consumer, const struct consumer_command *command,
                 struct consumer_result *result)

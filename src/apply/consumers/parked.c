@@ -2,13 +2,15 @@
  *
  * The stream of a shard consists of its events without those of parked orders. A failed event parks
  * its order, and the stream continues without this order. Once the event is processed or skipped,
- * the order `resumes`: the leader searches for its next event before the position of the shard
- * (consumers/choose.h), and that event is due at once. If there is none, the order has caught up:
- * it is no longer parked, and the stream of the shard includes its events again.
+ * the order resumes. The leader searches for the order's next event among the events that the
+ * shard's position has already passed (consumers/choose.h). If there is such an event, it is due at
+ * once. If there is none, the order has caught up. It is no longer parked, and the stream of the
+ * shard includes its events again.
  *
  * A failed event that is not retried any more is a dead letter. It keeps its order parked until an
- * operator retries or skips the event. With `skip_dead`, the order continues without the event,
- * and the dead letter gets a number: only the newest QO_CONSUMER_LETTERS_MAX of these are kept. */
+ * operator retries or skips the event. If the consumer has `skip_dead`, the order instead continues
+ * without the event. Such dead letters are numbered, and only the newest QO_CONSUMER_LETTERS_MAX of
+ * them are kept. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
 
@@ -222,7 +224,7 @@ consumer_failed_pass(struct consumer *consumer, uint64_t seq, const struct consu
 /* -- Reports of workers -------------------------------------------------------------------- */
 
 /* Finds the delay before the next attempt. Returns false if the event becomes a dead letter
- * instead. `counts`: the failure counts as an attempt. */
+ * instead. `counts` is true if the failure counts as an attempt. */
 static bool
 find_delay(const struct consumer_definition *definition, uint32_t attempts, bool counts,
            const struct consumer_failure *failure, uint32_t *delay_ms_out)
@@ -236,9 +238,9 @@ find_delay(const struct consumer_definition *definition, uint32_t attempts, bool
     return true;
 }
 
-/* Counts a failure. After `max_failures` in a row, the consumer is blocked: until the next success,
- * it gets only one event every QO_CONSUMER_BLOCKED_MS. Returns whether the failure also counts as
- * an attempt of its event, which is not the case while the consumer is blocked. */
+/* Counts a failure. After `max_failures` failures in a row, the consumer is blocked. Until the next
+ * success, it gets only one event every QO_CONSUMER_BLOCKED_MS. Returns whether the failure also
+ * counts as an attempt of its event, which is not the case while the consumer is blocked. */
 static bool
 count_failure(struct consumer *consumer)
 {
@@ -273,8 +275,8 @@ struct reported {
     struct consumer_failed failed;
 };
 
-/* Records the failure of an event. Its order is in the stream, is parked at this event, or has
- * continued without it. */
+/* Records the failure of an event. There are three cases: the event's order is not parked yet, it
+ * is parked at this event, or it has continued without this event (`skip_dead`). */
 static void
 fail_event(struct consumer *consumer, const struct reported *event,
            const struct consumer_failure *failure)
@@ -359,7 +361,8 @@ settle_parked(struct consumer *consumer, uint64_t seq, const struct consumer_fai
 }
 
 /* Records the failure of an event in the stream. If an earlier event in the same report has parked
- * the order, there is nothing to record: this event is delivered again after that one. */
+ * the order, there is nothing to record: this event will be delivered again after the earlier
+ * one. */
 static void
 fail_streamed(struct consumer *consumer, uint64_t seq, const struct consumer_failure *failure)
 {

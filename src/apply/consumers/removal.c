@@ -1,8 +1,9 @@
-/* Consumers whose events are removed (keep.c): see consumers.h. Thread: state.
+/* Updates consumers before old events are removed (keep.c). store/consumer.h explains the terms.
+ * Thread: state.
  *
  * Retention, the removal of old events, does not wait for consumers. Before events are removed,
  * this file stops each consumer that has not processed all of them (reason `position_lost`). At
- * this point the events still exist on every member, so all members decide the same. */
+ * this point the events still exist on every member, so all members reach the same decision. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
 #include "machine/machine.h"
@@ -146,9 +147,10 @@ find_positions(const struct consumer *consumer, const struct consumer_names *fil
     return true;
 }
 
-/* Reports whether an event of a parked order is being removed that the consumer has not processed.
- * The position of the shard does not show this, because it does not wait for parked orders.
- * `looks`: the number of versions that may still be checked. */
+/* Reports whether the removal includes an event of a parked order that the consumer has not
+ * processed. The position of the shard does not show this, because the position moves on without
+ * waiting for parked orders. `*looks` is the number of versions that may still be checked. If it
+ * reaches 0, the function assumes that an event is missed. */
 static bool
 misses_event_of_order(const struct consumer *consumer, const struct consumer_names *filters,
                       struct bytes id, const struct consumer_order *order, uint16_t machine,
@@ -162,8 +164,8 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_nam
         return false;
     }
     /* If the order `resumes`, the consumer is done with order->version, and the check begins after
-     * it. Otherwise this version is the next one to deliver: if it had failed, pass_failed_events()
-     * would have made the order resume. */
+     * it. Otherwise this version is the next one to deliver. It cannot be a failed event, because
+     * then pass_failed_events() would have made the order resume. */
     for (uint64_t version = order->version + order->resumes; version <= record.version; version++) {
         struct event_record event;
         bool exists = event_of_version(apply, id, &record, version, &event);
@@ -212,8 +214,9 @@ covers_machine(const struct apply *apply, const struct consumer_names *machines,
     return covers;
 }
 
-/* Moves the positions past the removed events, as far as the consumer has processed the events of
- * other machines. Stops the consumer if it has not processed a removed event. */
+/* Moves the consumer's positions past the removed events, but not past an event of another machine
+ * that the consumer still has to process. Stops the consumer if it has not processed a removed
+ * event. */
 static void
 move_positions(struct consumer *consumer, uint16_t machine, uint64_t end)
 {

@@ -21,7 +21,8 @@ consumer_row_get(struct apply *apply, const struct consumer_key *key)
                : BYTES_NONE;
 }
 
-/* Adds the row to the overlay of the entry, and to the digest. */
+/* Adds the row to the overlay, so that later reads of this log entry see it. Also adds it to the
+ * hash with which members compare their states (digest.c). */
 static void
 note_written(struct apply *apply, const struct consumer_key *key, struct bytes value)
 {

@@ -3,11 +3,12 @@
  *
  * apply_execute() decides the commands of an entry in order, puts the resulting rows into one batch
  * of the store, and returns the results. apply_commit() writes the batch. The outcome depends only
- * on the state and the entry, not on clock, chance, threads or sockets, so every node gets the same
- * bytes from the same log.
+ * on the state and the entry, not on clocks, random numbers, threads or sockets, so every node gets
+ * the same bytes from the same log.
  *
- * The checks come in the order of include/PROTOCOL.md, "Checked in this order". A known request id
- * is recognized before version and state are checked.
+ * The checks of an operation run in the order that include/PROTOCOL.md lists under "Checked in this
+ * order". In particular, a repeated request id is recognized before the order's version and state
+ * are checked.
  *
  * Thread: state (in tests and in the simulator: the caller's).
  */
@@ -28,7 +29,7 @@
 struct apply;
 
 struct apply_options {
-    uint64_t cache_bytes; /* Limit of the cache of order records; 0: the default, 256 MiB. */
+    uint64_t cache_bytes; /* Size limit of the cache of orders. 0 selects 256 MiB. */
 };
 
 /* Describes an accepted operation. The client receives it as the result. */
@@ -38,15 +39,15 @@ struct receipt {
     /* The definition of state `from`. Differs from `definition` only in an amendment (a manual
      * correction, order.amend) that changes the version of the order's machine. */
     const struct definition *left;
-    uint16_t event, from, to; /* RECORD_NONE for `event` and `from`: a creation. */
+    uint16_t event, from, to; /* For a creation, `event` and `from` are RECORD_NONE. */
     uint64_t version, seq;
     int64_t at;
-    /* The time that the order was in the state that it has left; -1 if it has not left a state, and
-     * for a repeated request. */
+    /* How long the order was in the state that it has left. It is -1 if the order has not left a
+     * state, and for a repeated request. */
     int64_t stayed_us;
     uint32_t epoch;
     bool replayed;
-    /* The encoded value that was chosen from `first_of` (struct operation); data NULL: the
+    /* The encoded value that was chosen from `first_of` (struct operation). `data` is NULL if the
      * operation has no `first_of`. */
     struct bytes chosen;
 };
@@ -57,12 +58,14 @@ enum forget_progress {
     FORGET_DONE = 3,
 };
 
-/* The result of one operation, definition or timer. The fields of an error are those of the
- * protocol. */
+/* The result of one operation, definition or timer. Most fields correspond to the fields of errors
+ * in the protocol. Where a comment names error codes or commands, the field is valid for these
+ * only. */
 struct outcome {
-    enum qo_error error; /* QO_OK: the command succeeded. */
-    /* QO_OK: the receipt of the operation. request_id_reused: the receipt of the event that has the
-     * id. position_lost: only the present epoch and seq. */
+    enum qo_error error; /* QO_OK if the command succeeded. */
+    /* On success, this is the receipt of the operation. For request_id_reused, it describes the
+     * event that already has the request id. For position_lost, it has only the cluster's current
+     * epoch and seq. */
     struct receipt receipt;
     /* COMMAND_DEFINITION: the new definition, or the identical one that existed. */
     const struct definition *definition;
@@ -70,31 +73,33 @@ struct outcome {
     bool changed;
     uint8_t level;  /* COMMAND_LEVEL: the cluster's level after the command. */
     uint8_t forget; /* COMMAND_FORGET: enum forget_progress */
-    /* not_found: the kind of the missing thing, such as `order`. forbidden: the value of `needs` in
-     * the error, such as `role`. */
+    /* For not_found, the kind of the missing object, such as `order`. For forbidden, the value of
+     * `needs` in the error, such as `role`. */
     const char *what;
     const struct bytes *roles; /* forbidden, if `what` is `role`: the client needs one of these */
     uint32_t roles_count;
     uint64_t version;            /* already_exists, version_conflict */
     struct bytes state;          /* already_exists, version_conflict; invalid_transition: `from` */
     struct bytes event;          /* invalid_transition */
-    const struct definition *of; /* The definition that decided; NULL: none. */
+    const struct definition *of; /* The definition that was applied to the operation, or NULL. */
     uint16_t of_state;           /* invalid_transition: `allowed` lists the events of this state */
-    uint16_t of_event;           /* RECORD_NONE: a creation, or an event that `of` does not have */
-    /* invalid_attribute, not_unique; invalid_transition: the absent attribute that the condition
-     * needs */
+    /* The event's number in `of`. RECORD_NONE for a creation, and for an unknown event. */
+    uint16_t of_event;
+    /* For invalid_attribute and not_unique, the attribute in question. For invalid_transition, the
+     * missing attribute that the condition needs. */
     struct bytes attribute;
     enum machine_why why;  /* invalid_attribute */
     struct bytes when;     /* invalid_transition: the condition that did not hold */
     struct bytes held_by;  /* not_unique, resource_taken; data NULL: unknown */
     struct bytes resource; /* resource_taken, insufficient: kind/name */
     int64_t available;     /* insufficient */
-    /* The order that refused an effect, if that made the command fail; otherwise data NULL. */
+    /* If the command failed because another order refused one of its effects, this is the id of
+     * that order. Otherwise `data` is NULL. */
     struct bytes order;
     int64_t capacity, held; /* COMMAND_RESOURCE, also with version_conflict */
     struct bytes record;    /* COMMAND_TAKE, dry run: the order after the command */
-    /* request_id_reused: the seq of the event that has the id. COMMAND_KEEP: the seq of the hold
-     * (struct keep). position_lost: the lowest seq from which on no event was removed. */
+    /* For request_id_reused, the seq of the event that has the id. For COMMAND_KEEP, the seq of the
+     * hold (struct keep). For position_lost, the lowest seq from which all events still exist. */
     uint64_t seq;
     uint32_t line, column;   /* invalid_machine */
     const char *why_machine; /* invalid_machine */
@@ -103,9 +108,9 @@ struct outcome {
 };
 
 /* The result of one command. A COMMAND_GROUP has one outcome for each operation. If it failed, it
- * has a single outcome, and `index` is the place of the failed operation. A COMMAND_TAKE has one
+ * has a single outcome, and `index` is the position of the failed operation. A COMMAND_TAKE has one
  * outcome for each order that was taken, so possibly none. A COMMAND_TIMER has one outcome if the
- * timeout fired, otherwise none; it never counts as failed. */
+ * timeout fired, and otherwise none. It never counts as failed. */
 struct command_result {
     enum command_kind kind;
     bool failed;
@@ -116,12 +121,12 @@ struct command_result {
     const struct consumer_result *consumer; /* COMMAND_CONSUMER */
 };
 
-/* An effect that changed an order. */
+/* An effect that was executed: a creation or transition that the event of another order caused. */
 struct applied_effect {
     const struct applied_effect *next;
     const struct definition *definition;
     uint16_t event; /* RECORD_NONE: a creation. */
-    /* As in struct receipt. */
+    /* These fields have the same meaning as in struct receipt. */
     const struct definition *left;
     uint16_t from;
     int64_t stayed_us;
@@ -134,8 +139,9 @@ struct apply_results {
     uint64_t events_count; /* The number of seqs that the entry used. */
     uint32_t commands_count;
     struct command_result *commands;
-    const struct applied_effect *effects; /* Of all commands, the last one first. */
-    const struct store_members *members;  /* After this entry; NULL: unchanged. */
+    const struct applied_effect *effects; /* The effects of all commands, newest first. */
+    /* The members after this entry, or NULL if they have not changed. */
+    const struct store_members *members;
 };
 
 /* Borrows `store` until apply_close(). */
@@ -159,41 +165,43 @@ void apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct by
 void apply_commit(struct apply *apply);
 
 /* Reports whether the next entry can be executed and written to the store quickly, without waiting
- * for a disk: it has few commands with one operation each, their orders are in the cache, nothing
- * else has to be read, and the store accepts writes. Used only to choose the thread that executes
- * the entry. Thread: state. */
+ * for a disk. This requires that the entry has few commands with one operation each, that their
+ * orders are in the cache, that nothing else has to be read, and that the store does not delay
+ * writes. Used only to choose the thread that executes the entry. Thread: state. */
 bool apply_light(struct apply *apply, struct bytes entry);
 
-/* Reads all orders into the cache if many were missing there and all are likely to fit. Call it
- * between two entries if more entries wait, as after a restart under load: reading one order after
- * the other takes 20 times as long. Returns false if the caller should try again later. Thread:
- * state. */
+/* Reads all orders into the cache if there have been many cache misses and all orders are likely to
+ * fit. Call it between two entries when there is a backlog, for example after a restart under load.
+ * Reading the orders one by one would take 20 times as long. Returns false if the caller should try
+ * again later. Thread: state. */
 bool apply_warm(struct apply *apply);
 
-/* Reports whether the principal may send this take: it may use the machine, and the latest
- * definition lets one of its roles send the event in at least one case. Otherwise fills `outcome`.
- * An unknown machine or event is allowed. Thread: that of `view` (store/registry.h). */
+/* Reports whether the principal may send this order.take. The principal must have access to the
+ * machine, and the latest definition must allow one of its roles to send the event in at least one
+ * case. Otherwise the function fills `outcome`. It returns true for an unknown machine or event.
+ * Thread: any that may use `view` (store/registry.h). */
 struct principal;
 bool take_allowed(const struct registry *registry, enum registry_view view,
                   const struct principal *principal, const struct take *take,
                   struct outcome *outcome);
 
-/* Finds a name in `take` that no version of the machine has, probably misspelt. Returns "event",
- * "attribute", or NULL if all names exist. Thread: that of `view`. */
+/* Finds a name in `take` that no version of the machine has, and that is therefore probably
+ * misspelt. Returns "event", "attribute", or NULL if all names exist. Thread: any that may use
+ * `view`. */
 const char *take_misspelt(const struct registry *registry, enum registry_view view,
                           uint16_t machine, const struct take *take);
 
-/* Moves the applied point to `index`, with one write to the store. Entries that belong to the log
- * itself (barriers, configurations) are not executed here. All other entries up to `index` must
- * have been executed. Does nothing if `index` is not above the applied index. */
+/* Records that the log is executed up to `index`, with one write to the store. Used for Raft's own
+ * entries (barriers, configurations), which are not passed to apply_execute(). All other entries up
+ * to `index` must have been executed. Does nothing if `index` is not above the applied index. */
 void apply_advance(struct apply *apply, uint64_t index, uint64_t term);
 
-/* The point up to which entries are executed, including one whose batch is not written yet. Thread:
- * state. */
+/* The point up to which entries are executed, including an entry whose batch is not written yet.
+ * Thread: state. */
 const struct applied_point *apply_applied(const struct apply *apply);
 
-/* A hash over all outcomes, and over the events of all shards, the parts of the feed. Members
- * compare it to detect that their states differ. Thread: state. */
+/* Returns a hash over the outcomes of all commands and over all events. Members compare it to
+ * detect that their states differ. Thread: state. */
 struct digest apply_digest(const struct apply *apply);
 
 struct apply_counters {

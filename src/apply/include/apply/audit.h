@@ -1,8 +1,8 @@
 /*
  * audit: records of changes that operators made, for audit.read.
  *
- * The store keeps the last QO_AUDIT_MAX, the same ones on every member (store_view_get_audit()).
- * Thread: any; pure.
+ * The store keeps the last QO_AUDIT_MAX records, which are the same on every member
+ * (store_view_get_audit()). Thread: any; pure.
  */
 #ifndef APPLY_AUDIT_H
 #define APPLY_AUDIT_H
@@ -14,9 +14,10 @@
 
 struct audit {
     int64_t at;
-    struct bytes principal; /* The client's name in access control; data NULL: none */
+    /* The client's name in access control. `data` is NULL if it has none. */
+    struct bytes principal;
     struct bytes method;
-    struct bytes target; /* data NULL: the method has no target. */
+    struct bytes target; /* `data` is NULL if the method has no target. */
 };
 
 /* Decodes a record from the store. The strings point into `encoded`. */

@@ -2,12 +2,14 @@
  * consumer: the commands of consumers in the log (COMMAND_CONSUMER, LEVEL_5). store/consumer.h
  * explains positions, shards and parked orders.
  *
- * A batch of events costs two commands. First, the leader searches for events in its store
- * (consumers/choose.h) and proposes a lease, which reserves them for one worker for a limited time.
- * The command has the seqs of the events, and the value that `changes` of struct consumer_shard had
- * during the search. If the consumer's state in this shard has changed since, the lease is refused,
- * and the leader searches again. So an outdated search has no effect. The second command is the
- * worker's `done`, which moves the position.
+ * Delivering a batch of events to a worker takes two commands. First, the leader searches for
+ * events in its store (consumers/choose.h) and proposes a lease, which reserves them for one worker
+ * for a limited time. The command has the seqs of the events, and the value that `changes` of
+ * struct consumer_shard had during the search. If the consumer's state in this shard has changed
+ * since, the lease is refused, and the leader searches again. So an outdated search has no effect.
+ * The second command is the worker's `done`, which advances the consumer's position in the shard.
+ *
+ * In the structs below, the comment of a field names the actions that use it.
  *
  * Thread: any; pure. Memory: decoded commands point into the bytes from which they were decoded.
  */
@@ -50,8 +52,8 @@ struct consumer_command {
     uint32_t consumer;
     uint8_t shard;
     uint64_t changes;
-    /* LEASE. Without events, no lease begins: the command only applies `moves` and sets the
-     * position. */
+    /* LEASE. If the command has no events, no lease begins. The command then only applies `moves`
+     * and sets the position. */
     uint64_t next;   /* The position once all events are done. */
     uint32_t parked; /* The first `parked` of the events belong to parked orders. */
     uint32_t events_count;
@@ -61,7 +63,7 @@ struct consumer_command {
     /* RENEW, DONE */
     struct bytes lease;
     /* DONE. The worker's operations are in struct command. */
-    bool has_count; /* Only the first `count` events are done. False: all are. */
+    bool has_count; /* If true, only the first `count` events are done. Otherwise all are. */
     uint32_t count;
     struct bytes failed; /* See consumer_failure_put(). */
 };
@@ -76,8 +78,8 @@ struct consumer_move {
     struct bytes id;
     uint64_t after; /* The event after which the search began. */
     /* The order's next event, or 0 if it has caught up with its shard. If `resumes` is set, the
-     * search is incomplete: no event up to this one passes the filters, and the next search
-     * continues after it. */
+     * search is incomplete. The filters accept none of the order's events up to `seq`, and the next
+     * search continues after `seq`. */
     uint64_t seq, version;
     bool resumes;
 };
@@ -88,7 +90,7 @@ bool consumer_move_next(struct cursor *moves, struct consumer_move *move_out);
 /* An event that a worker could not process. */
 struct consumer_failure {
     uint64_t seq;
-    struct bytes error; /* data NULL: none */
+    struct bytes error; /* `data` is NULL if the worker has sent no error message. */
     bool has_retry_ms, final;
     uint32_t retry_ms;
 };
@@ -97,10 +99,11 @@ bool consumer_failure_next(struct cursor *failed, struct consumer_failure *failu
 
 /* The result of a command. If the command has failed, only `refused` is valid. */
 struct consumer_result {
-    bool again;     /* LEASE, EXPIRE: the leader must search again. */
-    bool created;   /* PUT */
-    bool changed;   /* PUT */
-    bool replayed;  /* DONE: a repeat. The outcomes are those of the first DONE. */
+    bool again;   /* LEASE, EXPIRE: the leader must search again. */
+    bool created; /* PUT */
+    bool changed; /* PUT */
+    /* DONE: the command is a repeat, and returns the outcomes of its first execution. */
+    bool replayed;
     bool refused;   /* DONE: the command failed because of one of its operations. */
     uint64_t count; /* RETRY, SKIP */
     uint8_t shard;

@@ -1,10 +1,11 @@
 /*
  * entry: a log entry, encoded by the leader and decoded by the state thread of every member.
  *
- * An entry is a header and commands. The fields of a command are tagged. If a command cannot be
- * understood (unknown kind or tag, a level above LEVEL_NEWEST), it is never skipped: the node ends
- * (FATAL_LEVEL). A remark such as LEVEL_4 names the lowest level of the cluster at which a command
- * or field is used.
+ * An entry is a header and commands. The fields of a command are tagged. A command that this build
+ * does not understand is never skipped. If it has an unknown kind or tag, or the entry has a level
+ * above LEVEL_NEWEST, the node ends (FATAL_LEVEL). A remark such as LEVEL_4 below names the lowest
+ * level of the cluster (common/level.h) at which a command or field is used. An optional field of
+ * type struct bytes is absent if its `data` is NULL.
  *
  *   header  magic:le32 format:u8 level:u8 reserved:le16 length:le32 crc:le32 node:le32 count:le32
  *           incarnation:le64 counter:le64 term:le64 time:le64
@@ -27,7 +28,7 @@
  * uses it to find the requests that wait for the results. */
 struct entry_name {
     uint32_t node;
-    uint64_t incarnation; /* A random number of the node directory. */
+    uint64_t incarnation; /* A random number that identifies the node's data directory. */
     uint64_t counter;
 };
 
@@ -51,12 +52,13 @@ struct operation {
     enum operation_kind kind;
     struct bytes id;
     struct bytes machine; /* create */
-    /* create, amend: the version of the machine. 0: for create, the latest one at this point of the
-     * log; for amend, the one that the order has */
+    /* For create and amend: the version of the machine. If it is 0, a creation uses the latest
+     * version at this point of the log, and an amendment keeps the order's version. */
     uint32_t machine_version;
     struct bytes event; /* transition */
-    /* amend: the new state; data NULL: the one with the same name as the present state. create,
-     * LEVEL_5: places the order directly in this state; data NULL: the machine decides the state */
+    /* For amend: the new state. If it is absent, the order gets the state with the same name as its
+     * current state. For create, from LEVEL_5 on: the state in which the order is created directly.
+     * If it is absent, the machine decides the state. */
     struct bytes state;
     bool has_expect_version;
     uint64_t expect_version;
@@ -64,15 +66,16 @@ struct operation {
     struct bytes actor, reason; /* data NULL: none */
     /* A canonical list (common/attributes.h). A nil removes the attribute. */
     struct bytes attributes;
-    /* LEVEL_4: a canonical list of one attribute that names resources. Its value is a list of
-     * choices: strings, or from LEVEL_5 on also lists of strings or maps of counts. The attribute
-     * gets the first choice whose resources are available and which, from LEVEL_5 on, the machine's
-     * conditions allow. data NULL: none */
+    /* LEVEL_4: optional. A canonical list with a single attribute, which selects resources. The
+     * value of this attribute is a list of choices. A choice is a string, or from LEVEL_5 on also a
+     * list of strings or a map of counts. The order gets the first choice whose resources are
+     * available. From LEVEL_5 on, the machine's conditions must also allow the choice. */
     struct bytes first_of;
-    /* create, transition; LEVEL_4: the time at which an imported order entered its new state. 0:
-     * now */
+    /* LEVEL_4, for create and transition: the time at which an imported order entered its new
+     * state, or 0 for now. */
     int64_t since;
-    /* create with `state`, LEVEL_5: the time at which an imported order was created. 0: `since` */
+    /* LEVEL_5, for create with `state`: the time at which an imported order was created. If it is
+     * 0, `since` is used. */
     int64_t created;
 };
 
@@ -102,8 +105,7 @@ enum member_change {
 /* Sends an event to the oldest orders in a state, at most `limit`. */
 struct take {
     struct bytes machine, state, event;
-    /* Canonical list: takes only orders that have all these attributes. data NULL: takes any order
-     */
+    /* An optional canonical list. Only orders that have all these attribute values are taken. */
     struct bytes match;
     struct bytes attributes; /* The event's attributes, a canonical list. */
     struct bytes actor;      /* data NULL: none */
@@ -115,16 +117,16 @@ struct take {
  * Clients that know the cluster's secret have the principal `root`, which is not in the store. */
 #define ACCESS_ROOT "root"
 
-/* The client that has sent a command. LEVEL_5. A command without one comes from a member, or from a
- * client without a principal. */
+/* The client that has sent a command. LEVEL_5. A command without a caller comes from a member, or
+ * from a client without a principal. */
 struct caller {
     struct bytes principal; /* data NULL: none */
-    /* SHA-256 of the client's token; data NULL: the client has proved its identity with a
+    /* SHA-256 of the client's token. It is absent if the client has proved its identity with a
      * certificate or the cluster's secret. */
     struct bytes token;
     uint8_t right; /* The right that the command needs (common/right.h). */
-    /* Method and target for the audit record, which is written if the command succeeds. `method`
-     * without data: no record. For COMMAND_DEFINITION, the target is the definition. */
+    /* Method and target for the audit record, which is written if the command succeeds. If `method`
+     * is absent, no record is written. For COMMAND_DEFINITION, the target is the definition. */
     struct bytes method, target;
 };
 
@@ -132,7 +134,7 @@ enum access_change {
     ACCESS_PUT = 1,    /* Adds or changes a principal. */
     ACCESS_REMOVE = 2, /* Removes a principal. */
     ACCESS_SET = 3,    /* Turns access control on or off. */
-    ACCESS_RECORD = 4, /* Changes nothing: leaves only the audit record of its caller. */
+    ACCESS_RECORD = 4, /* Only writes the audit record of its caller. */
 };
 
 /* A change of access control. `roles`, `machines` and `tokens` are lists: their items are sorted
@@ -149,7 +151,8 @@ struct access {
 };
 
 /* Erases a person's data from an order: at once if the order has ended, otherwise after its end. If
- * that takes several commands (apply/forget.c), the actor and reason of the first one are used. */
+ * the erasure takes several commands (apply/forget.c), the actor and reason of the first one are
+ * used. */
 struct forget {
     struct bytes id;
     struct bytes actor;  /* data NULL: none */
@@ -166,14 +169,15 @@ enum keep_action {
  * the removal of all events after a seq. */
 struct keep {
     uint8_t action;    /* enum keep_action */
-    struct bytes name; /* Of the hold. */
-    /* The machine whose data is removed, or that the hold covers. data NULL: the hold covers all
-     * machines. */
+    struct bytes name; /* The name of the hold. */
+    /* The machine whose data is removed, or that the hold covers. If it is absent, the hold covers
+     * all machines. */
     struct bytes machine;
     bool has_seq; /* If false, the hold prevents every removal. */
     uint64_t seq;
-    /* KEEP_REMOVE: the number of the machine's latest definition when the leader computed `seq`. A
-     * newer definition may have a longer period. */
+    /* KEEP_REMOVE: the number of the machine's latest definition when the leader computed `seq`. If
+     * the machine has a newer definition when the command is executed, nothing is removed, because
+     * the new retention period may be longer. */
     uint32_t definition;
 };
 
@@ -184,7 +188,8 @@ struct command {
     /* COMMAND_GROUP: operations that succeed or fail together. `atomic` is true for an atomic
      * order.batch, whose errors contain the index of the operation. */
     bool atomic;
-    /* COMMAND_GROUP, LEVEL_4: decides and answers, but writes nothing. Has no request id. */
+    /* COMMAND_GROUP, LEVEL_4: the command is decided and answered, but writes nothing. A dry run
+     * has no request id. */
     bool dry_run;
     struct bytes request_id; /* data NULL: none */
     struct bytes trace;      /* data NULL: none */
@@ -197,10 +202,11 @@ struct command {
     int64_t timer_deadline;
     /* COMMAND_DEFINITION */
     struct bytes compiled, source;
-    /* COMMAND_LEVEL. `level`: the cluster's new level, if it is higher than the present one.
-     * `ends_epoch`: if the cluster is still in this epoch, a new one begins; 0: no change. */
+    /* COMMAND_LEVEL. `level` becomes the cluster's level if it is higher than the current one. If
+     * the cluster is still in the epoch `ends_epoch`, a new epoch begins (include/PROTOCOL.md
+     * explains epochs). If `ends_epoch` is 0, the epoch does not change. */
     uint8_t level;
-    uint32_t ends_epoch; /* EPOCH_ANY: any epoch. */
+    uint32_t ends_epoch; /* EPOCH_ANY always begins a new epoch. */
     /* COMMAND_MEMBER */
     uint8_t member_change; /* enum member_change */
     uint32_t member;

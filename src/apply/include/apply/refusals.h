@@ -1,7 +1,7 @@
 /*
- * refusals: the latest refused operations, so that people can find the reason.
+ * refusals: the latest refused operations, so that operators can look up why they were refused.
  *
- * The store keeps the last QO_REFUSALS_MAX, the same ones on every member
+ * The store keeps the last QO_REFUSALS_MAX refusals, which are the same on every member
  * (store_view_get_refusal()). A repeated request is not a refusal. Thread: any.
  */
 #ifndef APPLY_REFUSALS_H
@@ -13,12 +13,12 @@ struct store_view;
 
 struct refusal {
     int64_t at;
-    struct bytes id, event;              /* `event`: `create` for a creation, `@amend` for an
-                                            amendment. */
-    struct bytes actor, request_id;      /* data NULL: unknown */
-    const struct definition *definition; /* The definition that decided; NULL: the order or the
-                                            machine does not exist. */
-    /* As the client received it. render_failure() turns it into an error. */
+    /* `event` is `create` for a creation, `@amend` for an amendment. */
+    struct bytes id, event;
+    struct bytes actor, request_id; /* `data` is NULL if the value is unknown. */
+    /* The definition that was applied, or NULL if the order or the machine does not exist. */
+    const struct definition *definition;
+    /* The outcome that the client received. render_failure() turns it into an error. */
     struct outcome outcome;
 };
 
@@ -28,8 +28,8 @@ bool refusal_decode(struct bytes encoded, const struct registry *registry, struc
                     struct refusal *refusal_out);
 
 /* Returns whether the order of the refusal has been removed because its machine keeps ended orders
- * for a limited time (`keep`). For a refused creation, this is only possible if the order already
- * existed. */
+ * for a limited time (`keep`). For a refused creation, the result can only be true if the error was
+ * `already_exists`. */
 bool refusal_is_of_removed(struct store_view *view, const struct refusal *refusal);
 
 #endif

@@ -58,8 +58,9 @@ engine_write_nothing(struct engine *engine)
     }
 }
 
-/* Passes changed addresses, and the last id that was given to a member, to `consensus`. The log's
- * configuration does not contain them, but links and the ids of new members depend on them. */
+/* Passes changed addresses, and the last id that was given to a member, to `consensus`. Raft's
+ * configuration does not contain these values, but `consensus` needs them to connect to members and
+ * to assign ids to new ones. */
 static void
 set_members(struct engine *engine, const struct store_members *members)
 {
@@ -163,7 +164,8 @@ engine_fail(struct engine *engine, struct engine_request *request, enum qo_error
     request->answered = true;
 }
 
-/* A write that may be in the log may still be executed after its deadline. */
+/* Returns the error for a request whose deadline has passed. If a write may be in the log, it may
+ * still be executed later, so its outcome is unknown. */
 static enum qo_error
 expired_error(const struct engine_request *request)
 {
@@ -190,7 +192,8 @@ enum { FIRST_EPOCH = 1 }; /* The epoch of a store before its first entry. */
 
 static void propose_level(struct engine *engine);
 
-/* If this node has stopped leading, the next leader proposes the level. */
+/* Called when the command of propose_level() was executed or has failed. After a failure, proposes
+ * the command again. If this node has stopped leading, the next leader does that. */
 static void
 level_executed(struct engine *engine, bool executed)
 {
@@ -201,9 +204,10 @@ level_executed(struct engine *engine, bool executed)
     }
 }
 
-/* Returns the epoch that the first command of a cluster ends. The command starts a new epoch only
- * if the cluster is still in this one. All members of a restored cluster return the same epoch, so
- * a new one starts only once, even if several of them propose the command. */
+/* Returns `ends_epoch` for the first command of a new or restored cluster. The command starts a new
+ * epoch only if the cluster is still in the epoch `ends_epoch`. All members of a restored cluster
+ * return the same epoch, so a new one starts only once, even if several of them propose the
+ * command. */
 static uint32_t
 ended_epoch(const struct consensus_identity *identity)
 {
@@ -213,8 +217,8 @@ ended_epoch(const struct consensus_identity *identity)
 }
 
 /* Returns the newest level that all members of a new cluster support. Ignores members that have not
- * reported their level yet. They cannot be of the first release, which never reports a level: its
- * members do not connect to a new cluster. */
+ * reported their level yet. The first release of Quorder never reports a level, but ignoring these
+ * members is still safe, because members with that release do not connect to a new cluster. */
 static uint8_t
 first_level(const struct engine *engine)
 {
@@ -229,7 +233,8 @@ first_level(const struct engine *engine)
 }
 
 /* The first command of a new cluster sets its level. The first command of a recovered cluster
- * starts a new epoch: events may be lost, and new events will reuse the numbers of lost ones. */
+ * starts a new epoch. This tells clients that events may have been lost, and that new events will
+ * reuse the numbers of lost ones. */
 static void
 propose_level(struct engine *engine)
 {
@@ -400,23 +405,25 @@ engine_before_wait(struct engine *engine, bool others_wait)
     bool waits = others_wait || engine->view.ready || reads_wait(engine) ||
                  consensus_prepares_to_lead(engine->consensus);
     executor_wake_for_entries(engine->executor, waits || !executor_roomy(engine->executor));
-    /* The state thread may have executed an entry before it saw `waits`. Then it has not woken the
-     * loop. */
+    /* The state thread may have executed an entry before it saw `waits`. In that case it has not
+     * woken the loop, so the loop must look for results once more before it waits. */
     take_executed(engine);
 }
 
 void
 engine_wait_begins(struct engine *engine)
 {
-    consensus_resume(engine->consensus); /* In a cluster of one, this completes read points. */
+    /* In a cluster with one member, this call provides the read points for waiting reads
+     * (reads.h). */
+    consensus_resume(engine->consensus);
     executor_stay_awake(engine->executor);
     if (reads_may_begin(engine)) {
         engine->options.worker.wake_loop(engine->options.worker.context);
     }
 }
 
-/* If the time in the leader's entries is ahead of the members' clocks, it runs slower than real
- * time (leader_clock.h), so time-outs fire late. */
+/* Logs a warning if the time in the leader's entries is ahead of the members' clocks. This time
+ * then runs slower than real time (leader_clock.h), so time-outs fire late. */
 static void
 report_time_ahead(struct engine *engine)
 {

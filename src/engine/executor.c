@@ -22,21 +22,22 @@ struct item {
 struct executor {
     struct executor_options options;
     struct apply *apply;
-    bool warm;                          /* The state thread does not call apply_warm() any more. */
+    bool warm;                          /* apply_warm() is done and is not called again. */
     _Atomic(uint32_t) wake_for_entries; /* 1: the state thread wakes the loop after each entry. */
 
     struct ring to_state, to_loop;
     void *to_state_slots[QO_APPLY_QUEUE_ENTRIES_MAX];
     void *to_loop_slots[QO_APPLY_QUEUE_ENTRIES_MAX];
 
-    uint32_t items_count;   /* Pushed and not yet taken back. */
+    uint32_t items_count;   /* Items that were pushed and not yet taken back. */
     uint64_t bytes;         /* The size of their entries. */
-    uint32_t held;          /* Pushed without waking the thread. */
+    uint32_t held;          /* Items that were pushed without waking the thread. */
     uint32_t executed_here; /* Items that the loop has executed and not yet taken back. */
     bool uncommitted;       /* The loop has executed an item but not written it to the store. */
-    uint64_t taken_index;   /* Of the last item that was taken back. */
-    uint64_t applied_index; /* Of the last item that was taken back and written to the store. */
-    struct item *free;      /* For reuse, with their buffers. */
+    uint64_t taken_index;   /* The log index of the last item that was taken back. */
+    /* The log index of the last item that was taken back and written to the store. */
+    uint64_t applied_index;
+    struct item *free; /* The pool of unused items, which keep their buffers. */
     uint32_t free_count;
 };
 
@@ -89,8 +90,8 @@ executor_execute(struct executor *executor)
 
 /* -- Results ----------------------------------------------------------------------------------- */
 
-/* Puts an item into the pool, which keeps neither the buffers of rare large entries nor the items
- * of a rare burst. */
+/* Puts an item into the pool for reuse. Frees large buffers, and frees the whole item if the pool
+ * is full, so that a rare large entry or burst does not hold memory forever. */
 static void
 recycle_item(struct executor *executor, struct item *item)
 {
@@ -216,9 +217,10 @@ new_item(struct executor *executor)
     return item;
 }
 
-/* Executes the entry on the loop if that is allowed, and returns whether it did. If the loop has
- * executed all items in progress, the state thread is idle. Then the loop sees everything that the
- * state thread has written, because it has taken that thread's last item from the ring. */
+/* Executes the entry on the loop if that is allowed, and returns whether it did. This requires that
+ * the state thread is idle, which is the case if the loop itself has executed all items that are
+ * not taken back yet. The loop then sees everything that the state thread has written, because it
+ * has taken that thread's last item from the ring. */
 static bool
 execute_here(struct executor *executor, struct item *item)
 {

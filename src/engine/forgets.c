@@ -1,4 +1,4 @@
-/* See forgets.h. Thread: loop; run_scan() on a thread of the host. */
+/* See forgets.h. Thread: loop; run_scan() runs on a background thread. */
 #include "forgets.h"
 
 #include "common/assert.h"
@@ -10,8 +10,10 @@
 
 struct forgets {
     int64_t next_us; /* When the next scan starts. */
-    bool busy;       /* During a scan, and until its commands are executed. */
-    struct buf last; /* The last order that a scan has looked at; empty: start with the first. */
+    bool busy;       /* True during a scan, and until its commands are executed. */
+    /* The id of the last order that a scan has examined. If it is empty, the next scan starts with
+     * the first order. */
+    struct buf last;
     struct host_work work;
     struct arena arena; /* Memory of the ids. */
     uint32_t count;
@@ -25,8 +27,8 @@ forgets_open(void)
     return mem_zalloc(sizeof(struct forgets));
 }
 
-/* An order that no longer exists counts as ended, so that the command deletes its row in the list
- * of waiting orders. */
+/* Reports whether the order is in a final state. An order that no longer exists counts as ended, so
+ * that a COMMAND_FORGET is proposed and deletes its row in the list of waiting orders. */
 static bool
 has_ended(struct store_view *view, struct bytes id, struct buf *bytes)
 {

@@ -1,11 +1,12 @@
 /*
- * forgets: completes order.forget, which erases the personal data of an order. An order that waits
- * for this (store/forget.h) is still live, or has events that are not erased yet. The leader
- * proposes a COMMAND_FORGET for each waiting order that has ended.
+ * forgets: completes order.forget, which erases the personal data of an order. The erasure has to
+ * wait if the order has not reached a final state, or if it has too many events for one command.
+ * The store lists such waiting orders (store/forget.h). The leader proposes a COMMAND_FORGET for
+ * each waiting order that has reached a final state.
  *
- * Every QO_FORGET_SCAN_MS, a thread of the host (consensus/host.h) examines the next
+ * Every QO_FORGET_SCAN_MS, a background thread (consensus/host.h) examines the next
  * QO_FORGET_LOOK_MAX waiting orders. After the last one it starts again. So an order is forgotten a
- * few seconds after its end, also if the leader has changed. A command that comes too early or
+ * few seconds after it ends, even if the leader has changed. A command that comes too early or
  * twice does no harm.
  *
  * Thread: loop.

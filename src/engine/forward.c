@@ -12,7 +12,7 @@ enum {
     /* Bytes that precede each message and each answer in a parcel. */
     REQUEST_HEAD = 8 + 8 + 4,
     ANSWER_HEAD = 8 + 4,
-    BOOT_SHIFT = 40, /* The high bits of an id count the starts of this node. */
+    BOOT_SHIFT = 40, /* The high bits of a request's id count the starts of this node. */
 };
 static_assert(8 + REQUEST_HEAD + QO_PEER_MESSAGE_MAX <= QO_LINK_PARCEL_BYTES_MAX,
               "a parcel has room for one forwarded message, or for one answer");
@@ -26,7 +26,7 @@ struct offer {
 
 /* A request that waits for the leader's answer, at index id % QO_FORWARDS_MAX of `places`. */
 struct sent {
-    struct engine_request *request; /* NULL if the place is free. */
+    struct engine_request *request; /* NULL if this item is unused. */
     uint64_t id;
     uint32_t to; /* The member to which the request was sent; 0 if it was not sent yet. */
     uint64_t term;
@@ -37,18 +37,19 @@ struct follower {
     uint32_t member;
     bool unlinked;
     uint64_t last_id;  /* The last request that was accepted. */
-    struct buf parcel; /* Answers. */
+    struct buf parcel; /* Answers that are not sent yet. */
 };
 
 struct forward {
     struct offer offer;
-    int64_t replaced_us; /* When a new leader's first offer arrived. 0 once requests to the former
-                            leader have failed. */
+    /* When a new leader's first offer arrived. It is reset to 0 once the requests that were sent to
+     * the former leader have been failed. */
+    int64_t replaced_us;
     struct sent *places; /* QO_FORWARDS_MAX */
-    uint32_t count;      /* Places in use. */
+    uint32_t count;      /* The number of items of `places` that are in use. */
     uint64_t last_id;
     struct buf waiting; /* Requests of this loop iteration: id and message. */
-    struct buf parcel;  /* Requests. */
+    struct buf parcel;  /* The parcel of requests that is being filled. */
     struct follower followers[QO_MEMBERS_MAX];
     int64_t next_offer_us;
     uint64_t first_term; /* The first term that this process has led, or 0. */
@@ -115,7 +116,7 @@ engine_forward(struct engine *engine, struct engine_request *request, struct byt
         return;
     }
     struct sent *sent;
-    do { /* A slow request may still use the place of the next id. */
+    do { /* A slow request may still occupy the item of `places` for the next id. */
         sent = place_of(forward, ++forward->last_id);
     } while (sent->request != NULL);
     *sent = (struct sent){.request = request, .id = forward->last_id};
@@ -204,11 +205,11 @@ receive_answers(struct engine *engine, struct bytes parcel)
             return;
         }
         if (sent->request == NULL || sent->id != id) {
-            continue; /* The request has expired here. */
+            continue; /* The request has already expired on this node. */
         }
         if (answer.size == 0) {
             if (sent->term == offer->term) {
-                offer->member = 0; /* That member does not lead the term (any more). */
+                offer->member = 0; /* The sender does not lead this term, or no longer does. */
             }
             fail_request(engine, sent, QO_UNAVAILABLE);
             continue;
@@ -278,7 +279,9 @@ put_answer(struct engine *engine, const struct engine_origin *origin, struct byt
 {
     struct follower *follower = follower_of(engine->forward, origin->member);
     if (follower->unlinked) {
-        return true; /* That member has failed all its requests when the link broke. */
+        /* No answer is needed: that member failed all its forwarded requests when the link
+         * broke. */
+        return true;
     }
     if (follower->parcel.size + ANSWER_HEAD + answer.size > QO_LINK_PARCEL_BYTES_MAX &&
         !send_answers(engine, follower)) {
@@ -311,7 +314,8 @@ receive_requests(struct engine *engine, uint32_t from, struct bytes parcel)
     struct follower *follower = follower_of(engine->forward, from);
     if (engine->forward->first_term == 0 || term < engine->forward->first_term) {
         /* This process has not led `term`. If this member led it before a restart, it may have
-         * executed the requests then. */
+         * executed the requests then. So it must not send the empty answer that means "not
+         * executed". */
         return;
     }
     while (!cursor_done(&cursor)) {

@@ -1,33 +1,36 @@
 /*
  * forward: passes requests that only the leader can answer to the leader, and returns its answers.
- * The content of both is opaque here. They travel in parcels, messages between members
- * (consensus/parcels.h).
+ * This file treats requests and answers as opaque bytes. They travel in parcels, which are messages
+ * between members (consensus/parcels.h).
  *
- * Offers: a leader that is ready sends its term and its monotonic clock to the other members. They
- * forward requests to the member with the offer of the highest term. Without an offer, requests
- * fail with `not_leader`: the leader has just started, has no link to this member, or its build
+ * Offers: a leader that is ready for requests regularly sends an offer to the other members. The
+ * offer contains the leader's term and its monotonic clock. The members forward requests to the
+ * sender of the offer with the highest term. Without an offer, requests fail with `not_leader`.
+ * This happens if the leader has just started, if it has no link to this member, or if its build
  * does not support parcels.
  *
- * Once: a request is sent to one member, once. If the link breaks, or if another member has led
- * for QO_FORWARD_FORMER_MS, the request may have been executed: a write fails with
- * `unknown_outcome`, a read with `unavailable`. If it cannot be sent: `overloaded`.
+ * Once: a request is sent to one member, once. If the link breaks, or if a new leader has led for
+ * QO_FORWARD_FORMER_MS, the answer is no longer expected. The request may have been executed, so a
+ * write fails with `unknown_outcome`, and a read fails with `unavailable`. If a request cannot be
+ * sent, it fails with `overloaded`.
  *
  * One hop: a request contains the term of the offer. Only the leader of that term accepts it. Any
- * other member returns an empty answer: the request was not executed and fails with `unavailable`.
+ * other member returns an empty answer, which means that the request was not executed. The request
+ * then fails with `unavailable`.
  *
  * Deadline: a request contains its deadline by the leader's clock, so that a delayed request is not
  * executed after its client has given up. The follower computes this deadline from the clock in an
- * offer. The clock is old by the time that the offer took to arrive, so the deadline is early by
- * this time, and never late. To lose little time, the follower uses the fastest offer of the last
- * QO_FORWARD_CLOCK_MS.
+ * offer. When the offer arrives, this clock reading is already old by the offer's transit time. So
+ * the computed deadline is early by the transit time, and never late. To lose little time, the
+ * follower uses the fastest offer of the last QO_FORWARD_CLOCK_MS.
  *
- * Order: requests are sent and accepted in the order of their arrival, each id once, even if a
- * parcel arrives twice. Requests are sent at the end of a loop iteration. Those whose client has
- * disconnected or whose deadline has passed by then are not sent.
+ * Order: requests are sent and accepted in the order of their arrival. The leader accepts each id
+ * only once, even if a parcel arrives twice. Requests are sent at the end of a loop iteration.
+ * Those whose client has disconnected or whose deadline has passed by then are not sent.
  *
  * Limits: QO_FORWARDS_MAX requests in flight, and QO_LINK_PARCELS_BYTES_MAX bytes of requests that
  * are not yet sent. Above that, requests fail with `overloaded`. If the link to a member is full,
- * one parcel of answers waits for it.
+ * at most one parcel of answers waits until the link has room.
  *
  * Parcels (integers are little-endian)
  *
@@ -52,9 +55,10 @@ struct forward *forward_open(struct engine *engine);
 
 /* Sends the requests and answers of this loop iteration. Called at its end. */
 void forward_flush(struct engine *engine);
-/* Sends the answers so far. */
+/* Sends the answers that have been collected so far. */
 void forward_flush_answers(struct engine *engine);
-/* Releases requests that have expired here, and fails those whose leader was replaced. */
+/* Releases requests whose deadline has passed on this node, and fails the requests that were sent
+ * to a former leader. */
 void forward_tick(struct engine *engine);
 /* Called when this node has become ready to lead. */
 void forward_leads(struct engine *engine);

@@ -1,4 +1,4 @@
-/* See keeping.h. Thread: loop; search_store() on a thread of the host. */
+/* See keeping.h. Thread: loop; search_store() runs on a background thread. */
 #include "keeping.h"
 
 #include "common/assert.h"
@@ -9,27 +9,33 @@
 #include "store/keep.h"
 
 struct keeping {
-    int64_t next_us;      /* When the next round starts. */
-    uint32_t definitions; /* The number of definitions that `kept` considers. */
-    bool kept;            /* One of them has `keep`. */
+    int64_t next_us;      /* When the next round, a visit of all machines, starts. */
+    uint32_t definitions; /* How many definitions have been checked for `keep`. */
+    bool kept;            /* At least one of these definitions has `keep`. */
 
-    /* A round through all machines. `until`: the time of its start, from which the age of data is
-     * computed. */
+    /* The current round. `until` is the time at which it started, and the age of data is computed
+     * relative to this time. */
     bool in_round;
-    uint32_t machine; /* The next one to visit. */
+    uint32_t machine; /* The next machine to visit. */
     int64_t until;
 
-    /* While `busy`: the search, and afterwards the removals that it has found. */
+    /* `busy` is true during a search, and until the removals that it has found are executed. The
+     * fields from `leads` to `spread` are valid during this time. */
     bool busy, leads;
     struct host_work work;
     bool found;
-    struct keep keep; /* The same for all removals: each continues where the last one ended. */
+    /* The command for all removals of the search. Each execution continues where the previous one
+     * ended. */
+    struct keep keep;
     uint32_t count;
     struct spread spread;
-    int64_t overdue_us[QO_DEFINITIONS_MAX]; /* By machine; -1: it has no `keep`. */
-    /* While a hold (store/keep.h) delays the removal: the machine has no events before this seq. */
+    /* For each machine: see overdue_us(). It is -1 if the machine has no `keep`. */
+    int64_t overdue_us[QO_DEFINITIONS_MAX];
+    /* For each machine, a seq before which it has no events. While a hold (store/keep.h) delays the
+     * removal, the search for the machine's oldest event continues at this seq. */
     uint64_t oldest_seq[QO_DEFINITIONS_MAX];
-    uint32_t looks; /* Events that the round may still read to find the oldest ones. */
+    /* How many more events the round may read to find the oldest event of each machine. */
+    uint32_t looks;
 };
 
 struct keeping *

@@ -3,10 +3,10 @@
  * machine stay. The leader finds older ones and proposes their removal (COMMAND_KEEP).
  *
  * Every QO_KEEP_EVERY_MS, a background thread (consensus/host.h) visits the machines whose
- * definition has `keep`. If a machine has old data, its removal is spread over many entries
- * (spread.h). Once these are executed, the search continues. The other members search as well, for
- * the metric `keep_overdue_seconds`, and to load the orders that will be removed into RocksDB's
- * block cache.
+ * definition has `keep`. If a machine has old data, the leader deletes it with many small commands,
+ * called removals, which it spreads over many entries (spread.h). Once these are executed, the
+ * search continues. Followers search as well, but propose nothing. They do so to compute the metric
+ * `keep_overdue_seconds`, and to load the orders that will be removed into RocksDB's block cache.
  *
  * Limit: QO_KEEP_REMOVALS_MAX removals for each search. Thread: loop.
  */

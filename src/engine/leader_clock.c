@@ -7,8 +7,9 @@
 
 enum {
     SLOW_PART = 10, /* The clock loses one second in ten while it is ahead of the majority. */
-    /* A reading updates the clock if this time has passed since the last update, or if the clock is
-     * behind. In shorter steps, the rounding errors of the division by SLOW_PART would add up. */
+    /* A reading updates the struct only if PRECISE_US has passed since the last update, or if the
+     * clock is behind the majority. With more frequent updates, the rounding errors of the division
+     * by SLOW_PART would add up. */
     PRECISE_US = 1000,
 };
 

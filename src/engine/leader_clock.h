@@ -1,11 +1,11 @@
 /*
  * leader_clock: the time that the leader puts into its entries.
  *
- * It follows the latest time that the clocks of a majority have reached, independent of the
- * leader's own wall clock, and never goes back. If it is behind that time, it jumps forward. It can
- * also be ahead, because clocks were set back or because an earlier leader was ahead. Then it runs
- * at 90 % of real time until the majority has caught up. It never stops, because time-outs depend
- * on it.
+ * This clock follows the latest time that the clocks of a majority have reached, independent of the
+ * leader's own wall clock, and never goes back. If it is behind the majority, it jumps forward. It
+ * can also be ahead, because wall clocks were set back or because an earlier leader was ahead. Then
+ * it runs at 90 % of real time until the majority has caught up. It never stops, because time-outs
+ * depend on it.
  *
  * Thread: loop.
  */
@@ -19,10 +19,10 @@ struct leader_clock {
     int64_t monotonic_us; /* The monotonic time of the reading that set `time_us`. */
 };
 
-/* `time_us`: the time of the last entry. */
+/* Starts the clock at `time_us`, the time of the last entry. */
 void leader_clock_start(struct leader_clock *clock, int64_t time_us, int64_t monotonic_us);
-/* Returns the current time, which is never lower than an earlier result. `majority_us`: INT64_MIN
- * if it is unknown. */
+/* Returns the current time, which is never lower than an earlier result. `majority_us` is the time
+ * that the clocks of a majority have reached, or INT64_MIN if that is unknown. */
 int64_t leader_clock_read(struct leader_clock *clock, int64_t majority_us, int64_t monotonic_us);
 
 #endif

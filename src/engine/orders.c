@@ -68,14 +68,16 @@ engine_orders(struct engine *engine)
 {
     const struct registry *registry = store_registry(engine->store);
     uint32_t definitions = registry_count(registry, REGISTRY_PUBLISHED);
-    uint32_t *known = mem_zalloc((definitions + 1) * sizeof known[0]); /* States per machine. */
+    /* For each machine, how many of its states were counted so far. */
+    uint32_t *known = mem_zalloc((definitions + 1) * sizeof known[0]);
     tally_clear(engine->orders);
     for (uint32_t i = 0; i < definitions; i++) {
         const struct definition *definition = registry_get(registry, REGISTRY_PUBLISHED, i);
         uint32_t *states = &known[definition->machine_number], last = *states;
         for (uint16_t state = 0; state < machine_state_count(definition->machine); state++) {
             uint16_t number = definition->state_numbers[state];
-            if (number >= last) { /* Otherwise it was counted with an earlier version. */
+            if (number >= last) {
+                /* The states below `last` were counted with an earlier version of the machine. */
                 tally_add(engine->orders, definition,
                           machine_state_name(definition->machine, state), NULL,
                           store_state_count(engine->store, definition->machine_number, number));

@@ -33,10 +33,11 @@ struct engine {
     struct tally *orders;  /* The last result of engine_orders() or engine_stays(). */
     struct stays *stays;
     struct engine_counts counts;
-    struct engine_request *requests; /* From engine_begin() to engine_end(); a linked list. */
-    int64_t next_time_report_us;     /* For report_time_ahead(). */
+    /* A linked list of all requests between engine_begin() and engine_end(). */
+    struct engine_request *requests;
+    int64_t next_time_report_us; /* For report_time_ahead(). */
     bool disk_low;
-    bool watermark_moved; /* In this iteration of the loop. */
+    bool watermark_moved; /* New events were executed in this iteration of the loop. */
     bool writes_member;   /* A COMMAND_MEMBER is in flight. */
     bool writes_nothing;  /* An entry of engine_write_nothing() is in flight. */
 };
@@ -47,7 +48,7 @@ void orders_decided(struct engine *engine, const struct apply_results *results);
 
 /* Returns whether the request still needs an answer. */
 bool engine_wanted(struct engine *engine, const struct engine_request *request);
-/* Answers the request with an error, unless it has an answer. */
+/* Answers the request with an error, unless it was already answered. */
 void engine_fail(struct engine *engine, struct engine_request *request, enum qo_error error);
 
 #endif

@@ -5,8 +5,9 @@
 #include "common/limits.h"
 
 enum {
-    /* Commands that the engine adds itself with writes_add_own(). At most one of each kind waits: a
-     * level, a member, a command without effect, timers, forgetting. */
+    /* The engine adds five kinds of commands itself with writes_add_own(): a change of the level, a
+     * change of a member, an entry without effect, timers, and erasures for order.forget. At most
+     * one part of each kind waits at a time. */
     OWN_PARTS_MAX = 5,
     PARTS_MAX = QO_REQUESTS_MAX + OWN_PARTS_MAX,
 };
@@ -17,7 +18,8 @@ pending_open(struct pending *pending)
     *pending = (struct pending){.parts = mem_zalloc(sizeof *pending->parts * PARTS_MAX)};
 }
 
-/* Returns how many orders a command may change, not counting effects on other orders. */
+/* Returns how many operations a command counts as. For a group or a take, this is the number of
+ * orders that it may change, not counting effects on other orders. */
 static uint32_t
 operations_of(const struct command *command)
 {

@@ -1,8 +1,8 @@
 /*
  * pending: a queue of encoded commands that wait to be proposed.
  *
- * Limits: QO_REQUESTS_MAX requests, and 5 groups of the engine's own commands; writes.h limits the
- * bytes. Thread: loop.
+ * Limits: QO_REQUESTS_MAX requests, and 5 sets of commands that the engine itself has added, such
+ * as timers. writes.h limits the number of bytes. Thread: loop.
  */
 #ifndef ENGINE_PENDING_H
 #define ENGINE_PENDING_H
@@ -26,17 +26,19 @@ struct proposer {
 /* The commands of one proposer. They stay together in one entry. */
 struct pending_part {
     struct proposer proposer;
-    size_t size; /* Encoded. */
+    size_t size; /* The size of the encoded commands. */
     uint32_t commands;
-    uint32_t operations; /* Of all commands. For order.take, the most orders that it may take. */
-    uint8_t level;       /* The new level for COMMAND_LEVEL, otherwise 1. The entry that gets these
-                            commands has at least this level. */
+    /* The total over all commands. An order.take counts as the maximum number of orders that it may
+     * take. */
+    uint32_t operations;
+    uint8_t level; /* The new level for COMMAND_LEVEL, otherwise 1. The entry that gets these
+                      commands has at least this level. */
 };
 
 struct pending {
-    struct pending_part *parts; /* A ring. */
+    struct pending_part *parts; /* A ring buffer. */
     uint32_t first, count;
-    uint32_t operations; /* Of all parts. */
+    uint32_t operations; /* The total over all parts. */
     struct buf encoded;  /* `taken` bytes of removed parts, then the commands of all parts. */
     size_t taken;
 };
@@ -50,7 +52,8 @@ bool pending_add(struct pending *pending, struct proposer proposer, const struct
 uint64_t pending_bytes(const struct pending *pending);
 /* Returns the first part. The queue must not be empty. */
 const struct pending_part *pending_first(const struct pending *pending);
-/* Removes the first part. `commands_out`: its encoded commands, valid until pending_taken(). */
+/* Removes the first part. `commands_out` gets its encoded commands, which are valid until
+ * pending_taken(). */
 struct pending_part pending_take(struct pending *pending, struct bytes *commands_out);
 /* Releases the memory of removed parts. */
 void pending_taken(struct pending *pending);

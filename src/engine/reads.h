@@ -4,7 +4,7 @@
  * A linearizable read needs a read point: the log index that this node must have executed before
  * the read may run. One round of messages to the other members provides the read point for all
  * reads that arrived before the round started (consensus.h). A read with `min_seq` waits until the
- * watermark reaches that event.
+ * watermark, the last event in this node's store, reaches that seq.
  *
  * Limits: ROUNDS_MAX rounds. Reads that wait for the watermark can use half of QO_READS_QUEUED_MAX
  * and of QO_READS_BYTES_MAX, so that other reads have the other half. Further ones fail with
@@ -17,8 +17,8 @@
 
 #include "engine/engine.h"
 
-/* One round exchanges messages. The others wait until it is done, or until the executor has reached
- * their read point. */
+/* Only one round at a time exchanges messages. Each of the other rounds waits either for its turn
+ * to do so, or until this node has executed the log up to its read point. */
 enum { ROUNDS_MAX = 4 };
 
 struct read_queue {

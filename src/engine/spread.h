@@ -1,11 +1,13 @@
 /*
- * spread: distributes the removals of old data that one search has found over many entries.
+ * spread: distributes the removal of old data over many entries. A search (keeping.h) determines
+ * how many removals are needed. Each removal is a command that deletes at most QO_KEEP_ORDERS_MAX
+ * orders.
  *
- * An entry contains at most one removal, so that the commands and reads behind it wait only for
- * some milliseconds. The next removal is due once the last one was executed, and also after
- * QO_KEEP_ORDERS_MAX operations of clients. So even under load, when an execution takes longer, one
- * order can be removed for each operation. This is enough, because each order has had at least one
- * operation.
+ * An entry contains at most one removal, so that the commands and reads behind it wait only for a
+ * few milliseconds. The next removal is due as soon as the previous one was executed, or as soon as
+ * clients have proposed QO_KEEP_ORDERS_MAX further operations. So even under load, when entries
+ * wait longer for their execution, one order can be removed for each operation. Removal therefore
+ * keeps up with the clients, because creating an order takes at least one operation.
  *
  * Thread: loop.
  */
@@ -18,7 +20,7 @@
 struct spread {
     uint32_t left;       /* Removals that were not proposed yet. */
     uint32_t in_flight;  /* Removals that were proposed, but not executed yet. */
-    uint32_t operations; /* Proposed by clients since the last removal. */
+    uint32_t operations; /* Operations that clients have proposed since the last removal. */
 };
 
 void spread_begin(struct spread *spread, uint32_t removals);

@@ -3,7 +3,7 @@
  *
  * Each definition has its own sums, so counting an order takes only two additions. stays_tally()
  * adds up the sums of all versions of a machine. Memory: 16 bytes for each state of a definition
- * whose orders have moved.
+ * for which an order was counted.
  *
  * Thread: loop.
  */
@@ -26,14 +26,14 @@ struct stays {
     struct stay *states[QO_DEFINITIONS_MAX];
 };
 
-/* Counts an order that has left `state` of the definition. Ignores the order if the time is
+/* Counts an order that has left `state` of the definition. Does nothing if `stayed_us` is
  * negative. */
 void stays_add(struct stays *stays, const struct definition *definition, uint16_t state,
                int64_t stayed_us);
 
 /* Adds the sums of all published definitions to `tally`, as rows whose `result` is
- * ENGINE_STAYS_COUNT or ENGINE_STAYS_US. A state that no order has left has zeros, or no rows if it
- * is final. */
+ * ENGINE_STAYS_COUNT or ENGINE_STAYS_US. If no order has left a state, its rows contain zeros. If
+ * such a state is final, it gets no rows. */
 void stays_tally(const struct stays *stays, const struct registry *registry, struct tally *tally);
 
 void stays_free(struct stays *stays);

@@ -8,8 +8,8 @@
 
 enum { PLACES = 2 * TALLY_ROWS_MAX };
 
-/* A hash table: open addressing with linear probing. The rows are stored apart from the places, so
- * that reading a few rows does not visit all places. */
+/* A hash table: open addressing with linear probing. The slots (`places`) contain only indexes into
+ * the dense array `rows`, so that iterating over a few rows does not visit all slots. */
 struct tally {
     uint32_t rows_count;
     uint16_t places[PLACES]; /* 1 + the index of the row, or 0 if free. */

@@ -1,4 +1,4 @@
-/* See timers.h. Thread: loop; run_scan() on a thread of the host. */
+/* See timers.h. Thread: loop; run_scan() runs on a background thread. */
 #include "timers.h"
 
 #include "common/assert.h"
@@ -6,12 +6,14 @@
 #include "parts.h"
 
 struct timers {
-    int64_t next_us;             /* When the next scan starts. */
-    uint64_t reign;              /* Counts the changes of leadership. */
-    uint64_t inherited_index;    /* The last entry of earlier leaders. */
-    struct deadline_place place; /* Where the next scan of this reign starts. */
+    int64_t next_us;          /* When the next scan starts. */
+    uint64_t reign;           /* Counts the changes of leadership. */
+    uint64_t inherited_index; /* The last entry of earlier leaders. */
+    /* Where the next scan starts. Reset when the leadership changes. */
+    struct deadline_place place;
 
-    /* Valid while `busy`: the scan, and then the batch of timers that it has found. */
+    /* `busy` is true during a scan, and until the timers that it has found are executed. The fields
+     * below are valid during this time. */
     bool busy;
     uint64_t busy_reign;
     struct deadline_place from, next;
@@ -79,8 +81,9 @@ run_scan(struct host_work *work)
     drop_repeats(timers);
 }
 
-/* Sets where the next scan starts: at the end of the last one, since all timers up to there have
- * been executed, but not after `floor` (timers.h). */
+/* Sets where the next scan starts. This is normally the end of the last scan, since all timers up
+ * to there have been executed. But it is never after `floor`, because an entry that was not
+ * executed at the time of the scan may set a deadline from `floor` on (timers.h). */
 static void
 advance_place(struct timers *timers)
 {

@@ -1,14 +1,15 @@
 /*
  * timers: the leader finds time-outs that are due and proposes them. When the entry is executed,
- * each is checked again (COMMAND_TIMER).
+ * each time-out is checked again (COMMAND_TIMER).
  *
- * Every QO_TIMER_SCAN_MS, a thread of the host (consensus/host.h) scans the store. The readers do
- * not scan, so that reads of clients never delay a timer. A scan starts where the last one ended,
- * because RocksDB would have to skip tombstones of fired deadlines before that place. At most
- * QO_TIMERS_PER_ENTRY_MAX timers are in flight, so that none is proposed twice and clients'
- * commands still fit.
+ * Every QO_TIMER_SCAN_MS, a background thread (consensus/host.h) scans the deadlines in the store.
+ * The scan does not run on the reader threads, so that reads of clients never delay a timer. A scan
+ * starts where the last one ended, because before that position RocksDB would have to skip the
+ * tombstones of fired deadlines. A scan finds at most QO_TIMERS_PER_ENTRY_MAX timers, so that
+ * clients' commands still fit into entries. The next scan waits until these timers are executed, so
+ * that none is proposed twice.
  *
- * Words: reign, the time from one change of leadership to the next.
+ * A reign is the time from one change of leadership to the next.
  *
  * No deadline is missed:
  * - The first scan of a reign starts at the first deadline of the store, after this node has

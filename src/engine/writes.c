@@ -8,7 +8,8 @@
 #include "parts.h"
 #include "pending.h"
 
-/* The commands of one proposer (pending.h) in an entry. Their results have the same positions. */
+/* The commands of one proposer (pending.h) in an entry. `first` and `count` also locate their
+ * results among the results of the entry. */
 struct slot {
     struct proposer proposer;
     uint32_t first, count;
@@ -18,9 +19,11 @@ struct slot {
 struct batch {
     uint64_t counter; /* Identifies the entry, together with this node and its incarnation. */
     size_t bytes;
-    bool open; /* This node has stopped leading: the outcome is open since `open_us`. */
+    /* This node stopped leading at `open_us`, so it is unknown whether the entry will be
+     * committed. */
+    bool open;
     int64_t open_us;
-    struct slot *slots; /* Capacity QO_ENTRY_COMMANDS_MAX. */
+    struct slot *slots; /* Has room for QO_ENTRY_COMMANDS_MAX items. */
     uint32_t slots_count;
     struct batch *next; /* The batch with the next higher counter, or the next one in the pool. */
 };
@@ -199,8 +202,8 @@ add_removal(struct engine *engine, struct batch *batch, uint32_t *commands, uint
     *operations = QO_KEEP_ORDERS_MAX;
 }
 
-/* Moves waiting commands into writes->entry, fills the slots of `batch`, and `count` and `level` of
- * the header. */
+/* Moves waiting commands into writes->entry, and fills the slots of `batch`. Also sets `count` and
+ * `level` in the header. */
 static void
 collect_commands(struct engine *engine, struct batch *batch, struct entry_header *header)
 {
@@ -350,7 +353,8 @@ remove_batch(struct writes *writes, struct batch **at)
     return batch;
 }
 
-/* Removes the batch with this name. Returns NULL if it has expired, or is of an earlier process. */
+/* Removes and returns the batch with this counter. Returns NULL if the batch has expired, or if it
+ * was proposed before this node restarted. */
 static struct batch *
 remove_named(struct writes *writes, uint64_t counter)
 {
@@ -406,7 +410,8 @@ writes_executed(struct engine *engine, const struct executed *executed)
 
 /* -- Leadership -------------------------------------------------------------------------------- */
 
-/* Waiting commands were never proposed, so their outcome is known. */
+/* Fails all waiting commands with `unavailable`. They were never proposed, so it is certain that
+ * they will not be executed. */
 static void
 refuse_pending(struct engine *engine)
 {

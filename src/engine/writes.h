@@ -2,17 +2,19 @@
  * writes: packs commands into entries, and returns the results to their requests.
  *
  * Admission   A write is refused at once if the disk has less free space than its reserve, or if a
- *             limit is reached. Creations are refused earlier, at QO_PENDING_CREATE_PERCENT of
- *             QO_PENDING_BYTES_MAX, and batches if more than QO_PENDING_BATCHED_MAX operations
- *             would wait.
+ *             limit is reached. Creations are refused earlier than other writes, when the waiting
+ *             commands reach QO_PENDING_CREATE_PERCENT of QO_PENDING_BYTES_MAX. A request with
+ *             several operations is also refused if more than QO_PENDING_BATCHED_MAX operations
+ *             would then wait.
  * Entries     At the end of each turn of the event loop, all waiting commands are packed into one
  *             entry, or more if they do not fit, as long as fewer than QO_ENTRIES_IN_FLIGHT are in
  *             flight. So higher load makes larger entries, and no request waits for a timer.
  * Results     Entries are recognised by the name that this node gave them (node, incarnation,
- *             counter), never by their log index, at which there may be another leader's entry.
- *             When this node stops leading, the outcome of its entries is open. If one is executed
- *             after all, its requests receive the results. Otherwise they receive `unknown_outcome`
- *             after QO_UNKNOWN_GRACE_MS.
+ *             counter), and never by their log index, because another leader's entry may end up at
+ *             that index. When this node stops leading, the outcome of its entries is open: the
+ *             next leader may or may not commit them. If an entry is executed after all, its
+ *             requests receive the results. Otherwise they receive `unknown_outcome` after
+ *             QO_UNKNOWN_GRACE_MS.
  *
  * Thread: loop.
  */

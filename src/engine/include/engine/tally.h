@@ -28,12 +28,12 @@ struct tally;
 struct tally *tally_new(void);
 void tally_clear(struct tally *tally);
 
-/* Adds `more` to a sum. `name` is a string of the definition, or one that lives as long. All
- * versions of a machine share their sums. */
+/* Adds `more` to a sum. `name` is a string of the definition, or another string that lives at least
+ * as long. All versions of a machine share their sums. */
 void tally_add(struct tally *tally, const struct definition *definition, struct bytes name,
                const char *result, int64_t more);
 
-/* Returns the next row, or NULL at the end. `*place` is 0 for the first call. */
+/* Returns the next row, or NULL at the end. Set `*place` to 0 before the first call. */
 const struct tally_row *tally_next(const struct tally *tally, uint32_t *place);
 
 #endif

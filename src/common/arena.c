@@ -13,8 +13,8 @@ struct arena_chunk {
     alignas(ALIGNMENT) uint8_t data[];
 };
 
-/* If the next chunk is too small, it is replaced: if it was kept, requests of varying sizes would
- * add chunks without end. */
+/* If the next chunk is too small, a larger one replaces it. If the small chunk were kept, the list
+ * could keep growing when an arena is reused for allocations of varying sizes. */
 void
 arena_grow(struct arena *arena, size_t size)
 {

@@ -33,7 +33,7 @@ hash_crc32c(struct bytes bytes)
     return hash_crc32c_more(0, bytes);
 }
 
-/* Each thread keeps its context: creating one costs more than hashing a command. */
+/* Each thread reuses one OpenSSL context: creating one costs more than hashing a command. */
 static _Thread_local EVP_MD_CTX *sha256_context;
 static _Thread_local const EVP_MD *sha256_algorithm;
 
@@ -120,7 +120,8 @@ hash_equal_secret(const struct sha256 *a, const struct sha256 *b)
 struct digest
 hash_digest(struct digest previous, struct bytes bytes)
 {
-    /* XXH3(previous || XXH3(bytes)): each call hashes one piece, so there is no streaming state. */
+    /* XXH3(previous || XXH3(bytes)): hashing in two steps avoids the need for XXH3's streaming
+     * interface. */
     XXH128_canonical_t links[2];
     struct digest digest;
     static_assert(sizeof links[0] == sizeof digest, "a digest is one XXH128");

@@ -55,8 +55,8 @@ log_set_node(uint32_t node_id)
     node = node_id;
 }
 
-/* Writes a line. Returns false if it would have to wait: a pipe whose reader hangs must not stop
- * the node. Errors are ignored, because there is no place to report them. */
+/* Writes a line. Returns false instead if the write would block: a pipe whose reader hangs must not
+ * stop the node. Errors are ignored, because there is no place to report them. */
 static bool
 write_bytes(const char *line, size_t size)
 {
@@ -143,8 +143,8 @@ log_limited(struct log_limit *limit, enum log_level level, const char *event, co
     va_end(arguments);
 }
 
-/* Returns whether the byte belongs to a control character. Besides those of ASCII, terminals obey
- * U+0080 to U+009F, which have two bytes in UTF-8. */
+/* Returns whether the byte belongs to a control character. In addition to the ASCII control
+ * characters, terminals interpret U+0080 to U+009F, which have two bytes in UTF-8. */
 static bool
 is_control(struct bytes text, size_t at)
 {

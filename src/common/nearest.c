@@ -3,7 +3,7 @@
 
 #include "common/limits.h"
 
-/* Returns the same letter for all letters that count as equal. */
+/* Normalizes a character: ignores case, and treats `-`, `.` and space as `_`. */
 static uint8_t
 fold_letter(uint8_t letter)
 {

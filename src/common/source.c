@@ -18,7 +18,7 @@ source_without_mark(struct bytes text)
 static size_t
 read_character(struct bytes text, size_t at, uint32_t *number_out)
 {
-    /* The lowest number of each size. Lower ones would be overlong forms. */
+    /* The lowest code point for each size. A lower one would be an overlong encoding. */
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     uint8_t head = text.data[at];
     size_t size = head < 0x80 ? 1 : head < 0xc0 ? 0 : head < 0xe0 ? 2 : head < 0xf0 ? 3 : 4;
@@ -53,11 +53,12 @@ append_character(struct buf *out, uint32_t number)
     }
 }
 
-/* Appends UTF-16 text as UTF-8. `big`: big-endian. Sets `*at_out` to the position of an error. */
+/* Appends UTF-16 text as UTF-8. `big` is true for big-endian input. Sets `*at_out` to the position
+ * of an error. */
 static bool
 decode_utf16(struct bytes file, size_t at, bool big, struct buf *out, size_t *at_out)
 {
-    uint32_t upper = 0; /* The first half of a character of two units. */
+    uint32_t upper = 0; /* The high surrogate of a pair, or 0. */
     for (; at + 1 < file.size; at += 2) {
         uint32_t unit = big ? get_be16(file.data + at) : get_le16(file.data + at);
         bool second = (unit & 0xfc00) == 0xdc00;
@@ -138,7 +139,7 @@ source_decode(struct bytes file, struct buf *out, struct bytes *text_out, size_t
     uint8_t first = file.size > 1 ? file.data[0] : 1;
     uint8_t second = file.size > 1 ? file.data[1] : 1;
     bool marked = (first == 0xff && second == 0xfe) || (first == 0xfe && second == 0xff);
-    /* Without a mark, a zero byte next to the first letter shows UTF-16. */
+    /* Even without a byte-order mark, the file is UTF-16 if one of its first two bytes is zero. */
     if (marked || (first == 0) != (second == 0)) {
         size_t before = out->size;
         bool big = marked ? first == 0xfe : first == 0;
@@ -313,8 +314,9 @@ line_start(struct bytes text, size_t at)
     return at;
 }
 
-/* Returns whether YAML could expect syntax from `begin` to `end`: at the start or the end of a
- * line, and next to other syntax. Between two words, a character belongs to the text. */
+/* Returns whether YAML could expect syntax at the bytes from `begin` to `end`. This is the case at
+ * the start or the end of a line, and next to other syntax. A character between two words is just
+ * part of a string. */
 static bool
 is_syntax_position(struct bytes text, size_t begin, size_t end)
 {
@@ -337,7 +339,8 @@ source_blame_odd(struct bytes text, size_t at, struct source_odd *odd_out)
     while (end < text.size && !is_end_of_line(text.data[end])) {
         end++;
     }
-    /* The parser may notice a missing colon only in the next line. */
+    /* Includes the previous line with content, because the parser may report a missing colon one
+     * line late. */
     do {
         start = start > 0 ? line_start(text, start - 1) : 0;
     } while (start > 0 && !has_content(text, start));

@@ -1,5 +1,5 @@
 /*
- * arena: memory for one batch or one command that is freed all at once.
+ * arena: an allocator for memory that is freed all at once, such as that used by one command.
  *
  * An arena grows by chunks. arena_reset() keeps the chunks, so an arena that is used repeatedly
  * soon stops allocating. The returned memory is valid until the reset. Thread: one at a time.
@@ -15,11 +15,11 @@ struct arena_chunk;
 
 struct arena {
     struct arena_chunk *first, *current; /* NULL before the first use. */
-    uint8_t *at;                         /* The free part of `current`; NULL: none. */
-    size_t left;                         /* Its size, a multiple of 8. */
+    uint8_t *at;                         /* The free part of `current`, or NULL. */
+    size_t left;                         /* The size of that part, a multiple of 8. */
 };
 
-/* The slow path of arena_alloc(): continues with a chunk that has room for `size`. */
+/* The slow path of arena_alloc(): switches to a chunk that has room for `size` bytes. */
 void arena_grow(struct arena *arena, size_t size);
 
 /* Returns `size` bytes, aligned to 8. A zeroed `struct arena` is empty. */

@@ -1,8 +1,8 @@
 /*
  * assert: assertions, which are on in every build, and fatal errors.
  *
- * A node that detects an impossible state stops. The cluster continues without this node, which
- * could otherwise give wrong answers. Data from outside (sockets, files, definitions) is never
+ * A node that detects an impossible state stops. If it continued, it could give wrong answers; the
+ * cluster can continue without it. Data from outside (sockets, files, definitions) is never
  * asserted: it is checked, and rejected with an error. Thread: any.
  */
 #ifndef COMMON_ASSERT_H
@@ -19,7 +19,8 @@
 #define QO_IMPLIES(a, b) (!(a) || (b))
 #define QO_CHECK(kind, cond) ((cond) ? (void)0 : assert_failed(kind, #cond, __FILE__, __LINE__))
 
-/* On in debug, simulation and sanitizer builds; may walk whole structures. */
+/* QO_VERIFY is checked only in debug, simulation and sanitizer builds, so its condition may be
+ * expensive, such as a walk over a whole structure. */
 #if defined(QO_VERIFY_ON)
 #define QO_VERIFY(cond) QO_CHECK("verification", cond)
 #else
@@ -53,8 +54,9 @@ enum fatal_reason {
 #undef X
 };
 
-/* Classifies the errno of a path that cannot be used. FATAL_DIRECTORY: the path or its owner is
- * wrong. FATAL_STORAGE: the disk has a problem, and the next start may succeed. */
+/* Classifies the errno of a path that cannot be used. Returns FATAL_DIRECTORY if the path or its
+ * owner is wrong. Otherwise returns FATAL_STORAGE: the disk has a problem, and the next start may
+ * succeed. */
 static inline enum fatal_reason
 fatal_of_path(int error)
 {

@@ -4,10 +4,11 @@
  *
  *   list  = count:le16 item*            items sorted by name (bytes), names unique
  *   item  = name_len:u8 name type:u8 value_len:le16 value
- *   value = MessagePack, with only one possible encoding for each value; also sent to clients
+ *   value = MessagePack, with only one possible encoding for each value; sent to clients as is
  *
- * An empty list has two zero bytes. Readers also accept BYTES_NONE as an empty list. Only Quorder's
- * own code creates lists, with the functions of this header, so readers assert the format.
+ * An empty list consists of two zero bytes. Readers also accept BYTES_NONE as an empty list. Only
+ * Quorder's own code creates lists, with the functions of this header, so readers assert the
+ * format.
  *
  * Thread: any; pure.
  */
@@ -67,15 +68,17 @@ void attributes_merge(struct buf *buf, struct bytes base, struct bytes changes);
 /* Returns the size of the list as a MessagePack map, to which QO_ATTRIBUTES_MAX applies. */
 size_t attributes_encoded_size(struct bytes list);
 
-/* Decode a value, which must have the type in the name of the function (asserted). */
+/* Each of these functions decodes a value, which must have the type that the function's name
+ * states (asserted). */
 int64_t value_integer(struct bytes value);
 double value_number(struct bytes value);
 struct bytes value_text(struct bytes value);
 
-/* Encodes a number: 0xcb and binary64. -0 becomes 0. */
+/* Encodes a number as a MessagePack float 64: the byte 0xcb, then binary64. -0 becomes 0. */
 void value_put_number(uint8_t out[9], double number);
 
-/* Returns whether the list has the format above. For log entries, QO_VERIFY and tests. */
+/* Returns whether the list has the format above. Used to check log entries, and by QO_VERIFY and
+ * tests. */
 bool attributes_valid(struct bytes list);
 
 #endif

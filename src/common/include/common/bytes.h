@@ -2,8 +2,9 @@
  * bytes: slices of memory, and buffers that grow.
  *
  * A `struct bytes` points to memory that it does not own. A `struct buf` owns its memory. If there
- * is no memory, the process ends (FATAL_MEMORY): a member that could not execute an entry would
- * differ from the others. Thread: any, one at a time per buffer.
+ * is no memory, the process ends (FATAL_MEMORY): a member that skipped a log entry for lack of
+ * memory would have a different state than the other members. Thread: any, one at a time per
+ * buffer.
  */
 #ifndef COMMON_BYTES_H
 #define COMMON_BYTES_H
@@ -25,7 +26,7 @@ bytes_make(const void *data, size_t size)
     return (struct bytes){data, size};
 }
 
-/* The bytes of a C string, without the NUL. */
+/* Returns the bytes of a C string, without the NUL. */
 static inline struct bytes
 bytes_text(const char *text)
 {
@@ -43,7 +44,7 @@ bytes_equal(struct bytes a, struct bytes b)
 /* Like memcmp(); a prefix sorts first. */
 int bytes_compare(struct bytes a, struct bytes b);
 
-/* printf("%.*s", BYTES_FORMAT(b)) */
+/* Usage: printf("%.*s", BYTES_FORMAT(b)) */
 #define BYTES_FORMAT(b) (int)(b).size, (const char *)(b).data
 
 struct buf {
@@ -144,7 +145,7 @@ cursor_of(struct bytes bytes)
     return (struct cursor){bytes.data, bytes.data == NULL ? NULL : bytes.data + bytes.size, false};
 }
 
-/* The next `size` bytes, or NULL. */
+/* Returns the next `size` bytes and moves past them. Returns NULL if fewer are left. */
 static inline const uint8_t *
 cursor_take(struct cursor *cursor, size_t size)
 {
@@ -192,14 +193,15 @@ cursor_bytes(struct cursor *cursor, size_t size)
     return at == NULL ? BYTES_NONE : bytes_make(at, size);
 }
 
-/* Each of these reads a length of 8, 16 or 32 bits, and then returns as many bytes as it says. */
+/* Each of these reads a length of 8, 16 or 32 bits, and then returns that many bytes. */
 struct bytes cursor_bytes8(struct cursor *cursor);
 struct bytes cursor_bytes16(struct cursor *cursor);
 struct bytes cursor_bytes32(struct cursor *cursor);
 /* Returns whether all data was read successfully. */
 bool cursor_done(const struct cursor *cursor);
 
-/* Write a length and the bytes, for cursor_bytes8() and so on. The size must fit (asserted). */
+/* Each of these appends a length and then the bytes, in the format that cursor_bytes8(), 16 or 32
+ * reads. The size must fit into the length field (asserted). */
 void buf_put_bytes8(struct buf *buf, struct bytes bytes);
 void buf_put_bytes16(struct buf *buf, struct bytes bytes);
 void buf_put_bytes32(struct buf *buf, struct bytes bytes);

@@ -1,6 +1,6 @@
 /*
- * clock: the clocks of the machine. The state machine never reads them: its time comes from the
- * log, where the leader enters it. Thread: any.
+ * clock: the clocks of the operating system. The replicated state machine never reads them: it uses
+ * the time that the leader has written into each log entry. Thread: any.
  */
 #ifndef COMMON_CLOCK_H
 #define COMMON_CLOCK_H
@@ -12,8 +12,9 @@
 int64_t clock_wall_us(void);
 /* Microseconds of a clock that never goes back and continues while the machine is suspended. */
 int64_t clock_monotonic_us(void);
-/* Converts a time of clock_monotonic_us() for a condition variable that uses CLOCK_MONOTONIC. That
- * clock stops while the machine is suspended, so the wait then ends later. */
+/* Converts a time of clock_monotonic_us() to a deadline for a condition variable that uses
+ * CLOCK_MONOTONIC. CLOCK_MONOTONIC stops while the machine is suspended, so a suspension makes the
+ * wait end late. */
 struct timespec clock_condition_until(int64_t at_us);
 /* CPU time of this process, in microseconds. */
 int64_t clock_cpu_us(void);

@@ -1,16 +1,18 @@
 /*
- * dial: sockets for outgoing connections that do not block a port for listeners.
+ * dial: creates sockets for outgoing connections, such that their local port stays available to
+ * servers.
  *
  * The kernel gives each outgoing connection a local port. While a node on this machine is stopped,
- * that may be the node's port. With an ordinary socket, the node could then not start. Thread: any.
+ * the kernel may choose the port on which the node usually listens. If an ordinary socket had that
+ * port, the node could not start again. Thread: any.
  */
 #ifndef COMMON_DIAL_H
 #define COMMON_DIAL_H
 
 #include <stdbool.h>
 
-/* Returns a non-blocking TCP socket that exec closes, or -1 and sets errno. Other programs can
- * listen on its local port, even in the minute after it was closed. */
+/* Returns a non-blocking TCP socket with close-on-exec set. On failure, returns -1 and sets errno.
+ * Other programs can listen on its local port, even during TIME_WAIT. */
 int dial_socket(int family);
 
 /* Returns whether a socket is connected to itself. This happens if no program listens on the port

@@ -1,9 +1,9 @@
 /*
  * hash: the hash functions of the project, each with its purposes. Thread: any; pure.
  *
- *   XXH64    Assigns each order to a shard, a part of the feed. Shortens request ids to
- *            fingerprints, which help to find repeats. Part of the protocol and of stored data:
- *            seed 0, never changes.
+ *   XXH64    Assigns each order to a shard, a part of the feed. Also computes fingerprints of
+ *            request ids, which help to detect repeated requests. The results are part of the
+ *            protocol and of stored data, so the function and its seed (0) must never change.
  *   CRC-32C  Detects incomplete and changed log entries and metadata on disk.
  *   SHA-256  Compares requests and definitions. Chains the versions of an order: the hash of each
  *            version includes the hash of the previous one.
@@ -27,9 +27,9 @@ struct sha256 {
     uint8_t bytes[32];
 };
 struct sha256 hash_sha256(struct bytes bytes);
-/* The hash of the concatenated parts, without copying them. */
+/* Returns the hash of the concatenated parts, without copying them. */
 struct sha256 hash_sha256_parts(const struct bytes *parts, size_t count);
-/* The hash of data that arrives in pieces. hash_stream_end() frees the stream. */
+/* Computes the hash of data that arrives in pieces. hash_stream_end() frees the stream. */
 struct sha256_stream;
 struct sha256_stream *hash_stream_begin(void);
 void hash_stream_add(struct sha256_stream *stream, struct bytes bytes);
@@ -40,7 +40,8 @@ struct sha256 hash_hmac_sha256(struct bytes key, const struct bytes *parts, size
 /* Compares in constant time. */
 bool hash_equal_secret(const struct sha256 *a, const struct sha256 *b);
 
-/* The shard of an order, a part of the feed (PROTOCOL.md): XXH64(id, seed 0) modulo `shards`. */
+/* Returns the shard of an order, which is the partition of the event feed that has the order's
+ * events (PROTOCOL.md): XXH64(id, seed 0) modulo `shards`. */
 static inline uint32_t
 hash_shard(struct bytes id, uint32_t shards)
 {
@@ -52,12 +53,13 @@ hash_shard(struct bytes id, uint32_t shards)
 struct digest {
     uint8_t bytes[16];
 };
-/* Returns the digest of the sequence that `previous` stands for, followed by `bytes`. */
+/* Extends a sequence of inputs, whose digest is `previous`, by `bytes`. Returns the new digest. */
 struct digest hash_digest(struct digest previous, struct bytes bytes);
 
 /* Writes lower-case hexadecimal and a NUL to `out`: 2 * bytes.size + 1 bytes. */
 void hash_hex(struct bytes bytes, char *out);
-/* Reads `size` bytes in hexadecimal. Returns false if the text is anything else. */
+/* Decodes hexadecimal text into `size` bytes. Returns false unless the text consists of exactly 2 *
+ * `size` hexadecimal digits. */
 bool hash_from_hex(struct bytes text, uint8_t *out, size_t size);
 
 #endif

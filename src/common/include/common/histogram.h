@@ -1,5 +1,5 @@
 /*
- * histogram: counts values by size.
+ * histogram: counts values in buckets with fixed upper bounds.
  *
  * A zeroed histogram is empty. It must always be used with the same scale. Thread: its owner's.
  */
@@ -12,7 +12,7 @@ enum { HISTOGRAM_BOUNDS_MAX = 16 };
 
 struct histogram_scale {
     uint32_t count;
-    /* In rising order. A value is counted at the first bound that is equal to it or higher. */
+    /* The inclusive upper bounds of the buckets, in ascending order. */
     int64_t bounds[HISTOGRAM_BOUNDS_MAX];
 };
 extern const struct histogram_scale histogram_us;     /* Durations, in microseconds. */

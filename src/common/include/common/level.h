@@ -2,11 +2,11 @@
  * level: the levels of a cluster.
  *
  * The level is a number that determines which commands and formats the cluster uses, so that all
- * members understand them. It is part of the replicated state: a command in the log raises it, so
- * that all members begin to use a feature at the same entry, and members of two releases never
- * decide differently. Requests for a feature of a higher level are refused with `reason: level`.
- * Before the code uses a feature, it compares the level, for example `level >= LEVEL_4`.
- * include/PROTOCOL.md, "Level", lists the features.
+ * members understand them. The level is part of the replicated state, and a command in the log
+ * raises it. So all members begin to use a feature at the same entry, and members that run
+ * different releases never execute an entry differently. Requests for a feature of a higher level
+ * are refused with `reason: level`. Before the code uses a feature, it checks the level, for
+ * example with `level >= LEVEL_4`. include/PROTOCOL.md, "Level", lists the features.
  */
 #ifndef COMMON_LEVEL_H
 #define COMMON_LEVEL_H

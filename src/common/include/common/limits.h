@@ -2,14 +2,16 @@
  * limits: every limit of a node, with its unit and reason.
  *
  * Clients may rely on the limits that include/PROTOCOL.md lists, which are in the first section.
- * All others are internal. Each number is derived, measured, or guessed.
+ * All others are internal. "Derived", "Measured" and "Guessed" in a comment tell how the number was
+ * chosen. "Terms" in src/README.md explains words such as entry and command, and "Threads" the loop
+ * and the state thread.
  */
 #ifndef COMMON_LIMITS_H
 #define COMMON_LIMITS_H
 
 #include <assert.h>
 
-/* Shifts keep the type of the number. */
+/* These are shifts, so that the result has the type of `count`. */
 #define QO_KIB(count) ((count) << 10)
 #define QO_MIB(count) ((count) << 20)
 
@@ -28,7 +30,8 @@
 #define QO_SUBSCRIPTIONS_MAX 64u
 #define QO_CREDIT_MAX (1ull << 31)
 #define QO_DEFINITIONS_MAX 4096u
-#define QO_DEFINITIONS_BYTES_MAX QO_MIB(128u) /* Of all definitions, source and compiled form. */
+/* Total size of all machine definitions, in both source and compiled form. */
+#define QO_DEFINITIONS_BYTES_MAX QO_MIB(128u)
 #define QO_LIMIT_DEFAULT 100u
 #define QO_LIMIT_MAX 1000u
 #define QO_WAIT_MS_MAX 60000u
@@ -49,7 +52,8 @@
 #define QO_REFUSALS_MAX 100000u     /* Rejected operations that order.refusals can show. */
 #define QO_AUDIT_MAX 100000u        /* Records that audit.read can show. */
 #define QO_PRINCIPALS_MAX 1000u
-#define QO_PRINCIPAL_NAMES_MAX 64u /* Roles of a principal; also its machines. */
+/* Roles of one principal. The same limit applies to the machines that it may use. */
+#define QO_PRINCIPAL_NAMES_MAX 64u
 #define QO_PRINCIPAL_TOKENS_MAX 4u
 #define QO_FIRST_OF_MAX 64u
 #define QO_CONSUMERS_MAX 256u
@@ -61,21 +65,22 @@
 #define QO_CONSUMER_LEASES_MAX 256u
 #define QO_CONSUMER_FAILURES_MAX 10000u
 #define QO_CONSUMER_FAILURES_DEFAULT 100u
-/* Orders whose later events wait because a consumer has failed to handle an event. At the limit,
- * only retries are delivered. */
+/* If a consumer fails to handle an event, the later events of that order wait. This is the most
+ * orders that can wait in this way. At the limit, only retries are delivered. */
 #define QO_CONSUMER_ORDERS_MAX 10000u
 /* If a consumer has `skip_dead`, an event whose last retry has failed no longer delays the later
- * events of its order. The newest events of this kind are kept, up to this number. */
+ * events of its order. The newest of these dead events are kept, up to this number. */
 #define QO_CONSUMER_LETTERS_MAX 10000u
 /* Events that consumer.list examines to count the lag. Guessed: this takes 0.3 s. */
 #define QO_CONSUMER_LAG_LOOK_MAX 1000000u
-#define QO_CONSUMER_LAG_MAX 10000u  /* The highest lag that consumer.list reports. */
-#define QO_CONSUMER_GAUGES_MS 5000u /* Between two readings for /metrics. Guessed. */
-/* Before old events are removed, each consumer's position is compared with them. If the consumer
- * has not passed all of them, the events from its position to the last removed one are read, to
- * find out whether it still needs one. If these are more events than this limit, the consumer loses
- * its position without the check. Guessed: the check takes some milliseconds. The limit must exceed
- * 1,000, because a position skips events that the consumer does not need in steps of 1,000. */
+#define QO_CONSUMER_LAG_MAX 10000u /* The highest lag that consumer.list reports. */
+/* Interval at which the metrics of consumers are updated for /metrics. Guessed. */
+#define QO_CONSUMER_GAUGES_MS 5000u
+/* Before old events are removed, a check finds out whether a consumer still needs one of them. It
+ * reads the events from the consumer's position to the last event that is being removed. If that
+ * would be more events than this limit, the consumer loses its position without the check. Guessed:
+ * the check takes a few milliseconds. The limit must exceed 1,000: when a consumer skips events
+ * that it does not need, its position advances only in steps of 1,000. */
 #define QO_CONSUMER_REMOVED_MAX 4096u
 #define QO_CONSUMER_BLOCKED_MS 10000u /* Between deliveries, after too many failures in a row. */
 #define QO_CONSUMER_LOOK_MS 1000      /* Between searches for events for a waiting worker. */
@@ -89,14 +94,17 @@
 #define QO_EFFECTS_OF_OPERATION_MAX 16u
 #define QO_EVENTS_OF_COMMAND_MAX 1024u
 #define QO_ERROR_MESSAGE_MAX 200u
-#define QO_FILTER_NAMES_MAX 4096u  /* Names in one filter of a feed: one for each definition. */
+#define QO_FILTER_NAMES_MAX 4096u  /* Names in one filter of a feed: enough for all definitions. */
 #define QO_BATCH_ALLOWED_MAX 4u    /* Names in `allowed` within the errors of a batch. */
 #define QO_FEED_LOOK_MAX 10000u    /* Events that one feed.read examines. */
 #define QO_FEED_HEARTBEAT_MS 8000u /* Between empty feed.events; the protocol promises 10 s. */
+/* While a client's message is incomplete: the longest time without a new byte, and the longest time
+ * for the whole message. */
 #define QO_HALF_MESSAGE_IDLE_MS 30000u
 #define QO_HALF_MESSAGE_TOTAL_MS 60000u
 #define QO_CLOSE_SEND_MS 60000u /* For a slow client to receive the last answers. */
-/* After an error, input is discarded for this time, so that the error arrives. */
+/* After its last answer on a connection, the node discards input for this time before it closes the
+ * socket. Closing with unread input would reset the connection, and the answer could be lost. */
 #define QO_CLOSE_DRAIN_MS 1000u
 /* A longer loop iteration means that the process was suspended. Guessed. */
 #define QO_HALT_MS 200u
@@ -105,15 +113,16 @@
 #define QO_CACHE_LINE 64u
 #define QO_RING_CAPACITY_MAX (1u << 20)
 #define QO_SHARDS_DEFAULT 16u
-#define QO_SHARDS_MAX 256u /* The shard is one byte of a key. */
+#define QO_SHARDS_MAX 256u /* Keys in the store have one byte for the shard. */
 #define QO_MEMBERS_MAX 9u  /* Guessed: five voters and four others. */
 
 /* Log entries. Measured: more than 256 commands in an entry gain little. */
 #define QO_ENTRY_BYTES_MAX QO_MIB(2u)
-#define QO_ENTRY_BYTES_TARGET QO_KIB(256u) /* A larger batch gets no further requests. */
-/* One request in an entry, without the entry's header and padding. A message with many short
- * attributes, or with a long trace that is copied to each operation, may need more and is then
- * rejected. */
+/* Once an entry that is being filled exceeds this size, no more requests are added to it. */
+#define QO_ENTRY_BYTES_TARGET QO_KIB(256u)
+/* The size of one request in an entry, without the entry's header and padding. A message with many
+ * short attributes, or with a long trace that is copied to each operation, may need more and is
+ * then rejected. */
 #define QO_REQUEST_ENTRY_BYTES_MAX (QO_ENTRY_BYTES_MAX - QO_KIB(1u))
 #define QO_ENTRY_COMMANDS_MAX 1024u
 /* Operations in all commands of an entry. A small operation may write a large record, and members
@@ -126,8 +135,9 @@
 #define QO_PENDING_BYTES_MAX QO_MIB(64u)
 #define QO_PENDING_CREATE_PERCENT 70u
 /* Operations that wait on the leader. At the limit, requests with several operations are
- * `overloaded`. QO_PENDING_BYTES_MAX does not limit them enough, because an operation has few bytes
- * but takes long. Guessed: about a second of work, for which all clients wait. */
+ * `overloaded`. QO_PENDING_BYTES_MAX does not limit them enough, because an operation can be small
+ * and still take long to execute. Guessed: this is about a second of work, which delays all
+ * clients. */
 #define QO_PENDING_BATCHED_MAX (1u << 16)
 /* Bytes and entries that wait for the state thread. At the limit, committed entries wait in the
  * log. */
@@ -149,7 +159,7 @@
 /* The default of `cache_bytes`: 1/QO_CACHE_MEMORY_SHARE of the memory that the process may use. */
 #define QO_CACHE_MEMORY_SHARE 8u
 #define QO_CACHE_BYTES_MIN UINT64_C(268435456)
-/* Records and places in the cache's hash table that are examined after each entry. */
+/* Records and hash table slots that the cache examines after each entry, to evict orders. */
 #define QO_CACHE_TRIM_STEPS 4096u
 #define QO_CACHE_OVER_SHARE 16u /* The cache may exceed its limit by 1/16. */
 
@@ -162,8 +172,9 @@
 /* Threads that help the state thread to read orders that are not in the cache (store/fetchers.h).
  */
 #define QO_FETCHERS_MAX 7u
-/* The state thread measures how long the first orders take, and estimates the time for the others.
- * It wakes one fetcher for each QO_FETCH_SHARE_US of this time. A wake-up costs about 10 us. */
+/* The state thread measures how long it takes to read the first QO_FETCH_SAMPLE_ORDERS missing
+ * orders, and estimates the time for the rest. It wakes one fetcher thread for each
+ * QO_FETCH_SHARE_US of the estimate. A wake-up costs about 10 us. */
 #define QO_FETCH_SAMPLE_ORDERS 2u
 #define QO_FETCH_SHARE_US 500u
 
@@ -172,48 +183,55 @@
 /* Request ids of one order with the same fingerprint. To distinguish them, the event of each one is
  * read. It is very unlikely that two ids share a fingerprint by chance. */
 #define QO_FINGERPRINT_SHARED_MAX 16u
-/* Fingerprints of older request ids are in pages. Each page covers 16 * 32 versions (2 KiB) and is
- * written again after every 32 versions. */
+/* Fingerprints of older request ids are stored in separate rows, called pages. A page has this many
+ * blocks of 32 fingerprints, one fingerprint for each version of the order (2 KiB in total). The
+ * page is written again with each new block. */
 #define QO_FINGERPRINT_PAGE_BLOCKS 16u
-/* Pages of an order. A new page overwrites the oldest one. Measured: searching this many takes as
- * long as reading the row of one fingerprint. */
+/* Pages of an order. A new page overwrites the oldest one. Measured: searching this many pages
+ * takes as long as reading a fingerprint from a row of its own. */
 #define QO_FINGERPRINT_PAGES 8u
 #define QO_SNAPSHOT_EVERY 64u        /* Versions between events that contain all attributes. */
 #define QO_TIMERS_PER_ENTRY_MAX 256u /* A quarter of the commands in an entry. */
 /* Events that order.forget rewrites in one entry. Guessed: some 10 ms, in which no other entry is
  * executed. */
 #define QO_FORGET_EVENTS_MAX 256u
-/* Orders that will be forgotten once they have ended. In each scan, the leader examines up to
- * QO_FORGET_LOOK_MAX of them, and proposes commands for up to QO_FORGETS_PER_ENTRY_MAX. Guessed:
- * with 100,000 waiting orders, each one is examined every 5 s. */
+/* order.forget can mark an order so that its data is erased once it has ended. Every
+ * QO_FORGET_SCAN_MS, the leader examines up to QO_FORGET_LOOK_MAX of these orders, and proposes
+ * commands for up to QO_FORGETS_PER_ENTRY_MAX. Guessed: with 100,000 waiting orders, each one is
+ * examined every 5 s. */
 #define QO_FORGET_SCAN_MS 1000u
 #define QO_FORGET_LOOK_MAX 20000u
 #define QO_FORGETS_PER_ENTRY_MAX 64u
 /* A node starts to remove erased data from its files this long after the erasure
  * (src/server/cleans.h). Documentation promises that the data is gone after 24 hours. */
 #define QO_CLEAN_AFTER_MS (12ll * 3600 * 1000)
-#define QO_CLEAN_STEP_MS 200u /* Between requests to the leader for a new log entry. */
-/* Between attempts while an older view or copy of the store is still read. */
+/* To remove erased data from its log, a node needs a new log entry. This is the time between its
+ * requests to the leader for one. */
+#define QO_CLEAN_STEP_MS 200u
+/* Between attempts to remove erased data while an older snapshot or checkpoint of the store is
+ * still in use. */
 #define QO_CLEAN_RETRY_MS 1000u
 #define QO_CLEANS_WAITING_MAX 64u
-/* A compiled definition. Derived: no string grows by more than half of its source (an escape of two
- * bytes may mean three), and each transition takes 5 more bytes. There are at most QO_STATES_MAX *
- * QO_EVENTS_MAX transitions. Only many expressions can exceed the limit, because even a short
- * number in an expression takes 9 bytes. */
+/* The size of a compiled definition. Derived: compiling makes a string at most 50% longer (an
+ * escape sequence of two bytes may stand for three bytes), and each transition takes 5 more bytes.
+ * There are at most QO_STATES_MAX * QO_EVENTS_MAX transitions. Only many expressions can exceed the
+ * limit, because even a short number in an expression takes 9 bytes. */
 #define QO_COMPILED_MAX QO_KIB(1024u)
 #define QO_DEFINITION_NESTING_MAX 8u /* Nested maps and lists; the language needs 7. */
 /* Orders whose records one order.list reads. */
 #define QO_LIST_LOOK_MAX 20000u
-/* A node remembers for this many of the latest events whether the order has left the state to which
- * the event led. So readers can skip stale rows in the lists of states (src/store/lists/left.h).
- * This takes 4 MiB, and covers more rows than wait to be deleted. */
+/* Each event that moves an order into a state adds a row to the list of that state. For this many
+ * of the latest events, a node remembers whether the order has left the state again. So readers can
+ * quickly skip stale rows (src/store/lists/left.h). This takes 4 MiB, and covers more rows than are
+ * usually waiting to be deleted. */
 #define QO_LIST_LEFT_MAX (1u << 19)
-/* A message between members: a client's message and some fields. */
+/* A request that one member forwards to another: a client's message plus a few fields. */
 #define QO_PEER_MESSAGE_MAX (QO_MESSAGE_MAX + 1024u)
 #define QO_REQUESTS_MAX (1u << 16) /* In progress on a node; more are `overloaded`. */
 #define QO_READERS 2u              /* Threads that read on snapshots. Guessed: one per core. */
 #define QO_READ_CHUNK_MAX 64u      /* Reads that a reader answers on one snapshot. */
-#define QO_READ_CHUNK_MS 10u       /* Slow reads end a chunk after this time. Guessed. */
+/* If reads are slow, the reader takes a new snapshot after this time. Guessed. */
+#define QO_READ_CHUNK_MS 10u
 #define QO_READS_FEW 16u /* Clients with more pending requests use a separate queue. Guessed. */
 /* Reads in progress, half of which may wait for an event; more are `overloaded`. */
 #define QO_READS_QUEUED_MAX (1u << 15)
@@ -229,33 +247,37 @@
 #define QO_RETRY_AFTER_MS 100u           /* Sent with `overloaded` and `unavailable`. */
 #define QO_FEED_CHUNK_BYTES QO_KIB(256u) /* Events in one feed.events. */
 #define QO_FORWARDS_MAX (1u << 14)       /* Forwarded requests without an answer. */
-/* How long a member still waits for answers of a leader that was replaced. */
+/* How long a member still waits for a replaced leader to answer forwarded requests. */
 #define QO_FORWARD_FORMER_MS 250u
-#define QO_OLD_LEADER_RETRY_MS 200u    /* Between connections to a leader of the first release. */
-#define QO_OLD_LEADER_SILENCE_MS 2000u /* Until such a connection is ready. */
-/* The age up to which a comparison of two clocks is used. They drift apart by a millisecond in
- * this time. */
+/* If the leader runs the first release, a follower forwards requests to it over a client
+ * connection. The first value is the pause after a failed connection. The second is the time that a
+ * new connection has to become ready. */
+#define QO_OLD_LEADER_RETRY_MS 200u
+#define QO_OLD_LEADER_SILENCE_MS 2000u
+/* To forward a deadline, a follower measures how far the leader's clock is from its own. It uses a
+ * measurement for at most this time, in which clocks drift apart by about a millisecond. */
 #define QO_FORWARD_CLOCK_MS 10000u
 #define QO_TIMER_SCAN_MS 50u /* Between scans for expired deadlines. */
-#define QO_CURSOR_MAX 160u   /* Bytes of a cursor: a time and an id. */
-/* Removing stale rows of lists. src/store/lists/sweep.h explains these three limits: counters,
- * blocks that wait, and stale rows without a counter. Guessed: the counters take 1 MiB and cover
- * 2^29 rows; 4,096 blocks are closed in a minute; and for QO_SWEEP_UNKNOWN_MAX rows, a scan of all
- * lists is worth it. */
+#define QO_CURSOR_MAX 160u   /* Bytes of a pagination cursor: a time and an id. */
+/* The sweep deletes stale rows from the lists of states (src/store/lists/sweep.h). It groups rows
+ * into blocks, and has a counter of stale rows for each block. These limits apply to the counters,
+ * to the blocks that wait to be deleted, and to the stale rows in blocks without a counter.
+ * Guessed: the counters take 1 MiB and cover 2^29 rows; filling 4,096 blocks takes a minute; and
+ * QO_SWEEP_UNKNOWN_MAX stale rows justify a scan of all lists. */
 #define QO_SWEEP_COUNTERS_MAX (1u << 15)
 #define QO_SWEEP_BACKLOG_MAX 4096u
 #define QO_SWEEP_UNKNOWN_MAX (1u << 16)
 #define QO_PATH_MAX 4096u
-/* The default reserve is 5 % of the disk, but at most this. */
+/* The disk space that a node keeps free by default is 5 % of the disk, but at most this. */
 #define QO_DISK_RESERVE_MAX QO_MIB(1024ull)
 #define QO_DISK_LOOK_MS 500u    /* Between checks of free disk space. */
 #define QO_SWEEP_ROWS_MAX 5000u /* List rows that one sweep examines. Guessed. */
 /* Orders that one order.take examines. Orders that reject the event or do not have the required
  * attributes delay the search. Guessed: some 10 ms, in which no other entry is executed. */
 #define QO_TAKE_LOOK_MAX 5000u
-/* If a state has only orders that a waiting order.take cannot get, up to QO_TAKE_RETRIES_MAX
- * requests are tried again after each QO_TAKE_RETRY_MS. Guessed: each attempt is an entry in the
- * log. */
+/* If a state has orders, but the waiting order.take requests could not take them, up to
+ * QO_TAKE_RETRIES_MAX of the requests are tried again every QO_TAKE_RETRY_MS. Guessed: each attempt
+ * is an entry in the log. */
 #define QO_TAKE_RETRIES_MAX 10u
 #define QO_TAKE_RETRY_MS 1000u
 /* Events that are read at a time to fill a new index: 50,000 per second. Guessed. */
@@ -266,11 +288,12 @@
 #define QO_RESOURCE_SUMS_KINDS 256u
 /* Ended orders that one entry deletes. Measured: 8 ms of processor time. */
 #define QO_KEEP_ORDERS_MAX 1000u
-#define QO_KEEP_REMOVALS_MAX 32u /* Entries that remove the data found by one search. */
+#define QO_KEEP_REMOVALS_MAX 32u /* Log entries that one search for expired data may cause. */
 /* Between removals of a machine's data. The protocol promises 10 s. */
 #define QO_KEEP_EVERY_MS 4000u
-/* `keep.hold` stops the removal of a machine's data. To find the oldest data that is kept for this
- * reason, up to this many events of other machines are read in each round: some 10 ms. */
+/* `keep.hold` stops the removal of a machine's data. The periodic search for expired data also
+ * finds the age of the oldest data that is held in this way. To do so, it reads up to this many
+ * events of other machines, which takes about 10 ms. */
 #define QO_KEEP_LOOK_MAX 20000u
 /* Files are compacted once this many events of a machine were removed. One compaction covers the
  * same number of events at most: some 100 MB. Guessed. */
@@ -282,27 +305,30 @@
 #define QO_DEADLINE_COUNTERS_MAX (1u << 16)
 #define QO_DEADLINE_LOOK_MAX 20000u /* Orders that one scan for deadlines examines. */
 #define QO_CONNECTIONS_MAX 4096u
-/* Open files except connections: the store's (src/store/rocks/rocks_options.c), the log's, links.
- * If the system allows too few files, connections get a quarter of them. */
+/* File descriptors for everything except client connections: the store
+ * (src/store/rocks/rocks_options.c), the log, and links to other members. If the system allows too
+ * few descriptors, client connections get 1/QO_CONNECTIONS_SHARE of them. */
 #define QO_FILES_MAX 5120u
 #define QO_CONNECTIONS_SHARE 4u
-/* Connections accepted above the limit, since they may be links of members. */
+/* Spare connections, which are accepted above QO_CONNECTIONS_MAX because they may come from other
+ * members. */
 #define QO_CONNECTIONS_SPARE 32u
-/* For a spare connection to send data. Guessed: some round trips. */
+/* The time that a spare connection has to send its first bytes. Guessed: a few round trips. */
 #define QO_CONNECTION_SPARE_MS 2000u
 /* Steps of TLS handshakes in one loop iteration; the others wait. Derived: 4 steps of 0.1 to 0.3 ms
  * delay no heartbeat, and 1,000 clients connect in a second. */
 #define QO_TLS_STEPS_MAX 4u
-#define QO_TLS_HANDSHAKE_MS 10000u  /* For a whole handshake. Guessed. */
-#define QO_TLS_FILES_MS 2000u       /* Between checks for changed certificates. */
-#define QO_TLS_FILE_MAX QO_MIB(1u)  /* Of each certificate, key or list of authorities. */
-#define QO_HTTP_HEAD_MAX QO_KIB(8u) /* Of an HTTP request. */
+#define QO_TLS_HANDSHAKE_MS 10000u /* For a whole handshake. Guessed. */
+#define QO_TLS_FILES_MS 2000u      /* Between checks for changed certificates. */
+/* Size of a file with a certificate, a key or a list of authorities. */
+#define QO_TLS_FILE_MAX QO_MIB(1u)
+#define QO_HTTP_HEAD_MAX QO_KIB(8u) /* Size of the head of an HTTP request. */
 /* Unsent bytes of a connection. At the limit, no further requests are read from it. */
 #define QO_CONNECTION_WRITE_BYTES_MAX QO_MIB(8u)
-/* A higher limit for the same bytes: requests that were read before the first limit was reached may
- * still produce a message each. Guessed: far more than a client that reads leaves unsent. At this
- * limit, reads with large answers are `overloaded`; at twice the limit, the connection is closed.
- */
+/* A second, higher limit for the unsent bytes of a connection. It is needed because requests that
+ * were read before the first limit was reached still produce answers. At this limit, reads whose
+ * answer exceeds QO_SMALL_ANSWER_MAX are `overloaded`. At twice this limit, the connection is
+ * closed. Guessed: a client that reads its answers stays far below the limit. */
 #define QO_CONNECTION_ANSWER_BYTES_MAX QO_MIB(32u)
 #define QO_SMALL_ANSWER_MAX QO_KIB(4u)
 
@@ -315,8 +341,8 @@
 #define QO_CLIENT_CALLS_MAX 65536u
 #define QO_CLIENT_BYTES_DEFAULT QO_MIB(64u) /* Encoded requests of all pending calls. */
 #define QO_CLIENT_FEEDS_MAX QO_SUBSCRIPTIONS_MAX
-/* Calls on one connection. Derived: each feed may also have a subscribe and an unsubscribe there,
- * and the client itself a hello. */
+/* Calls on one connection. Derived: the node's limit must also leave room for a subscribe and an
+ * unsubscribe request of each feed, and for the client's `hello`. */
 #define QO_CLIENT_CONNECTION_CALLS_MAX (QO_OUTSTANDING_MAX - 2u * QO_CLIENT_FEEDS_MAX - 2u)
 #define QO_CLIENT_OUT_BYTES_MAX QO_MIB(4u) /* Unsent on one connection. Guessed. */
 #define QO_CLIENT_READ_BYTES QO_KIB(64u)   /* Per read of a socket. */
@@ -324,18 +350,23 @@
 #define QO_CLIENT_DEADLINE_MS_DEFAULT 30000u
 #define QO_CLIENT_DEADLINE_MS_MAX (24u * 3600 * 1000)
 #define QO_CLIENT_CONNECT_MS_DEFAULT 2000u
-/* The client sends a copy of a request to one node at a time. If the node has not answered this
- * long after the copy's timeout, it is stuck. */
+/* Each attempt of a call sends a copy of the request, with its own timeout, to one node. If the
+ * node has not answered this long after that timeout, the client regards the node as stuck. */
 #define QO_CLIENT_ANSWER_GRACE_MS 1000u
 #define QO_CLIENT_LATE_MAX 1024u /* Remembered request ids of calls with unknown outcome. */
 /* Since clocks drift, a lost copy of a request may be executed this long after its timeout. */
 #define QO_CLIENT_LATE_MARGIN_MS 100u
-#define QO_CLIENT_HELLO_BUSY_MS 500u       /* Between hellos to a node while there are calls. */
-#define QO_CLIENT_HELLO_IDLE_MS 10000u     /* The same without calls. */
-#define QO_CLIENT_HELLO_SEEK_MS 100u       /* The same with calls while no leader is known. */
-#define QO_CLIENT_SILENCE_MS 3000u         /* A node that sends nothing after a hello is gone. */
-#define QO_CLIENT_DEPOSED_SILENCE_MS 1000u /* The same if another node is known to lead. */
-/* A node that knows no leader for this time, while another node leads, is cut off. */
+/* The client checks each node with `hello` requests. These are the intervals while calls are
+ * pending, while none are, and while calls are pending but no leader is known. */
+#define QO_CLIENT_HELLO_BUSY_MS 500u
+#define QO_CLIENT_HELLO_IDLE_MS 10000u
+#define QO_CLIENT_HELLO_SEEK_MS 100u
+/* A node that sends nothing for this time after a `hello` counts as failed. */
+#define QO_CLIENT_SILENCE_MS 3000u
+/* Replaces QO_CLIENT_SILENCE_MS if another node is known to lead. */
+#define QO_CLIENT_DEPOSED_SILENCE_MS 1000u
+/* If a node knows no leader for this time although another node leads, the client concludes that
+ * the node is partitioned from the cluster. */
 #define QO_CLIENT_ALONE_MS 3000u
 #define QO_CLIENT_SUSPECT_MS 1000u /* A leader that failed is not used again for this time. */
 /* If no leader is known for this time, that is logged. Few elections take so long. */
@@ -374,17 +405,17 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_CLUSTER_ID_MAX 63u /* Bytes. */
 /* Proposals in progress on a node. The engine starts at most QO_ENTRIES_IN_FLIGHT of them. */
 #define QO_PROPOSALS_MAX 64u
-/* Requests for a read point (consensus.h) that wait until a majority confirms the leader. A node
- * needs 5 at most. */
+/* Requests for a read point (Raft's ReadIndex, see consensus.h) that wait until a majority confirms
+ * the leader. A node needs 5 at most. */
 #define QO_READ_POINTS_MAX 64u
 #define QO_MANIFEST_BYTES_MAX QO_MIB(1ull)
 #define QO_START_BYTES_MAX QO_KIB(8u) /* Index, term, members and manifest of a snapshot. */
 #define QO_LOG_BYTES_MAX_DEFAULT QO_MIB(256ull)
-/* The maximum of the setting `log_bytes`. Derived: a longer log would have no segment left, and its
- * node could not start again. */
+/* The maximum of the setting `log_bytes`. Derived: a longer log could use up all
+ * QO_LOG_SEGMENTS_MAX segment files, and then its node could not start again. */
 #define QO_LOG_BYTES_MAX_MOST QO_MIB(8192ull)
 /* Entries between two snapshots, and older entries that stay in the log after a snapshot. Guessed:
- * a start reads them in a second. */
+ * a starting node reads them in a second. */
 #define QO_LOG_ENTRIES_MAX 100000u
 /* The size of one AppendEntries message (guessed: a disk writes it in some 5 ms), and of all such
  * messages in flight to one member. */
@@ -392,8 +423,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_APPEND_ENTRIES_MAX 4096u
 #define QO_PEER_WINDOW_BYTES_MAX QO_MIB(16ull)
 #define QO_PEER_MESSAGES_MAX 1024u /* Messages that wait to be sent to one member. */
-/* A disk that takes longer has failed (guessed: an fsync behind a full device queue takes seconds).
- * Counted in ticks, so the time in which a process is suspended does not count. */
+/* If an append or a snapshot takes longer, the disk counts as failed. Guessed: an fsync behind a
+ * full device queue takes seconds. The time is counted in ticks, so the time in which a process is
+ * suspended does not count. */
 #define QO_APPEND_STALL_MS_MAX 60000u
 #define QO_SNAPSHOT_STALL_MS_MAX 300000u
 /* Between a failed snapshot and the next attempt. libraft would try again at every entry. */
@@ -411,22 +443,24 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_LOG_SLOW_APPEND_MS 50u
 #define QO_LOG_THREAD_APPENDS 64u
 #define QO_LOG_MANIFEST_BYTES_MAX (QO_MANIFEST_BYTES_MAX + QO_KIB(64u))
-/* Heartbeats between two updates of the mark, which records how far the log was acknowledged
- * (log/log.h). */
+/* Heartbeats between two updates of the file `mark`, which records up to where the log was
+ * acknowledged (log/log.h). */
 #define QO_LOG_MARK_TICKS 4u
 
 /* The cluster's secret. Guessed: attackers could find a shorter one by trying, and a longer one is
  * probably the wrong file. */
 #define QO_SECRET_BYTES_MIN 16u
 #define QO_SECRET_BYTES_MAX 1024u
-#define QO_TOKEN_WAIT_MS 300u  /* Until an unknown token is rejected. */
+/* An unknown token is looked up again for this time before it is rejected: the node may not have
+ * executed the entry that adds it yet. */
+#define QO_TOKEN_WAIT_MS 300u
 #define QO_WRONG_TOKENS_MAX 5u /* A connection is closed after this many. */
 /* A root token contains the time of its creation, which may differ by this much from the clock of
  * the node that checks it. */
 #define QO_ROOT_TOKEN_S 300
-/* With access control, a connection without a principal is closed after this time. */
+/* With access control, a connection that has not authenticated is closed after this time. */
 #define QO_STRANGER_MS 10000u
-#define QO_ACCESS_LOOK_MS 500u /* Between checks of the connected principals. */
+#define QO_ACCESS_LOOK_MS 500u /* Between checks of the rights of connected clients. */
 /* If no leader has written the audit record of a request after this time, the response is sent
  * without one. */
 #define QO_RECORD_MS 5000u
@@ -435,10 +469,11 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 
 /* Links between members (src/consensus/links/). */
 #define QO_LINK_SECRET_MAX QO_SECRET_BYTES_MAX
-/* Larger messages are sent in parts, so that a vote waits for one part only: 0.5 ms at 1 Gbit/s.
- * Guessed. */
+/* Larger messages are split into parts of this size. A vote can be sent between two parts, so it
+ * waits for at most one part: 0.5 ms at 1 Gbit/s. Guessed. */
 #define QO_LINK_PART_BYTES QO_KIB(64u)
-/* One message: its entries, 24 bytes for each in a table and in padding, and some fields. */
+/* The size of one message: its entries, up to 24 bytes of metadata and padding for each entry, and
+ * a header. */
 #define QO_LINK_MESSAGE_BYTES_MAX (QO_APPEND_BYTES_MAX + 24u * QO_APPEND_ENTRIES_MAX + 64u)
 /* Unsent bytes to one member: AppendEntries messages (QO_PEER_WINDOW_BYTES_MAX), and small
  * messages. */
@@ -453,28 +488,34 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_LINK_READ_BYTES QO_KIB(64u)   /* Per read of a socket. */
 /* Unsent bytes in the kernel's buffer. Votes have to wait behind them. */
 #define QO_LINK_UNSENT_BYTES QO_KIB(128u)
-#define QO_LINK_OPENINGS_MAX 32u /* Accepted connections that are not open yet. */
-/* For opening a connection: five messages in each direction. Guessed. */
+#define QO_LINK_OPENINGS_MAX 32u /* Accepted connections in their handshake. */
+/* Timeout for the handshake between two members, which has five messages. Guessed. */
 #define QO_LINK_OPENING_MS 2000u
 #define QO_LINK_ADDRESSES_MAX 4u /* Addresses of one name, tried in turn. */
-#define QO_LINK_RETRY_MS_MIN 20u /* Doubled up to the maximum, with jitter down to half. */
+/* Backoff between dials. It doubles up to the maximum, and jitter shortens it by up to half. */
+#define QO_LINK_RETRY_MS_MIN 20u
 #define QO_LINK_RETRY_MS_MAX 500u
-/* A link that lived for this time is dialled again at once, to notice soon if the member is gone.
- * That causes at most 20 dials per second. If links keep breaking earlier, dials are delayed. */
+/* If a link breaks after at least this time, the member is dialled again at once, to find out
+ * quickly whether its process has ended. That causes at most 20 dials per second. If links keep
+ * breaking earlier, dials are delayed. */
 #define QO_LINK_STEADY_MS 50u
-/* A member that refuses connections this soon after its link was lost has ended. */
+/* If a member refuses connections within this time after its link was lost, its process has
+ * ended. */
 #define QO_LINK_GONE_MS 1000u
+/* A link is lost if the member acknowledges no data for this time (TCP_USER_TIMEOUT). */
 #define QO_LINK_SILENCE_MS 5000u
 #define QO_LINK_KEEPALIVE_S 5u
 
 /* Changes and status of members (src/server/members/). */
-/* A member that has lost its log does not vote until it has caught up with the leader. This is the
- * time between its questions to the leader up to which entry it must catch up. */
+/* A member that has lost its log does not vote until it has caught up with the leader. It asks the
+ * leader which entry it must reach, and repeats the question at this interval. */
 #define QO_ABSTENTION_ASK_MS 200u
 /* Requests that wait for the same change; more are `overloaded`. */
 #define QO_MEMBERS_ASKERS_MAX 16u
 #define QO_MEMBERS_STEP_MS 100u /* Between steps of a change. */
-#define QO_OCCUPANT_MS 1000u /* For the answer of a node at the address that a member moves to. */
+/* Before a member moves to another address, the node at that address, if any, is asked which member
+ * it is. This is the timeout for the answer. */
+#define QO_OCCUPANT_MS 1000u
 /* If the client of an unfinished change has gone, the change continues for this time. Meanwhile the
  * client may repeat its request. */
 #define QO_MEMBERS_KEEP_MS 3000u
@@ -488,55 +529,67 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_REBUILD_PIECES 4u /* In flight: enough for a round trip of 80 ms. */
 #define QO_REBUILD_LISTING_MAX QO_MIB(16u)
 #define QO_REBUILD_PIECE_MS 2000u /* A missing piece is requested again after this time. */
-/* Without any answer for this time, another sender is used. */
+/* If the sending member does not answer for this time, the receiver asks another member. */
 #define QO_REBUILD_ANSWER_MS 10000u
 #define QO_REBUILD_RETRY_MS 500u     /* Before another sender is tried. */
 #define QO_REBUILD_PUT_OFF_MS 30000u /* The pause after an error of the receiver's disk. */
-#define QO_REBUILD_SILENCE_MS 60000u /* A receiver that asks for nothing for this time is gone. */
+/* If the receiver asks for nothing for this time, the sender deletes its checkpoint. */
+#define QO_REBUILD_SILENCE_MS 60000u
 /* A rebuild fetches files in rounds. Each round fetches those files of the sender's current state
  * that the receiver does not have yet. If a round takes longer than this, another one follows,
  * because the log may no longer have the entries after the copied state. */
 #define QO_REBUILD_ROUND_MS 2000u
-/* Rounds after the first one. After the last round, the log must still have the entries after the
- * copied state. */
+/* The most rounds after the first one. The state from the last round is used however long the round
+ * took, so the log must still have the entries that follow this state. */
 #define QO_REBUILD_ROUNDS_MAX 16u
 
 /* Comparing the wall clocks of members (src/consensus/members/clocks.h). */
 
-/* Between questions. The cluster's time follows a step of a clock after this time. */
+/* Interval at which a member asks the others for their time. If a clock is set, the cluster's time
+ * reflects that after this interval. */
 #define QO_CLOCK_ASK_MS 1000u
-#define QO_CLOCK_SEEK_MS 100u       /* The same while fewer clocks than a majority are known. */
-#define QO_CLOCK_ANSWER_MS_MAX 500u /* A slower answer is too inaccurate. Guessed. */
-/* The same for the time of the majority, which may be less accurate. */
+/* Replaces QO_CLOCK_ASK_MS while the member knows the clocks of less than a majority. */
+#define QO_CLOCK_SEEK_MS 100u
+/* A slower answer is too inaccurate for comparing clocks. Guessed. */
+#define QO_CLOCK_ANSWER_MS_MAX 500u
+/* The longest round trip of an answer that is used to compute the cluster's time, which may be less
+ * accurate than the comparison. */
 #define QO_CLOCK_TRIP_MS_MAX 4000u
 #define QO_CLOCK_OFF_MS_MAX 2000u  /* A larger difference is logged. */
 #define QO_CLOCK_REPORT_ROUNDS 60u /* A wrong clock is logged again after a minute. */
 
-/* Between log lines that the time in the log's entries is ahead of the members' clocks. */
+/* Between warnings that the time in the log's entries is ahead of the members' clocks. */
 #define QO_TIME_AHEAD_REPORT_MS 60000u
-#define QO_LEVEL_TELL_MS 2000u /* Between notes about the levels that a member supports. */
+/* Between notes in which a member reports the highest level that it supports (common/level.h). */
+#define QO_LEVEL_TELL_MS 2000u
 
 /* Transferring leadership (src/consensus/leading/transfer.h). Guessed. */
-#define QO_TRANSFER_FOLLOW_MS 3000u /* For the target to catch up. */
-#define QO_TRANSFER_HOLD_MS 500u    /* Once it has caught up, no entry is proposed for this time. */
-#define QO_TRANSFER_LOOK_MS 1000u   /* For an election, after two election timeouts. */
+#define QO_TRANSFER_FOLLOW_MS 3000u /* The time that the target has to catch up. */
+/* Once the target has caught up, the leader proposes no entries for at most this time. */
+#define QO_TRANSFER_HOLD_MS 500u
+/* The former leader waits for a new leader for two election timeouts plus this time. */
+#define QO_TRANSFER_LOOK_MS 1000u
 
 /* Members that should not lead (src/consensus/leading/fitness.h). Guessed. */
-#define QO_FITNESS_TELL_MS 250u     /* Between evaluations, and notes to the others. */
-#define QO_FITNESS_APPENDS 15u      /* The last appends that count. */
-#define QO_FITNESS_APPEND_MS_MIN 5u /* Faster appends of other members count as this. */
-#define QO_FITNESS_STALL_MS 500u    /* An append in progress counts after this time. */
+#define QO_FITNESS_TELL_MS 250u /* Between evaluations, and notes to the others. */
+#define QO_FITNESS_APPENDS 15u  /* The recent appends whose median is used. */
+/* If the other members append faster, their time is rounded up to this. */
+#define QO_FITNESS_APPEND_MS_MIN 5u
+/* An append in progress is taken into account once it has taken this long. */
+#define QO_FITNESS_STALL_MS 500u
 #define QO_FITNESS_SLOW_TIMES 10u   /* A disk is slow at ten times the others' append time. */
-#define QO_FITNESS_QUICK_SHARE 3u   /* It is fast again at a third of that. */
+#define QO_FITNESS_QUICK_SHARE 3u   /* It is fast again below a third of that limit. */
 #define QO_FITNESS_SLOW_ROUNDS 3u   /* Evaluations in a row until a disk counts as slow. */
-#define QO_FITNESS_QUICK_ROUNDS 20u /* The same until it counts as fast again. */
+#define QO_FITNESS_QUICK_ROUNDS 20u /* Evaluations in a row until it is fast again. */
 #define QO_YIELD_AGAIN_MS 10000u    /* Between transfers that a leader starts itself. */
 /* Election timeouts for which a member that should not lead lets others start elections first. */
 #define QO_STANDS_LAST_TIMEOUTS 2u
-#define QO_ENDING_FLUSH_MS 5000u /* For a node that ends to flush its store. Guessed. */
-#define QO_ENDING_MS 1000u       /* For a node that ends to transfer leadership and send answers. */
+/* The time that a node has to flush its store when it shuts down. Guessed. */
+#define QO_ENDING_FLUSH_MS 5000u
+/* The time that a node has to transfer its leadership and send answers when it shuts down. */
+#define QO_ENDING_MS 1000u
 
-/* Comparing the digests of members (src/consensus/members/digests.h). */
+/* Comparing the digests (hashes) of the members' states (src/consensus/members/digests.h). */
 /* Entries between comparisons. With 3 members, each of them sends two notes of 24 bytes for a
  * comparison. */
 #define QO_DIGEST_ENTRIES 128u
@@ -547,9 +600,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* Committed entries that are not executed yet. A member with more lets others become the leader
  * first (failover.h). About 100 ms of work on two busy cores. */
 #define QO_FAILOVER_BEHIND_ENTRIES 1024u
-/* Once at most this many committed entries are not executed yet, a new leader accepts commands, and
- * a started node is ready. Guessed: they are executed within an election timeout, even if no order
- * is in memory. */
+/* A new leader accepts commands, and a starting node is ready, once at most this many committed
+ * entries remain to be executed. Guessed: they are executed within an election timeout, even if no
+ * order is in memory. */
 #define QO_READY_BEHIND_ENTRIES 16u
 
 static_assert(QO_LINK_PARCEL_BYTES_MAX >= QO_REBUILD_PIECE_BYTES + 32u, "a piece fits in a parcel");

@@ -20,8 +20,8 @@ struct probing {
     uint64_t (*hash)(const void *key); /* The low bits select the slot where a search begins. */
 };
 
-/* A hash for numbers. Spreads them over the slots even if they rise in equal steps of less than
- * 2^32. */
+/* A hash for numbers. Spreads them over the slots even if they are evenly spaced, as long as the
+ * distance is less than 2^32. */
 static inline uint64_t
 probing_spread(uint64_t key)
 {
@@ -46,8 +46,9 @@ probing_find(const struct probing *probing, void *slots, uint64_t capacity, cons
     }
 }
 
-/* Frees a slot. If the search for a later entry would end at the gap, the entry moves into it
- * (Knuth, TAOCP 3, 6.4, algorithm R). So `slot` may contain another entry afterwards. */
+/* Frees a slot. A search stops at a free slot, so it could now miss an entry after the gap. Such an
+ * entry is moved into the gap (Knuth, TAOCP 3, 6.4, algorithm R). So `slot` may contain another
+ * entry afterwards. */
 static inline void
 probing_remove(const struct probing *probing, void *slots, uint64_t capacity, void *slot)
 {

@@ -19,11 +19,11 @@ enum right {
     RIGHT_AMEND = 1 << 2,
     RIGHT_OPERATE = 1 << 3,
     RIGHT_ADMIN = 1 << 4,
-    RIGHT_IMPERSONATE = 1 << 5, /* To name an actor other than the principal. */
+    RIGHT_IMPERSONATE = 1 << 5, /* Allows acting in another actor's name. */
     RIGHTS_ALL = (1 << 6) - 1,
 };
 
-/* The name of one right in the protocol, such as "read". */
+/* Returns the name of one right in the protocol, such as "read". */
 const char *right_name(enum right right);
 /* Returns RIGHT_NONE if there is no right of that name. */
 enum right right_of_name(struct bytes name);

@@ -22,7 +22,7 @@
 #include "common/limits.h"
 
 struct ring {
-    void **slots;      /* `capacity` of them. */
+    void **slots;      /* An array with `capacity` elements. */
     uint32_t capacity; /* A power of two, 2 to QO_RING_CAPACITY_MAX. */
     /* Total items pushed and popped, modulo 2^32. Different threads write them, so each has its own
      * cache line. */

@@ -20,40 +20,44 @@
 /* Returns `text` without the byte-order mark at its start, if there is one. */
 struct bytes source_without_mark(struct bytes text);
 
-/* Decodes a file. `*text_out` is its text in UTF-8 without a mark. It points into `file`, or into
- * `out` if the file had another encoding. A file in a code page is decoded only if all its words
- * are clear (source_word_is_clear()). On other input, returns false and the position of the first
- * invalid byte in `*at_out`. */
+/* Decodes a file. `*text_out` is its text in UTF-8 without a byte-order mark. It points into
+ * `file`, or into `out` if the file had another encoding. A file in a code page is decoded only if
+ * all its words are unambiguous (source_word_is_clear()). If the file cannot be decoded, returns
+ * false and the position of the first invalid byte in `*at_out`. */
 bool source_decode(struct bytes file, struct buf *out, struct bytes *text_out, size_t *at_out);
 
-/* Copies the only word of a file, such as a token, as a C string without spaces around it. Returns
- * its size; 0 if the file is empty or cannot be decoded, or if the word does not fit. */
+/* Decodes a file that contains a single word, such as a token. Copies the word to `out` as a C
+ * string, without the white space around it. Returns its size, or 0 if the file is empty or cannot
+ * be decoded, or if the word does not fit. */
 size_t source_read_word(struct bytes file, char *out, size_t out_size);
 
-/* Replaces lines that begin with ``` by spaces. They surround code that was copied from Markdown.
- * The other lines keep their numbers. */
+/* Overwrites lines that begin with ``` with spaces. Such lines surround code that was copied from
+ * Markdown. They are not removed, so that line numbers stay the same. */
 void source_blank_fences(uint8_t *text, size_t size);
 
-/* Returns whether a word in a code page reads the same in all code pages of Europe with Latin
- * letters: Windows-1250, -1252, -1254, -1257 and ISO 8859-1, -2 and -15. `Müller` does; `Genève`
- * could be `Genčve`. A word is not clear either if the case of an accented letter does not fit, as
- * in `REPéBLICA`. This may be `REPÚBLICA` in a code page of DOS or an old Mac, where the same bytes
- * are other letters. A word is a sequence of ASCII letters and bytes from 0x80 on. */
+/* Returns whether a word in an unknown code page is unambiguous. It must read the same in all
+ * European code pages with Latin letters: Windows-1250, -1252, -1254, -1257 and ISO 8859-1, -2 and
+ * -15. `Müller` does, but `Genève` could also be `Genčve`. A word is also ambiguous if the case of
+ * an accented letter does not fit, as in `REPéBLICA`. That word may be `REPÚBLICA` in a code page
+ * of DOS or an old Mac, where the same bytes stand for other letters. A word is a sequence of ASCII
+ * letters and bytes from 0x80 on. */
 bool source_word_is_clear(struct bytes word);
 
 /* Returns the line and the column of the byte at `at`. Both start at 1; columns are in bytes. Lines
  * end with LF, CRLF or CR. */
 void source_locate(struct bytes text, size_t at, uint32_t *line_out, uint32_t *column_out);
 
-/* A character that is invisible, or that only looks like a character of the format's syntax. */
+/* An odd character: one that is invisible, or that only looks like a character of the file's
+ * syntax. */
 struct source_odd {
     size_t at, size;
     uint32_t character;
-    const char *what;    /* "a no-break space (U+00A0)" */
-    const char *instead; /* "a common space"; NULL if it should be removed. */
+    const char *what; /* Its description, such as "a no-break space (U+00A0)". */
+    /* Its replacement, such as "a common space". NULL if the character should be removed. */
+    const char *instead;
 };
 
-/* Finds the first odd character in the range from `from` to before `to`. */
+/* Finds the first odd character in the range [from, to). */
 bool source_find_odd(struct bytes text, size_t from, size_t to, struct source_odd *odd_out);
 
 /* Finds the odd character that may be the cause of a YAML error at `at`: the last one in that line

@@ -18,8 +18,8 @@ enum thread_role {
 /* Sets the role of the calling thread, and its name for debuggers. Called once, when it starts. */
 void thread_declare(enum thread_role role, const char *name);
 
-/* Changes the role of the calling thread, which does the work of another thread while that one is
- * idle. Returns the previous role, to restore it later. */
+/* Changes the role of the calling thread temporarily. A thread calls this before it does the work
+ * of another thread that is idle. Returns the previous role, to restore it later. */
 enum thread_role thread_act(enum thread_role role);
 
 /* Returns whether the calling thread has this role, or has not declared any. */

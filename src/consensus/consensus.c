@@ -14,11 +14,11 @@
 enum {
     HEARTBEAT_MS_DEFAULT = 50,
     ELECTION_MS_DEFAULT = 500,
-    /* How often libraft asks for a snapshot to send to a member that is behind. It never gets one:
-     * see get_snapshot() in shim.c. */
+    /* The interval at which libraft asks for a snapshot to send to a member that is behind. libraft
+     * never gets one: see get_snapshot() in shim.c. */
     INSTALL_TIMEOUT_MS = 60000,
     /* Before a member gets a vote it must catch up within these limits. libraft's defaults (10
-     * rounds of 5 s) are too short for a member that misses a lot. */
+     * rounds of 5 s) are too short for a member that is far behind. */
     CATCH_UP_ROUNDS = 100,
     CATCH_UP_ROUND_MS = 50000,
 };
@@ -80,8 +80,9 @@ log_was_loaded(void *context, const struct shim_loaded *loaded)
 {
     struct consensus *consensus = context;
     check_applied(consensus, loaded);
-    /* Delivery continues after the entries that libraft does not apply: those in the snapshot, or
-     * entry 1, which is the first configuration and is the same on all members. */
+    /* Delivery starts after the entries that libraft does not apply. These are the entries in the
+     * snapshot or, if there is no snapshot, entry 1: the first configuration, which is the same on
+     * all members. */
     consensus->delivered_index = loaded->snapshot_index != 0 ? loaded->snapshot_index : 1;
     consensus->snapshots.counted_index = consensus->delivered_index;
 }
@@ -194,7 +195,7 @@ consensus_start(struct consensus *consensus, uint64_t applied_index, uint64_t ap
 
 /* -- Proposals --------------------------------------------------------------------------------- */
 
-/* Makes the request available again. The proposer learns the outcome from `deliver` or
+/* Returns the proposal to the free list. The proposer learns the outcome from `deliver` or
  * `leadership`. */
 static void
 release_proposal(struct raft_apply *request, int status, void *result)
@@ -245,7 +246,9 @@ consensus_propose(struct consensus *consensus, struct bytes entry)
         raft_free(buffer.base);
         proposal->next = consensus->free_proposals;
         consensus->free_proposals = proposal;
-        return QO_UNAVAILABLE; /* libraft has appended nothing. A disk error ends the process. */
+        /* libraft has appended nothing. The cause is never a disk error, which would have ended the
+         * process. */
+        return QO_UNAVAILABLE;
     }
     return QO_OK;
 }

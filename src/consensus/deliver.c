@@ -1,7 +1,8 @@
 /*
  * See state.h: passes committed entries and changes of leadership to the client of this module
  * (struct consensus_client), which is the engine. This happens after each event, not in libraft's
- * callbacks: some of them come while libraft's own state is only half changed. Thread: the loop.
+ * callbacks: some of those callbacks run while libraft's own state is only half changed.
+ * Thread: the loop.
  */
 #include "common/assert.h"
 #include "common/log.h"
@@ -37,12 +38,12 @@ consensus_read_entry(const struct consensus *consensus, uint64_t index, uint64_t
 }
 
 /*
- * The entries that libraft has applied are committed, and so are those up to the index that this
- * member remembers from before its start (start/committed.h). Both are read from the log at the
- * client's pace, because libraft's apply callback may neither wait nor fail, and one message can
- * commit hundreds of megabytes on a node that was behind. An entry stays in the log until a
- * snapshot of at least its index is complete. That happens only after the client has executed the
- * entry.
+ * Delivers the committed entries: those that libraft has applied, and those up to the index that
+ * this member remembers from before its restart (start/committed.h). They are read from the log at
+ * the client's pace. libraft's apply callback is not used for this, because it may neither wait nor
+ * fail, and one message can commit hundreds of megabytes on a node that was behind. No entry is
+ * removed from the log before it is delivered: only a snapshot removes entries, and a snapshot is
+ * completed only after the client has executed them.
  */
 void
 deliver_entries(struct consensus *consensus)
@@ -80,7 +81,8 @@ static void
 log_leader(struct consensus *consensus)
 {
     const struct raft *raft = &consensus->raft;
-    /* A leader that transfers its leadership takes no proposals any more. */
+    /* While this node transfers its leadership it takes no proposals, so the log line reports no
+     * leader. */
     raft_id leader = raft->transfer != NULL ? 0 : peek_leader(raft);
     if (leader != consensus->leader_seen) {
         consensus->leader_seen = leader;
@@ -90,8 +92,8 @@ log_leader(struct consensus *consensus)
 }
 
 /* Reports whether the client has executed the entries of former terms, except for a few. After a
- * start, executing them can take a minute. A leader that was ready earlier would accept commands,
- * but answer none of them in that time. */
+ * start, executing them can take a minute. If the leader became ready before that, it would accept
+ * commands but could not answer them for all that time. */
 static bool
 has_executed_former_terms(const struct consensus *consensus)
 {

@@ -1,6 +1,7 @@
 /*
  * See state.h: how a running node reacts to messages from other members and to ticks, and the steps
- * that follow every event. Thread: the loop.
+ * that follow every event. Besides Raft's messages, members send notes, which are small and may be
+ * lost (notes.h), and parcels, which are larger (consensus/parcels.h). Thread: the loop.
  */
 #include "common/assert.h"
 #include "common/thread.h"
@@ -88,7 +89,8 @@ member_gone(void *context, uint32_t member)
     }
 }
 
-/* Ends the process. This is safe at any time: no member accepts links from this process, so it has
+/* Called when member `by` reports that this process runs on a copy of a member's data directory.
+ * Ends the process. This is safe at any time: no member accepts links from this process, so it has
  * neither voted nor acknowledged anything. */
 static void
 copy_detected(void *context, uint32_t by)

@@ -13,7 +13,7 @@ enum note_kind {
     CLOCKS_ASK = 3,      /* clocks.h: the sender's monotonic clock in microseconds, u64 */
     CLOCKS_ANSWER = 4,   /* the number from the question, then the wall clock, u64 each */
     DIGESTS_TELL = 5,    /* digests.h: index:u64 and the sender's digest after that entry */
-    DIGESTS_DIFFER = 6,  /* the same, as the answer to a digest that differs; gets no answer */
+    DIGESTS_DIFFER = 6,  /* as DIGESTS_TELL; answers a digest that differs, and gets no answer */
     LEVELS_TELL = 7,     /* levels.h: u8 */
     BEHIND_TELL = 16,    /* behind.c: index:u64 */
     FITNESS_TELL = 17,   /* fitness.h: flags:u8 and the median duration of appends in ms:u64 */

@@ -16,7 +16,8 @@
 #include "start/node_directory.h"
 #include "state.h"
 
-/* Returns NULL if the log is damaged and can be replaced by fetching a state. */
+/* Opens the log. Returns NULL if it is damaged but the member can recover by fetching the state of
+ * another member. Ends the process on other failures. */
 static struct io *
 open_io(struct consensus_environment *environment, const struct consensus_options *options)
 {

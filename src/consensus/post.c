@@ -1,5 +1,6 @@
-/* See consensus/consensus.h: other modules send parcels between members, which are messages that
- * arrive in order as long as the link is up. Thread: the loop. */
+/* Lets other modules send parcels to other members. A parcel is a message outside the Raft
+ * protocol; parcels arrive in order as long as the connection is up. See consensus/consensus.h.
+ * Thread: the loop. */
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/thread.h"
@@ -17,7 +18,8 @@ consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t kind, st
 {
     const struct transport *transport = consensus->environment.transport;
     QO_PRE(thread_is(THREAD_LOOP) && body.size <= QO_LINK_PARCEL_BYTES_MAX);
-    /* Members of the first release close a link that carries a parcel. */
+    /* A member that runs the first release would close the connection if it received a parcel, so
+     * the receiver must support LEVEL_4. */
     return (consensus->started || consensus->without_log) &&
            levels_of(&consensus->levels, to) >= LEVEL_4 &&
            transport->parcel(transport->context, to, kind, body);

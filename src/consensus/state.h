@@ -1,7 +1,7 @@
 /*
- * state: struct consensus, and the functions by which the files of this module use each other. One
- * section per file. The *client* is the user of this module, which executes the entries: the engine
- * (struct consensus_client). Thread: the loop, unless noted.
+ * state: struct consensus, and the functions that the files of this module call in each other, in
+ * one section per file. The *client* is the user of this module, which executes the entries: the
+ * engine (struct consensus_client). Thread: the loop, unless noted.
  */
 #ifndef CONSENSUS_STATE_H
 #define CONSENSUS_STATE_H
@@ -25,7 +25,7 @@
 struct proposal {
     struct raft_apply request;
     struct consensus *consensus;
-    struct proposal *next; /* In the list of free ones. */
+    struct proposal *next; /* The next unused proposal. */
 };
 
 struct snapshots {
@@ -33,7 +33,7 @@ struct snapshots {
     uint64_t bytes_max;
     uint64_t counted_index;  /* The last entry that is counted in the next two fields. */
     uint64_t bytes, entries; /* Delivered since the last snapshot. */
-    uint64_t index;          /* Of the snapshot in progress, or 0. */
+    uint64_t index;          /* The index of the snapshot in progress, or 0. */
     raft_time retry_ms;      /* After a failure, no snapshot starts before this time. */
 };
 
@@ -65,8 +65,8 @@ struct roster {
     struct member_list reported; /* The newest committed configuration that another member sent. */
     uint64_t reported_at;        /* `reported.at` when `list` was made. */
     uint64_t next_report_ms;     /* When to send this node's lists to the other members again. */
-    /* Addresses from another member that are newer than this node's state. Used until this node has
-     * caught up. */
+    /* Addresses that are newer than this node's state, from another member or from before a
+     * restart. They are used until this node has caught up. */
     struct member_list addresses;
     uint32_t moved_count;
     struct consensus_member moved[QO_MEMBERS_MAX]; /* New addresses, from the client's state. */
@@ -81,11 +81,12 @@ struct consensus_environment {
     struct consensus_identity identity; /* `boot` includes this start. */
     const struct transport *transport;
     const struct host *host;
-    struct io *io;                     /* NULL if the node has no log (without_log.c). */
-    struct links *links;               /* For consensus_accept_link(). May be NULL. */
-    struct incarnations *incarnations; /* Of all members (links/incarnations.h). May be NULL. */
-    const struct histogram *appends;   /* May be NULL. */
-    const char *directory;             /* May be NULL. */
+    struct io *io;       /* NULL if the node has no log (without_log.c). */
+    struct links *links; /* For consensus_accept_link(). May be NULL. */
+    /* The known data directories of the other members (links/incarnations.h). May be NULL. */
+    struct incarnations *incarnations;
+    const struct histogram *appends; /* May be NULL. */
+    const char *directory;           /* May be NULL. */
     const struct shim_rules *rules;
     unsigned rounds_without; /* Flags of enum rounds_without; 0 except in tests. */
 };
@@ -97,7 +98,7 @@ struct consensus {
     struct consensus_client client;
     struct consensus_post post;
     raft_time behind_ms; /* When the leader last reported that this node needs a rebuild, or 0. */
-    uint64_t applied_index, applied_term; /* Of the client's state at startup. */
+    uint64_t applied_index, applied_term; /* The last entry in the client's state at startup. */
     bool started;
     /* The node has no log and waits for the state of another member. libraft is not used, and
      * `started` stays false. */
@@ -105,7 +106,8 @@ struct consensus {
 
     uint64_t delivered_index;
     struct committed committed;
-    uint64_t committed_seen; /* The highest commit index so far. That of libraft can decrease. */
+    /* The highest commit index so far. libraft's own commit index can decrease. */
+    uint64_t committed_seen;
     bool ready;
     uint64_t ready_term;
     raft_id leader_seen; /* The leader that the last log line has reported. */
@@ -177,7 +179,8 @@ void read_points_init(struct consensus *consensus);
 
 /* -- leading/yield.c --------------------------------------------------------------------------- */
 
-/* At ticks: a leader that should not lead transfers its leadership to a member that should. */
+/* Called on every tick. If this node leads although its disk is slow or nearly full, transfers the
+ * leadership to a healthy member. */
 void yield_tick(struct consensus *consensus);
 
 /* -- members/without_log.c --------------------------------------------------------------------- */
@@ -188,25 +191,26 @@ void without_log_status(const struct consensus *consensus, struct consensus_stat
 
 /* -- members/behind.c -------------------------------------------------------------------------- */
 
-/* At a leader: notifies `member`, whose log ends with entry `last`, that this log no longer has the
- * entries that follow. `context` is the node. */
+/* Called on the leader. Notifies `member`, whose log ends with entry `last`, that this log no
+ * longer has the entries that follow. `context` is the node. */
 void behind_notify(void *context, raft_id member, raft_index last);
 void behind_receive(struct consensus *consensus, uint8_t kind, struct bytes body);
-/* Returns whether this node needs a rebuild. */
+/* Returns whether this node needs a rebuild: it must fetch another member's state, because the
+ * leader's log no longer has the entries that it needs. */
 bool behind_now(const struct consensus *consensus);
 
 /* -- members/changes.c ------------------------------------------------------------------------- */
 
-/* After every event: reports a finished change to the caller that requested it. */
+/* Called after every event. Reports a finished change to the caller that requested it. */
 void changes_settle(struct consensus *consensus);
 
 /* -- members/roster.c -------------------------------------------------------------------------- */
 
-/* At startup, before the first roster_settle(): reads the members and addresses that this node knew
- * before the restart. The log ends at `last_index`. */
+/* Called at startup, before the first roster_settle(). Reads the members and addresses that this
+ * node knew before the restart. The log ends at `last_index`. */
 void roster_start(struct consensus *consensus, uint64_t last_index);
-/* After every event and at startup: if the configuration has changed, updates the links, clocks,
- * digests and levels. */
+/* Called after every event and at startup. If the configuration has changed, passes the new members
+ * to the links, and to the comparisons of clocks, digests and levels. */
 void roster_settle(struct consensus *consensus);
 /* Replaces `address` if the member has moved. */
 void roster_update_address(const struct roster *roster, uint32_t id,
@@ -215,33 +219,38 @@ void roster_update_address(const struct roster *roster, uint32_t id,
 void roster_set_addresses(struct consensus *consensus, const struct member_list *addresses);
 /* Ends the process if the node of this directory was removed: its id is never used again. */
 void roster_check_directory(const char *directory);
-/* Member `by` reports that this node was removed. `context` is the node. */
+/* Called when member `by` reports that this node was removed. `context` is the node. */
 void roster_removed(void *context, uint32_t by);
-/* At ticks, so that the answers of the previous loop iteration can still be sent: records the
- * removal on disk and notifies the client. Ends the process if the client has no callback. */
+/* If this node was removed, records that on disk and notifies the client. Ends the process if the
+ * client has no callback. Called on ticks and not at once, so that the answers of the previous loop
+ * iteration can still be sent. */
 void roster_handle_removal(struct consensus *consensus);
 
 /* -- members/news.c ---------------------------------------------------------------------------- */
 
-/* At ticks: sends the members and their addresses to the other members. */
+/* Called on every tick. Periodically sends the members and their addresses to the other members. */
 void news_tick(struct consensus *consensus);
-/* At startup: reads the newest list that another member sent before the restart. */
+/* Called at startup. Reads the newest list of members that another member sent before the
+ * restart. */
 void news_start(struct consensus *consensus);
 void news_receive_members(struct consensus *consensus, struct bytes body);
 void news_receive_addresses(struct consensus *consensus, struct bytes body);
 
 /* -- raft/process.c ---------------------------------------------------------------------------- */
 
-/* The part of consensus_prepare_process() that a process without libuv needs too. */
+/* Sets libraft's memory allocator. This is the part of consensus_prepare_process() that a process
+ * without libuv needs too. */
 void process_set_heap(void);
 
 /* -- raft/snapshots.c -------------------------------------------------------------------------- */
 
 void snapshots_init(struct consensus *consensus, uint64_t bytes_max);
 /* Appends the same description as consensus_describe_start(): where a log continues after a state
- * with all entries up to `end`. The function itself sets the buffers of `end`, from `manifest`. */
+ * with all entries up to `end`. The caller need not set the buffers of `end`: they are made from
+ * `manifest`. */
 void snapshots_describe(struct raft_snapshot end, struct bytes manifest, struct buf *out);
-/* Counts the entries that were delivered, and lets libraft take a snapshot if they are enough. */
+/* Counts the entries that were delivered, and lets libraft take a snapshot if there are enough of
+ * them. */
 void snapshots_consider(struct consensus *consensus);
 
 #endif

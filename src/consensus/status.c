@@ -1,4 +1,4 @@
-/* See consensus/consensus.h: facts about a node and its cluster. Thread: the loop. */
+/* See consensus/consensus.h: reports the status of a node and its cluster. Thread: the loop. */
 #include <stdio.h>
 
 #include "consensus/consensus.h"

@@ -5,10 +5,12 @@
 #include "raft/peek.h"
 #include "raft/shim_parts.h"
 
-enum { HEARTBEATS_BETWEEN = 2 }; /* The time between two turns, in heartbeat intervals. */
+/* Heartbeat intervals between the elections that two voters start. */
+enum { HEARTBEATS_BETWEEN = 2 };
 
 /* Returns this node's turn to start an election, counted from 0. The voters take turns in the order
- * of their ids. A node that is behind comes after all voters that are not. */
+ * of their ids. A node that is `behind` with executing entries comes after all voters that are
+ * not. */
 static unsigned
 rank_among_voters(const struct raft *raft, raft_id gone, bool behind)
 {

@@ -1,9 +1,9 @@
 /*
- * failover: starts an election at once when the leader's process has ended, and in a new cluster,
- * instead of waiting for a timeout.
+ * failover: starts an election at once, instead of waiting for a timeout, when the leader's process
+ * has ended or the cluster is new.
  *
  * The signal that a process has ended is only a hint. It makes a follower forget its leader and
- * start an election sooner. Both can happen to any follower at any time.
+ * start an election sooner. Raft stays safe if a follower does either at any time.
  * If the hint is wrong, the members that still follow the leader refuse the pre-vote, and no term
  * changes.
  *
@@ -21,8 +21,8 @@
  *
  *   behind  this node has a large backlog of committed entries to execute, for instance because it
  *           has just started with an old state. As a leader it would answer no requests until it
- *           has caught up, so it comes after all others. If only it can win, it still starts an
- *           election before its timeout.
+ *           has caught up, so its turn comes after all others. It still starts an election no later
+ *           than its normal timeout, in case it is the only member that can win.
  */
 void failover_member_gone(struct shim *shim, raft_id gone, bool behind);
 

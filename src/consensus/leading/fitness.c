@@ -6,7 +6,7 @@
 #include "common/assert.h"
 #include "common/log.h"
 
-/* Sorts `values`. */
+/* Returns the median. Sorts `values` as a side effect. */
 static uint32_t
 median_of(uint32_t *values, uint32_t count)
 {
@@ -21,7 +21,8 @@ median_of(uint32_t *values, uint32_t count)
     return values[count / 2];
 }
 
-/* Returns 0 before there are enough appends. */
+/* Returns the median duration of this member's recent appends, or the age of a stalled append if
+ * that is higher. Returns 0 until there have been enough appends. */
 static uint32_t
 own_duration(const struct fitness *fitness)
 {
@@ -40,7 +41,8 @@ is_fresh(const struct fitness *fitness, const struct fitness_member *member)
     return member->id != 0 && fitness->now_ms - member->received_ms <= 4ull * QO_FITNESS_TELL_MS;
 }
 
-/* Returns 0 if no other member has sent a result lately. */
+/* Returns the median of the durations that the other members have reported, or 0 if none has
+ * reported recently. */
 static uint32_t
 others_median(const struct fitness *fitness)
 {
@@ -108,7 +110,7 @@ fitness_receive(struct fitness *fitness, uint32_t from, uint8_t kind, struct byt
     if (kind != FITNESS_TELL || body.size != FITNESS_BYTES) {
         return;
     }
-    /* The slot of `from`, or the one with the oldest note. */
+    /* Uses the slot of `from` or, if it has none, the slot with the oldest report. */
     struct fitness_member *member = &fitness->members[0];
     for (uint32_t i = 0; i < QO_MEMBERS_MAX && member->id != from; i++) {
         struct fitness_member *at = &fitness->members[i];

@@ -1,6 +1,6 @@
 /*
- * fitness: finds members that should not lead although they could: the free space on their disk is
- * below the reserve, or their writes to the log take ten times as long as the others'.
+ * fitness: finds members that work, but would be bad leaders: the free space on their disk is below
+ * the reserve, or their writes to the log take ten times as long as the others'.
  *
  * How      Each member measures its last appends. Every QO_FITNESS_TELL_MS it compares their median
  *          with the medians that the others have sent, and sends its own result to them. If the
@@ -8,10 +8,11 @@
  *          that time is used instead: a very slow disk would need many seconds for a new median.
  * Slow     A member becomes slow after QO_FITNESS_SLOW_ROUNDS comparisons in a row in which its
  *          appends took ten times as long as the others'. It becomes fast again after
- *          QO_FITNESS_QUICK_ROUNDS comparisons below a third of that limit. Without this
- *          difference, the leadership would keep moving.
- * Unknown  A member that has sent no result lately, for example because its build does not have
- *          this feature. No leader yields to it, and it is not used for comparison.
+ *          QO_FITNESS_QUICK_ROUNDS comparisons in a row below a third of that limit. Without this
+ *          hysteresis, the leadership would keep moving between members.
+ * Unknown  A member may have sent no result recently, for example because its build does not have
+ *          this feature. Then no leader gives up the leadership in its favour, and it is not used
+ *          for comparison.
  * Thread   the loop.
  */
 #ifndef CONSENSUS_LEADING_FITNESS_H
@@ -25,7 +26,8 @@
 #include "links/transport.h"
 #include "notes.h"
 
-/* Format of a note: flags (u8), duration of appends in ms (le64). */
+/* Results are sent as notes (notes.h) in this format: flags (u8), duration of appends in ms
+ * (le64). */
 enum { FITNESS_BYTES = 9 };
 enum { FITNESS_DISK_LOW = 1, FITNESS_SLOW = 2 };
 
@@ -40,9 +42,9 @@ struct fitness {
     const struct transport *transport;
     uint32_t self;
     bool disk_low, slow;
-    uint32_t rounds; /* Results in a row that differ from `slow`. */
+    uint32_t rounds; /* Comparisons in a row whose result differs from `slow`. */
     uint32_t appends_ms[QO_FITNESS_APPENDS];
-    uint64_t appends_count; /* Since the start; `appends_ms` has the last ones. */
+    uint64_t appends_count; /* Appends since the start. `appends_ms` has the latest ones. */
     uint32_t stall_ms;      /* Age of the append in progress; 0 below QO_FITNESS_STALL_MS. */
     struct fitness_member members[QO_MEMBERS_MAX]; /* The last note of each member. */
     uint64_t now_ms, next_ms;
@@ -63,8 +65,8 @@ void fitness_receive(struct fitness *fitness, uint32_t from, uint8_t kind, struc
  * to the `count` members `ids`. */
 void fitness_tick(struct fitness *fitness, uint64_t now_ms, const uint32_t *ids, uint32_t count);
 
-/* Returns whether member `id` should lead. If `id` is another member, it must have reported lately
- * that it is neither slow nor short of disk space. */
+/* Returns whether member `id` is fit to lead: it is neither slow nor short of disk space. If `id`
+ * is another member, it must have reported this recently. */
 bool fitness_good(const struct fitness *fitness, uint32_t id);
 
 #endif

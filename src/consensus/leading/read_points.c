@@ -1,5 +1,5 @@
-/* See consensus/consensus.h: read points. rounds.c finds them; this file gives it libraft's state.
- * Thread: the loop. */
+/* A read point is the log index that a linearizable read must wait for (consensus/consensus.h).
+ * rounds.c finds read points; this file connects rounds.c to libraft's state. Thread: the loop. */
 #include "common/assert.h"
 #include "common/thread.h"
 #include "state.h"

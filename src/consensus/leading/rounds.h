@@ -1,8 +1,8 @@
 /*
- * rounds: finds read points for linearizable reads, without a log entry and without clocks
- * (ReadIndex). A leader asks the other members whether they are still in its term. Once a majority
- * has confirmed that, no leader of a later term can have acknowledged anything before the question
- * was sent.
+ * rounds: finds read points, without a log entry and without clocks (ReadIndex). A read point is
+ * the log index that a node must have executed before it answers a linearizable read. A leader asks
+ * the other members whether they are still in its term. Once a majority has confirmed that, no
+ * leader of a later term can have acknowledged anything before the question was sent.
  *
  * Words
  *   reader   a request for a read point.
@@ -51,9 +51,9 @@ struct rounds_member {
 
 struct rounds_view {
     uint32_t self;
-    uint64_t term;            /* On this member's disk. */
+    uint64_t term;            /* The term that is stored on this member's disk. */
     bool ready;               /* Leads that term and is ready (consensus.h). */
-    bool abstains;            /* Answers no questions (abstention.h). */
+    bool abstains;            /* Must not confirm a leader (abstention.h). */
     uint64_t committed_index; /* Never goes back. */
     uint64_t delivered_index;
     uint32_t members_count; /* Of the newest configuration in the log, committed or not. */
@@ -115,7 +115,7 @@ void rounds_begin(struct rounds *rounds);
  * no reader back. */
 void rounds_receive(struct rounds *rounds, uint32_t from, uint8_t kind, struct bytes body);
 
-/* At ticks: sends the question again to members that have not answered. */
+/* Called on every tick. Sends the question again to members that have not answered. */
 void rounds_tick(struct rounds *rounds);
 
 /* Calls readers back and starts the next round. Call it after every message, tick or change of the

@@ -8,7 +8,9 @@
 #include "raft/shim_parts.h"
 #include "state.h"
 
-enum { HEARTBEATS_BETWEEN = 2 }; /* Between two signals to the target to start an election. */
+/* Heartbeat intervals between two signals (TimeoutNow) that tell the target to start an
+ * election. */
+enum { HEARTBEATS_BETWEEN = 2 };
 
 static raft_time
 transfer_time_ms(const struct transfer *transfer)
@@ -29,7 +31,8 @@ phase_exceeds(const struct transfer *transfer, raft_time most_ms)
     return transfer_time_ms(transfer) - transfer->since_ms > most_ms;
 }
 
-/* `why` is NULL if the target leads. */
+/* Logs the outcome and calls back. `why` is the reason for a failure, or NULL if the target
+ * leads. */
 static void
 end_transfer(struct transfer *transfer, raft_id leader, const char *why)
 {
@@ -71,9 +74,9 @@ count_missing(const struct raft *raft, raft_id id)
     return progress == NULL || progress->match_index > last ? last : last - progress->match_index;
 }
 
-/* Returns the voter that misses the fewest entries, or 0 if none responds. A member that should not
- * lead comes last. Among equals, the one that was signalled and has started no election comes last.
- */
+/* Returns the voter that is missing the fewest entries, or 0 if none responds. A member that should
+ * not lead (fitness.h) is chosen only if there is no other. In a tie, a voter that was already
+ * signalled but has started no election loses. */
 static raft_id
 choose_target(const struct transfer *transfer)
 {
@@ -112,9 +115,10 @@ wait_for_target(struct transfer *transfer)
     }
 }
 
-/* Reports whether the target and a majority have stored the last entry. A member does not vote
- * while it still writes entries to its disk. The entry need not be committed: libraft commits only
- * entries that this node has stored, and its slow disk may be the reason for the transfer. */
+/* Reports whether the target and a majority have stored the last entry. The majority is needed
+ * because a member does not vote for the target while it is still writing entries to its disk. The
+ * entry need not be committed: libraft commits only entries that this node has stored, and this
+ * node's slow disk may be the reason for the transfer. */
 static bool
 is_target_ready(const struct transfer *transfer)
 {
@@ -134,8 +138,8 @@ is_target_ready(const struct transfer *transfer)
  * Rule transfer_stored, which works around a fault of libraft (raft/shim.h): libraft signals the
  * target to start an election when the last entry has been sent. If the target has not stored the
  * entry yet, it ignores the signal. libraft never repeats the signal, and nothing can be proposed
- * in the meantime. So this function sends it when the target has acknowledged everything, and
- * repeats it until the target starts an election.
+ * in the meantime. So this function sends the signal only when the target has acknowledged
+ * everything, and repeats it until the target starts an election.
  */
 static void
 signal_target(struct transfer *transfer)
@@ -178,7 +182,8 @@ wait_for_election(struct transfer *transfer)
     }
 }
 
-/* If the target's election fails, the next one begins after at most two election timeouts. */
+/* Waits until a new leader is known. If the target's election fails, the next election begins after
+ * at most two election timeouts, so the wait is somewhat longer than that. */
 static void
 look_for_leader(struct transfer *transfer)
 {

@@ -1,6 +1,6 @@
 /*
  * transfer: a leader passes its leadership to a voter that has all entries, so that the cluster
- * pauses only for one election, without a timeout.
+ * pauses only for one election and does not have to wait for an election timeout.
  *
  * Phases
  *   follow   the target catches up; the leader works as usual.
@@ -8,8 +8,8 @@
  *            tells it to start an election, and repeats that while nothing happens.
  *   look     another term has begun: the node waits for a message from the new leader.
  *
- * Limits   QO_TRANSFER_* for each phase. When that time is over, this node continues to lead, or
- *          reports that it knows no leader.
+ * Limits   each phase has a timeout (QO_TRANSFER_*). When it expires, this node continues to lead,
+ *          or reports that it knows no leader.
  * Thread   the loop.
  */
 #ifndef CONSENSUS_LEADING_TRANSFER_H
@@ -29,7 +29,7 @@ struct transfer {
     raft_time since_ms; /* Start of the phase. */
     raft_time begun_ms; /* Start of the transfer. */
     raft_term term;     /* The term in which this node led at the start. */
-    raft_id wanted;     /* 0 for the voter that misses the fewest entries. */
+    raft_id wanted;     /* The requested target, or 0 for the most up-to-date voter. */
     raft_id target;
     raft_time signalled_ms; /* When the target was last told to start an election, or 0. */
     consensus_transfer_cb callback;
@@ -43,7 +43,7 @@ void transfer_init(struct transfer *transfer, struct shim *shim, const struct fi
 enum qo_error transfer_begin(struct transfer *transfer, raft_id id, consensus_transfer_cb callback,
                              void *context);
 
-/* After every event: continues the transfer, and calls back when it has ended. */
+/* Called after every event. Continues the transfer, and calls back when it has ended. */
 void transfer_settle(struct transfer *transfer);
 
 /* Returns whether the leader takes no proposals because of a transfer. */

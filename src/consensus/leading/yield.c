@@ -1,5 +1,6 @@
-/* See state.h: a member that should not lead (fitness.h) transfers its leadership to one that
- * should, and starts elections later than the others. Thread: the loop. */
+/* A member whose disk is slow or nearly full should not lead (fitness.h). If another voter is fit
+ * to lead, such a member transfers its leadership, and starts elections later than the others.
+ * state.h declares the functions. Thread: the loop. */
 #include "common/assert.h"
 #include "common/log.h"
 #include "common/thread.h"
@@ -7,7 +8,7 @@
 #include "raft/shim_parts.h"
 #include "state.h"
 
-/* Counts the other voters that should lead. */
+/* Counts the other voters that are fit to lead. */
 static uint32_t
 count_better(const struct consensus *consensus)
 {
@@ -34,7 +35,7 @@ update_fitness(struct consensus *consensus)
     fitness_tick(&consensus->fitness, consensus->shim.ticked_ms, ids, configuration->n);
 }
 
-/* The outcome has been logged. */
+/* transfer.c has already logged the outcome. */
 static void
 ignore_outcome(void *context, uint32_t leader_id, const char *why)
 {

@@ -1,5 +1,6 @@
 /*
- * frame: the framing of all data on a link. links.h explains messages, notes and parcels.
+ * frame: the framing of all data on a link, the connection between two members. links.h explains
+ * messages, notes and parcels.
  *
  *   crc:le32     CRC-32C of everything that follows
  *   length:le32  of the payload, at most FRAME_PAYLOAD_MAX
@@ -18,18 +19,18 @@
 #include "common/limits.h"
 
 enum frame_type {
-    /* In the exchange that opens a link (link_hello.h). */
+    /* Frames of the handshake that opens a link (link_hello.h). */
     FRAME_HELLO = 1,
     FRAME_PROOF = 2,
     FRAME_OPEN = 3, /* le64: the number that the decider (links.h) gave to this link. */
     FRAME_REFUSAL = 4,
-    /* On a link. */
+    /* Frames on an open link. */
     FRAME_MESSAGE = 5, /* A complete message (message.h). */
     FRAME_FIRST = 6,   /* le32: size of the complete message; then its first part. */
     FRAME_PART = 7,    /* The next part. */
     FRAME_NOTE = 8,    /* u8: kind; then the body. */
-    /* Like MESSAGE, FIRST and PART, but for a parcel: kind:u8, then the body. Builds of level 1 do
-     * not know them. */
+    /* Like MESSAGE, FIRST and PART, but for a parcel: kind:u8, then the body. The first release
+     * does not know these three types. */
     FRAME_PARCEL = 9,
     FRAME_PARCEL_FIRST = 10,
     FRAME_PARCEL_PART = 11,
@@ -42,7 +43,7 @@ enum {
 };
 
 struct frame {
-    uint8_t type; /* Not checked. */
+    uint8_t type; /* An enum frame_type, but frame_read() does not validate it. */
     struct bytes payload;
 };
 

@@ -1,4 +1,5 @@
-/* See incarnations.h. Thread: the loop. */
+/* See incarnations.h. An incarnation is the random number that identifies a member's data
+ * directory. Thread: the loop. */
 #include "links/incarnations.h"
 
 #include <errno.h>

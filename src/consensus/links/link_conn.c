@@ -1,4 +1,5 @@
-/* See link_state.h: reads, writes and closes one connection. Thread: the loop. */
+/* Reads, writes and closes one connection to another member. link_state.h describes the functions,
+ * and links.h explains notes, parcels and parts. Thread: the loop. */
 #include "common/assert.h"
 #include "frame.h"
 #include "link_state.h"
@@ -49,8 +50,8 @@ receive_message_frame(struct conn *conn, struct bytes payload)
     deliver_message(conn, &message);
 }
 
-/* The first part of a message or parcel of at most `most` bytes has arrived. Returns false if it is
- * invalid. */
+/* Handles the first part of a message or parcel, whose total size may be at most `most` bytes.
+ * Returns false if the part is invalid. */
 static bool
 begin_parts(struct conn *conn, struct link_parts *parts, struct bytes *payload, size_t most)
 {
@@ -296,7 +297,9 @@ stream_ended(void *context, int status)
     links_ended(context, status);
 }
 
-/* If a name has several addresses, the peer only counts as refusing if all of them refuse. */
+/* Records why a dial has failed. A refused connection suggests that the peer's process has ended.
+ * But if the peer's name has several addresses, that holds only if all of them refuse, so any other
+ * error takes precedence. */
 static void
 note_failure(struct conn *conn, int status)
 {

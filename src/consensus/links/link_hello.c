@@ -62,7 +62,8 @@ hello_write(const struct hello *hello, uint8_t out[HELLO_BYTES])
     memcpy(out + AT_CLUSTER, hello->cluster_id, size);
 }
 
-/* Accepts only the characters of a cluster id, so that it can be logged, and zeros after it. */
+/* Accepts only the characters that are valid in a cluster id, followed by zeros. So the id is safe
+ * to log. */
 static bool
 read_cluster_id(const uint8_t *at, char out[QO_CLUSTER_ID_MAX + 1])
 {
@@ -122,7 +123,8 @@ hello_check(const struct hello *own, const struct hello *theirs, bool known)
 
 #define WRITE_TEXT(...) (void)snprintf(text_out, HELLO_TEXT_MAX + 1, __VA_ARGS__)
 
-/* Sentences are cut off after HELLO_TEXT_MAX bytes, so addresses, which may be long, come last. */
+/* The explanation is truncated after HELLO_TEXT_MAX bytes, so addresses, which may be long, come
+ * last. */
 void
 hello_explain(enum hello_refusal reason, const struct hello *own, const struct hello *theirs,
               const char *address, char *text_out)

@@ -6,7 +6,7 @@
  *   cluster id:64, filled with zeros
  *
  * The version is always the first byte. Another version may have another size.
- * A refusal is reason:u8 and a sentence.
+ * A refusal consists of reason:u8 and an explanation for the log, called its sentence.
  *
  * Thread: any. Only hello_random() has side effects.
  */
@@ -25,15 +25,16 @@ enum {
     HELLO_BYTES = 132,
     HELLO_NONCE_BYTES = 32,
     HELLO_PREFIX_BYTES = 15, /* One byte with the size of the hello follows. */
-    HELLO_TEXT_MAX = 200,    /* Of the sentence in a refusal. */
+    HELLO_TEXT_MAX = 200,    /* Bytes of the sentence in a refusal. */
 };
 
 struct hello {
     uint8_t version;
     bool has_secret;
     uint32_t from, to;
+    /* A random number that the sender's process has chosen at its start. */
     uint64_t process;
-    uint64_t origin, incarnation; /* As in struct links_options. */
+    uint64_t origin, incarnation; /* Identify the cluster and the sender's data directory. */
     uint8_t nonce[HELLO_NONCE_BYTES];
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
 };
@@ -66,26 +67,28 @@ const char *hello_refusal_name(uint8_t reason);
 /* The first bytes of every link. */
 extern const uint8_t hello_prefix[HELLO_PREFIX_BYTES];
 
-/* Fills `out` with random bytes of the kernel. */
+/* Fills `out` with random bytes from the kernel. */
 void hello_random(void *out, size_t size);
 void hello_write(const struct hello *hello, uint8_t out[HELLO_BYTES]);
 
-/* Returns false if the bytes are not a hello. If the version is another one, returns true and sets
- * nothing but the version. */
+/* Returns false if the bytes are not a hello. If the hello has an unknown version, returns true and
+ * sets nothing but the version. */
 bool hello_read(struct bytes bytes, struct hello *hello_out);
 
-/* Returns why `own` must refuse the other side, or REFUSED_NOT. `known`: the other side is a
- * member, and the expected one if this side dialled. */
+/* Compares this side's hello, `own`, with the other side's. Returns why the other side must be
+ * refused, or REFUSED_NOT. `known` is true if the other side is a member and, in case this side
+ * dialled, the member that it wanted to reach. */
 enum hello_refusal hello_check(const struct hello *own, const struct hello *theirs, bool known);
 
-/* Writes the sentence of a refusal into HELLO_TEXT_MAX + 1 bytes. `address`: of the other side in
- * this member's configuration, or NULL if it is not a member. */
+/* Writes the sentence of a refusal into HELLO_TEXT_MAX + 1 bytes. `address` is the other side's
+ * address in this member's configuration, or NULL if the other side is not a member. */
 void hello_explain(enum hello_refusal reason, const struct hello *own, const struct hello *theirs,
                    const char *address, char *text_out);
 
-/* Returns the proof that a side knows the secret, for the connection with these two hellos and,
- * with TLS, this binding (link_stream_binding()). `dialled`: the proof is made by the side that
- * dialled. Without a secret the proof still depends on the other arguments. */
+/* Returns the proof that a side knows the cluster's secret. The proof is valid only for one
+ * connection: it covers both hellos and, with TLS, `binding`, a secret of the TLS connection
+ * (link_stream_binding()). `dialled` is true for the proof of the side that dialled. If the cluster
+ * has no secret, the proof still depends on the other arguments. */
 struct sha256 hello_prove(struct bytes secret, bool dialled, const uint8_t dial[HELLO_BYTES],
                           const uint8_t accept[HELLO_BYTES], struct bytes binding);
 

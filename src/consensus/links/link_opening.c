@@ -1,4 +1,6 @@
-/* See links.h and link_hello.h: the messages that turn a connection into a link. Thread: loop. */
+/* The opening: the handshake that turns a connection between two members into a link. Each side
+ * sends a hello, then a proof that it knows the cluster's secret. Finally the decider, which is the
+ * member with the lower id, opens the link. See links.h and link_hello.h. Thread: loop. */
 #include "common/assert.h"
 #include "frame.h"
 #include "link_state.h"
@@ -33,8 +35,8 @@ send_frame(struct conn *conn, enum frame_type type, struct bytes payload)
     buf_free(&out);
 }
 
-/* If the reason is that the members use different secrets, the next dial uses the other secret, if
- * there are two. */
+/* While the secret is being replaced, this member knows two secrets. If a dial was refused because
+ * of the secret, this function makes the next dial use the other one. */
 static void
 note_refusal(const struct conn *conn, uint8_t reason)
 {
@@ -63,8 +65,9 @@ conn_refuse(struct conn *conn, enum hello_refusal reason)
     buf_free(&payload);
 }
 
-/* Reports a refusal that ends this node. The caller has checked that the sender of the refusal is
- * the process at a member's address, and that it knows the secret. */
+/* Reports a refusal that ends this node: the node runs on a copy of a data directory, or was
+ * removed from the cluster. The caller has checked that the sender of the refusal is the process at
+ * a member's address, and that it knows the secret. */
 static void
 report_verdict(struct links *links, uint32_t by, uint8_t reason)
 {
@@ -130,8 +133,9 @@ conn_send_hello(struct conn *conn)
     link_stream_send(conn->stream, bytes_make(out, sizeof out));
 }
 
-/* Refuses a member that has returned with another data directory (incarnations.h). The first check
- * comes before this side sends its proof, so that neither side uses the connection as a link. */
+/* Refuses a member that has returned with another data directory (incarnations.h). This check is
+ * first made before this side sends its proof, so that neither side uses the connection as a
+ * link. */
 static bool
 check_incarnation(struct conn *conn)
 {
@@ -150,8 +154,9 @@ was_removed(const struct links *links, uint32_t id)
     return id != 0 && id != links->id && id <= links->removed_to;
 }
 
-/* Chooses the first secret that the other side may have. While the members introduce or remove the
- * secret, some have none. For them, the list of secrets contains an empty one. */
+/* Chooses the first secret that fits the other side's hello, which shows only whether that side has
+ * a secret. While a secret is being introduced or removed, some members have none. For them, the
+ * list of secrets contains an empty one. */
 static void
 choose_secret(struct conn *conn)
 {
@@ -246,7 +251,8 @@ conn_refuse_proved(struct conn *conn, enum hello_refusal reason)
     conn_refuse(conn, reason);
 }
 
-/* "Which connection remains" (links.h), on the decider's side. */
+/* On the decider's side: makes the connection the link, or closes it if it is redundant. See "Which
+ * connection remains" in links.h. */
 static void
 open_or_close(struct conn *conn)
 {
@@ -267,7 +273,9 @@ void
 conn_admit(struct conn *conn)
 {
     const struct links *links = conn->links;
-    if (!check_incarnation(conn)) { /* Another process may have been admitted in the meantime. */
+    /* Since the first check, a process with another directory may have been admitted as this
+     * member. */
+    if (!check_incarnation(conn)) {
         return;
     }
     if (links->incarnations != NULL) {
@@ -328,7 +336,8 @@ receive_proof(struct conn *conn, struct bytes payload)
     }
 }
 
-/* "Which connection remains" (links.h), on the other side. */
+/* Handles the decider's `open`: makes the connection the link, unless there is a newer link
+ * already. See "Which connection remains" in links.h. */
 static void
 receive_open(struct conn *conn, struct bytes payload)
 {

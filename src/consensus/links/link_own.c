@@ -1,10 +1,13 @@
-/* See links.h, "Own address". Thread: the loop. */
+/* Dials this member's own address, and logs a warning if that does not reach this process. See
+ * links.h, "Own address". Thread: the loop. */
 #include <string.h>
 
 #include "link_state.h"
 
 enum {
-    TRIES_MAX = 6, /* Before the first warning: a proxy may start later than its node. */
+    /* Dials before the first warning. A proxy in front of the node may start later than the
+     * node. */
+    TRIES_MAX = 6,
     RETRY_MS = 60000,
 };
 

@@ -1,4 +1,7 @@
-/* See links.h, "Place". Thread: the loop. */
+/* Checks that an accepted connection comes from the process that listens at the member's configured
+ * address (its place), and not from a process that runs on a copy of the member's data directory.
+ * To find out, this member dials that address, while the accepted connection waits in the state
+ * CONN_PLACE. See links.h, "Place". Thread: the loop. */
 #include "common/assert.h"
 #include "link_state.h"
 
@@ -51,7 +54,8 @@ place_check(struct conn *conn)
     }
     conn->state = CONN_PLACE;
     link_stream_name(conn->stream, conn->from);
-    /* Uses half of the time after which the other side gives up. The rest is for a refusal. */
+    /* The other side gives up after `opening_ms`. Waits for only half of that time, so that the
+     * other half remains for sending a refusal. */
     conn_limit(conn, conn->links->opening_ms / 2);
     place_dial(peer);
 }
@@ -72,8 +76,8 @@ refuse_displaced(struct conn *conn)
     conn_refuse(conn, REFUSED_PLACE);
 }
 
-/* Refuses all connections that waited when the dial with the number `before` started: none of them
- * comes from the process at the member's address. */
+/* Refuses the waiting connections that were accepted before the dial with the number `before`
+ * started. That dial has shown that they do not come from the process at the member's address. */
 static void
 refuse_waiting(const struct peer *peer, uint64_t before, void (*refuse)(struct conn *conn))
 {
@@ -99,8 +103,8 @@ place_refuse_copies(const struct conn *dial)
     }
 }
 
-/* Returns the newest waiting connection from the process that has answered. The process has given
- * up its older connections. */
+/* Returns the newest waiting connection from the process that has answered at the member's address.
+ * If that process has older waiting connections, it has already given up on them. */
 static struct conn *
 find_answering(const struct peer *peer)
 {

@@ -69,9 +69,9 @@ link_item_free(struct link_item *item)
 
 /* -- Adding ------------------------------------------------------------------------------------ */
 
-/* Adds the second copy of a heartbeat (`sign`), a sign that the leader is alive. It refers to no
- * entry and commits nothing, so it may overtake the AppendEntries messages that wait. One such copy
- * in the queue is enough. */
+/* Called when a heartbeat has to wait behind other messages. Adds a second copy of it (`sign`) as a
+ * sign that the leader is alive. The copy refers to no entry and commits nothing, so it may
+ * overtake the AppendEntries messages that wait. One such copy in the queue is enough. */
 static void
 push_sign(struct link_queue *queue, const struct raft_append_entries *heartbeat)
 {
@@ -91,7 +91,8 @@ link_queue_push(struct link_queue *queue, struct link_item *item,
                 const struct raft_message *message)
 {
     QO_PRE(item->status == 0);
-    /* Leaves room for the second copy of a heartbeat. Its few bytes may exceed the limit. */
+    /* Leaves room for the second copy of a heartbeat. The few bytes of that copy may exceed the
+     * byte limit. */
     if (queue->bytes + item->bytes > QO_LINK_QUEUE_BYTES_MAX ||
         queue->messages + 2 > QO_LINK_MESSAGES_MAX) {
         item->status = RAFT_BUSY;

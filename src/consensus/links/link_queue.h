@@ -1,7 +1,7 @@
 /*
- * link_queue: the data that waits to be written to one link. It is in three lanes, which are queues
- * with different priorities (links.h). This module also limits the data, and splits messages into
- * frames.
+ * link_queue: the data that waits to be written to one link. The data is kept in three lanes, which
+ * are queues with different priorities (links.h). This module also limits the amount of data, and
+ * splits messages into frames.
  *
  * Thread: the loop. Never calls back.
  * Memory: entries are borrowed from link_queue_push() until link_queue_written() or
@@ -23,22 +23,25 @@ enum {
        into one buffer, because that is cheaper than writing each separately. The limit is a guess
        and was not measured. */
     LINK_COPY_BYTES = 4096,
-    /* Pieces of one write: large ones, and copied bytes before and after each. */
+    /* The most pieces in one write: the large pieces, plus one piece of copied bytes before and
+     * after each of them. */
     LINK_PIECES_MAX = 2 * (QO_LINK_WRITE_BYTES / LINK_COPY_BYTES) + 8,
 };
 
 enum link_kind { LINK_MESSAGE, LINK_NOTE, LINK_PARCEL };
 
-/* A message, note or parcel. */
+/* A message of libraft, a note (small, may be lost) or a parcel (data of another module). */
 struct link_item {
     struct link_item *next;
     struct raft_io_send *request;
     raft_io_send_cb callback; /* May be NULL. */
     int status;
     enum link_kind kind;
-    bool in_order;          /* In the lane of AppendEntries. */
-    bool sign;              /* The second copy of a heartbeat, which overtakes AppendEntries. */
-    size_t bytes;           /* Of the whole item. */
+    bool in_order; /* The item belongs in the lane `in_order`. */
+    /* The item is the extra copy of a heartbeat, which overtakes waiting AppendEntries as a sign
+     * that the leader is alive. */
+    bool sign;
+    size_t bytes;           /* The size of the whole item. */
     size_t framed;          /* Bytes that are in frames already. */
     size_t piece, piece_at; /* The next byte: piece 0 is `head`, piece n + 1 is entry n. */
     struct buf head;        /* The encoded item without the bytes of its entries. */
@@ -51,12 +54,13 @@ struct link_items {
 };
 
 struct link_queue {
-    struct link_items front, in_order, parcels; /* The lanes. Each waits for those before it. */
+    struct link_items front, in_order, parcels; /* The lanes, highest priority first. */
     /* Items whose last byte is in the write in progress. */
     struct link_items written;
     uint64_t bytes;
     uint32_t messages;
     uint64_t note_bytes, parcel_bytes;
+    /* An item with `sign` is in the queue. */
     bool sign_waits;
     struct buf copied; /* Copied bytes of the write in progress. */
 };
@@ -70,8 +74,9 @@ void link_items_add(struct link_items *items, struct link_item *item);
 /* Returns NULL at the end. */
 struct link_item *link_items_pop(struct link_items *items);
 
-/* Takes an item whose status is 0. If the queue is full, returns false and sets the item's status
- * to RAFT_BUSY. If the message is a heartbeat that has to wait, also adds its second copy. */
+/* Adds an item whose status is 0, and takes ownership of it. If the queue is full, returns false
+ * and sets the item's status to RAFT_BUSY. If the message is a heartbeat that has to wait, also
+ * adds the extra copy (`sign`). */
 bool link_queue_push(struct link_queue *queue, struct link_item *item,
                      const struct raft_message *message);
 

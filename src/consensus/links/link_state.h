@@ -1,4 +1,5 @@
-/* link_state: the structs that all files of this module share. Thread: the loop. */
+/* link_state: the structs and functions that all files of this module share. links.h explains the
+ * terms, such as link, opening, proof and place. Thread: the loop. */
 #ifndef CONSENSUS_LINKS_LINK_STATE_H
 #define CONSENSUS_LINKS_LINK_STATE_H
 
@@ -33,12 +34,12 @@ enum conn_state {
     CONN_CLOSED,   /* The memory is freed when all handles are closed. */
 };
 
-/* The secret, and another one while it is being replaced. */
+/* A member knows the cluster's secret, and a second one while the secret is being replaced. */
 enum { LINK_SECRETS_MAX = 2 };
 
 struct peer;
 
-/* The addresses of a name. */
+/* The IP addresses that a host name resolves to. */
 struct link_addresses {
     struct sockaddr_storage list[QO_LINK_ADDRESSES_MAX];
     uint32_t count, next;
@@ -61,11 +62,13 @@ struct conn {
     bool proved;     /* This side has sent its proof, so the decider may use the connection. */
     bool trusted;    /* The other side has proved that it knows the secret. */
     bool removed;    /* The other side is a removed member. */
-    /* The other side has closed the connection in PLACE. It is kept until the result of the dial is
-     * known. */
+    /* The other side has closed the connection while it was in the state CONN_PLACE. The connection
+     * is kept until the result of the dial is known. */
     bool ended;
-    bool writing;    /* A write from the queue is in progress. */
-    uint32_t pieces; /* Handles and lookups that are not closed. The memory is freed at 0. */
+    bool writing; /* A write from the queue is in progress. */
+    /* A reference count: libuv handles that are not closed yet, and pending DNS lookups. The memory
+     * is freed when it reaches 0. */
+    uint32_t pieces;
     uv_timer_t deadline;
     uv_getaddrinfo_t lookup;
     struct link_addresses addresses;
@@ -76,10 +79,10 @@ struct conn {
     struct hello own, theirs;
     uint8_t own_bytes[HELLO_BYTES], their_bytes[HELLO_BYTES];
     uint64_t number;                 /* Rises with each connection that is accepted or dialled. */
-    char from[LINK_STREAM_NAME_MAX]; /* In PLACE: the address of the other end. */
+    char from[LINK_STREAM_NAME_MAX]; /* In CONN_PLACE: the other end's address. */
     uint64_t link_number;            /* From the decider's `open`. */
     uint64_t opened_ms;
-    /* Id of the other side if it was removed while this was its link, or 0. */
+    /* If the member was removed while this connection was its link, its id. Otherwise 0. */
     uint32_t former_member;
     struct buf in; /* Received data that is not a complete frame yet. */
     struct link_parts message, parcel;
@@ -105,7 +108,7 @@ struct peer {
 
 struct link_secret {
     uint8_t data[QO_LINK_SECRET_MAX];
-    size_t size; /* 0: stands for members without a secret. */
+    size_t size; /* An empty secret stands for members that have no secret. */
 };
 
 struct links {
@@ -114,7 +117,7 @@ struct links {
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
     struct link_secret secrets[LINK_SECRETS_MAX];
     uint32_t secrets_count;
-    struct tls_context *tls; /* For dialling; NULL: without TLS. */
+    struct tls_context *tls; /* The context for dialling, or NULL to dial without TLS. */
     bool tls_required;
     uint32_t silence_ms, opening_ms;
     uint64_t process, origin, incarnation;
@@ -129,10 +132,11 @@ struct links {
     struct peer peers[QO_MEMBERS_MAX];
     struct peer own; /* This member, for link_own.c. */
     struct conn *conns;
-    uint32_t openings;           /* Accepted connections that are not links yet. */
-    uint32_t pieces;             /* Handles and connections. links_close() is done at 0. */
+    uint32_t openings; /* Accepted connections that are not links yet. */
+    /* A reference count of handles and connections. links_close() is done when it reaches 0. */
+    uint32_t pieces;
     uv_idle_t completing;        /* Active while `completed` is not empty. */
-    struct link_items completed; /* Their callbacks run in the next loop iteration. */
+    struct link_items completed; /* Sends whose callbacks run in the next loop iteration. */
     struct log_limit stranger_lines;
     void (*closed)(void *context);
     void *closed_context;
@@ -153,7 +157,7 @@ void links_opened(struct conn *conn);
  * necessary. `status` is a negative errno or UV_EOF. */
 void links_ended(struct conn *conn, int status);
 void links_piece_closed(struct links *links);
-/* Dials a peer without a dial in progress. */
+/* Dials a peer. No other dial to this peer may be in progress. */
 void links_dial(struct peer *peer);
 
 /* -- link_conn.c ------------------------------------------------------------------------------- */
@@ -164,7 +168,7 @@ struct conn *conn_accept(struct links *links, int fd, struct tls_stream *tls);
 /* Starts a connection. links_opened() or links_ended() follows later. */
 struct conn *conn_dial(struct peer *peer);
 void conn_read(void *context, struct bytes bytes);
-/* Dials the next address of the name. Returns false if there is none. */
+/* Dials the next IP address of the peer's host name. Returns false if there is none. */
 bool conn_dial_next(struct conn *conn);
 void conn_flush(struct conn *conn);
 /* Sets the time after which the connection fails if it is not a link by then. */
@@ -186,27 +190,31 @@ void conn_reject(struct conn *conn, const char *why);
 /* Completes the opening. The other side must have proved that it knows the secret, and must be the
  * process at its member's address. */
 void conn_admit(struct conn *conn);
-/* Sends a refusal. Nothing follows it. */
+/* Sends a refusal, which is the last frame that this side sends on the connection. */
 void conn_refuse(struct conn *conn, enum hello_refusal reason);
-/* Sends a proof before the refusal, so that the other side knows that it comes from a member. */
+/* Sends a proof before the refusal, so that the other side knows that the refusal comes from a
+ * member. */
 void conn_refuse_proved(struct conn *conn, enum hello_refusal reason);
 
 /* -- link_place.c: checks which process is at a member's address ------------------------------- */
 
-/* Admits an accepted connection whose other side knows the secret, or lets it wait for a dial. */
+/* Called when the other side of an accepted connection has proved that it knows the secret. Admits
+ * the connection if it comes from the process that is known to be at the member's address.
+ * Otherwise the connection waits until a dial to that address shows which process is there. */
 void place_check(struct conn *conn);
-/* Dials the peer if a connection waits for that and no dial will be answered soon. */
+/* Dials the peer if a connection waits in CONN_PLACE, unless a dial is connected already. */
 void place_dial(struct peer *peer);
-/* A dial has received the hello of the process at the member's address. Returns false if it has
- * closed the dial, because it is not needed any more. */
+/* Called when a dial has received the hello of the process at the member's address. Returns false
+ * if the dial is no longer needed and has been closed. */
 bool place_answered(struct conn *dial);
-/* The process at the member's address has proved that it knows the secret: refuses other processes
- * that claim to be this member. */
+/* If the process at the member's address has proved that it knows the secret, refuses the waiting
+ * connections of other processes that claim to be this member. */
 void place_refuse_copies(const struct conn *dial);
-/* The dial with this number has failed: refuses the connections that waited for its result. */
+/* Called when the dial with this number has failed. Refuses the connections that waited for its
+ * result. */
 void place_unanswered(const struct peer *peer, uint64_t number);
-/* A connection has ended. Returns true if it is kept, because it waits for the result of a dial
- * (PLACE) or for its refusal to be sent. */
+/* Called when a connection has ended or timed out. Returns true if it must be kept, because it
+ * waits for the result of a dial (CONN_PLACE) or for its refusal to be sent. */
 bool place_keeps_open(struct conn *conn, int status);
 
 /* -- link_own.c: checks that this member's own address leads to it ----------------------------- */
@@ -216,14 +224,14 @@ void own_set_address(struct links *links, const char *address);
 /* Returns whether an accepted connection comes from this process. If so, also closes the other end
  * of the connection. */
 bool own_reached(const struct conn *conn);
-/* A dial to this member's own address has ended. Unless it reached this process, dials again
- * later. */
+/* Called when a dial to this member's own address has ended. Unless it reached this process, dials
+ * again later. */
 void own_dial_ended(struct peer *own, int status);
 
 /* -- link_dial.c ------------------------------------------------------------------------------- */
 
-/* Finds the addresses of the peer. Returns 1 if they are known, 0 if conn_dial_next() will be
- * called later, or a negative errno. */
+/* Finds the addresses of the peer. Returns 1 if they are known at once, or a negative errno on
+ * failure. Returns 0 if a DNS lookup has started, which calls conn_dial_next() when it is done. */
 int link_look_up(struct conn *conn);
 
 #endif

@@ -25,7 +25,7 @@ struct link_stream {
     struct link_stream_client client;
     uint8_t in[QO_LINK_READ_BYTES];
 
-    /* NULL and empty without TLS. */
+    /* The remaining fields are used only with TLS. */
     const struct tls_context *dial_context;
     struct tls_stream *tls;
     uint8_t binding[TLS_BINDING_BYTES];
@@ -56,7 +56,8 @@ report_end(struct link_stream *stream, int status)
 
 /* TCP_NODELAY: without it, small messages wait for delayed acks (measured: a p99 of 47 ms instead
  * of 5 ms). TCP_USER_TIMEOUT: otherwise a peer that stops reading would occupy the queue forever.
- * TCP_NOTSENT_LOWAT: votes cannot overtake data in the kernel, so only a little waits there. */
+ * TCP_NOTSENT_LOWAT: limits the unsent data in the kernel's buffer, because urgent messages such as
+ * votes cannot overtake that data. */
 static void
 set_socket_options(struct link_stream *stream)
 {
@@ -301,7 +302,7 @@ send_now(struct link_stream *stream, struct bytes bytes)
     memcpy(small->bytes, bytes.data, bytes.size);
     uv_buf_t piece = uv_buf_init((char *)small->bytes, (unsigned)bytes.size);
     int status = uv_write(&small->write, (uv_stream_t *)&stream->tcp, &piece, 1, small_write_done);
-    if (status != 0) { /* Not connected any more. bytes_read() reports that. */
+    if (status != 0) { /* The connection is lost; bytes_read() will report that. */
         mem_free(small);
     }
 }
@@ -323,7 +324,8 @@ link_stream_send(struct link_stream *stream, struct bytes bytes)
     buf_free(&sealed);
 }
 
-/* Encrypts the pieces together, because each TLS record costs time and bytes. */
+/* Concatenates the pieces and encrypts them together. Encrypting each piece separately would create
+ * more TLS records, each of which costs time and bytes. */
 static struct bytes
 seal_pieces(struct link_stream *stream, const struct bytes *pieces, size_t count)
 {
@@ -374,8 +376,8 @@ link_stream_write(struct link_stream *stream, const struct bytes *pieces, size_t
                                write_done) == 0;
 }
 
-/* Does nothing: the stream ends when the other side closes it, or when the time for the opening is
- * over. */
+/* Does nothing: the stream ends when the other side closes it, or when the timeout for the link's
+ * handshake expires. */
 static void
 shutdown_done(uv_shutdown_t *shutdown, int status)
 {

@@ -1,7 +1,8 @@
 /*
  * link_stream: a stream of bytes to one other process, over TCP with or without TLS. The other
- * files of the links do not depend on TCP. The other side's certificate is not checked: the opening
- * of a link authenticates both sides, and its proofs cover link_stream_binding().
+ * files of this module do not depend on TCP. The other side's certificate is not checked. Instead,
+ * the handshake of a link (links.h) authenticates both sides with the cluster's secret, and ties
+ * this proof to the TLS connection with link_stream_binding().
  *
  * Thread: the loop. No function calls back from inside itself.
  * Memory: a stream frees itself after link_stream_close(). The only callback after that is
@@ -17,7 +18,7 @@
 
 #include "common/bytes.h"
 
-/* Of an address with its port, including the NUL. */
+/* Bytes of an address with its port, including the NUL. */
 enum { LINK_STREAM_NAME_MAX = 64 };
 
 struct link_stream;
@@ -28,7 +29,8 @@ struct uv_loop_s;
 struct link_stream_client {
     void *context;
     /* The result of link_stream_dial(): 0, or a negative errno, after which the stream can only be
-     * closed. UV_EPROTONOSUPPORT: a stream with TLS has reached a process without it. */
+     * closed. UV_EPROTONOSUPPORT means that this side has dialled with TLS, but the other side does
+     * not use TLS. */
     void (*connected)(void *context, int status);
     void (*read)(void *context, struct bytes bytes); /* Borrowed until return. */
     /* The kernel has taken the data of link_stream_write(). */
@@ -45,22 +47,23 @@ struct link_stream_options {
     struct link_stream_client client; /* Copied. */
 };
 
-/* Takes over a connected socket and reads from it. `tls`: its open TLS stream, also taken over, or
- * NULL. If the socket cannot be used, closes both and returns NULL, without a callback. */
+/* Takes over a connected socket and reads from it. `tls` is the socket's open TLS stream, which is
+ * also taken over, or NULL. If the socket cannot be used, closes both and returns NULL, without a
+ * callback. */
 struct link_stream *link_stream_accept(const struct link_stream_options *options, int fd,
                                        struct tls_stream *tls);
 
-/* Dials, and reads once connected. `tls`: the context for TLS, or NULL. Returns a negative errno,
- * without a stream, if that fails immediately (no descriptor, no route). `connected` reports all
- * answers of the other side, including a refusal. */
+/* Dials, and reads once connected. `tls` is the context for TLS, or NULL to dial without TLS.
+ * Returns a negative errno, without a stream, if that fails immediately (no descriptor, no route).
+ * `connected` reports all answers of the other side, including a refusal. */
 int link_stream_dial(const struct link_stream_options *options, const struct sockaddr *address,
                      const struct tls_context *tls, struct link_stream **stream_out);
 
 /* Returns whether the other side has accepted the connection. The handshake of TLS may follow. */
 bool link_stream_is_accepted(const struct link_stream *stream);
 
-/* Returns a secret that only the two ends of an open stream with TLS know, BYTES_NONE without TLS.
- * Valid as long as the stream. */
+/* Returns a secret that only the two ends of an open TLS stream know, or BYTES_NONE if the stream
+ * does not use TLS. The bytes are valid as long as the stream exists. */
 struct bytes link_stream_binding(const struct link_stream *stream);
 
 /* Writes the address of the other end. */

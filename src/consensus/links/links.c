@@ -1,4 +1,5 @@
-/* See links.h: the other members, when they are dialled, and which connection remains.
+/* Keeps the list of the other members, dials them, and replaces lost links. links.h explains the
+ * terms.
  * Thread: the loop. */
 #include "links/links.h"
 
@@ -110,8 +111,8 @@ links_retry_ms(uint32_t tries, uint64_t random)
     return most - random % (most / 2 + 1);
 }
 
-/* Dials immediately if there were fewer than `immediate` tries, otherwise after links_retry_ms().
- */
+/* Dials a peer that has neither a link nor a dial in progress. Does so immediately if there were
+ * fewer than `immediate` tries, otherwise after links_retry_ms(). */
 static void
 dial_again(struct peer *peer, uint32_t immediate)
 {

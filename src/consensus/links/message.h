@@ -1,11 +1,11 @@
 /*
- * message: the encoding of libraft's messages. Little-endian; every field is at a multiple of its
- * size; `0*7` stands for seven zero bytes.
+ * message: the encoding of libraft's messages. Little-endian; every field is aligned to its size;
+ * `0*7` stands for seven zero bytes.
  *
  *   type:u8 0*7, then depending on the type
  *   AppendEntries          term prev_index prev_term commit: le64; count:le32 0*4;
  *                          count times: term:le64 size:le32 type:u8 0*3;
- *                          the entries one after the other, each filled up to a multiple of 8
+ *                          the entries one after the other, each padded to a multiple of 8
  *   AppendEntriesResult    term rejected last_index: le64
  *   RequestVote            term candidate last_index last_term: le64; disrupt pre_vote: u8 0*6
  *   RequestVoteResult      term: le64; granted pre_vote: u8 0*6
@@ -27,7 +27,8 @@
  */
 size_t message_bytes(const struct raft_message *message);
 
-/* Appends everything before the bytes of the entries, which follow unchanged. */
+/* Appends the encoded message up to where the data of its entries begins. The caller sends that
+ * data afterwards, unchanged. */
 void message_put_head(const struct raft_message *message, struct buf *out);
 
 /* Returns how many zeros follow an entry of this size. */

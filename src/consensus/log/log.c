@@ -1,4 +1,5 @@
-/* See log.h: creating and opening, term and vote, the mark. Thread: the loop. */
+/* Creates and opens a log, and stores term, vote and the mark. log/log.h explains the terms.
+ * Thread: the loop. */
 #include "log/log.h"
 
 #include <errno.h>

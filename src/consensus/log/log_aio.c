@@ -111,7 +111,8 @@ log_aio_write(struct log_aio *aio, struct log_io *io)
         return false;
     }
     aio->io = io;
-    /* If the write would block, the kernel reports it at once. Then the thread can start now. */
+    /* If the write would block, the kernel reports it at once. In that case, returning false lets
+     * the caller pass the write to the thread without delay. */
     if (is_finished(aio) && aio->error == EAGAIN) {
         aio->io = NULL;
         aio->finished = false;

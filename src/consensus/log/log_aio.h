@@ -3,7 +3,7 @@
  *
  * A write starts inside log_aio_write() and ends with a callback on the loop, so no thread has to
  * be woken for it. The kernel rejects a write that would block, for example because pages of the
- * file are in the cache. Then the thread for appends (log_disk.h) must do the write. On XFS,
+ * file are in the cache. Then the log's thread for appends (log_disk.h) must do the write. On XFS,
  * updating the file's timestamp may block, so 97 of 100 log writes need the thread (Linux 6.18,
  * with or without `lazytime`).
  *
@@ -23,9 +23,10 @@
 
 struct log_aio;
 
-/* Calls `done` for each write that was started, never inside log_aio_write(), with 0, an errno, or
- * EAGAIN if a thread must do the write again. Returns NULL if the kernel provides no asynchronous
- * I/O: containers disable it, and fs.aio-max-nr and the limit of open files restrict it. */
+/* `done` is called for each write that was started, never inside log_aio_write(), with 0 or an
+ * errno. EAGAIN means that a thread must repeat the write. Returns NULL if the kernel provides no
+ * asynchronous I/O: containers disable it, and fs.aio-max-nr and the limit of open files restrict
+ * it. */
 struct log_aio *log_aio_open(struct uv_loop_s *loop,
                              void (*done)(void *context, struct log_io *io, int error),
                              void *context);

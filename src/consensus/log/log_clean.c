@@ -1,5 +1,6 @@
-/* See log_clean() in log.h. A segment is stale if it may contain records from before log_clean().
- * Thread: the loop. */
+/* Erases old entries from the disk; see log_clean() in log.h. A segment is stale if it may contain
+ * records from before log_clean(). New records go to the active segment; prepared segments are
+ * those that wait to be used after it (log_segment.h). Thread: the loop. */
 #include <string.h>
 
 #include "common/assert.h"

@@ -1,4 +1,5 @@
-/* See log_disk.h. Thread: the loop, and one for each lane. */
+/* See log_disk.h. Thread: the loop, and one thread for each of the two lanes (queues of
+ * requests). */
 #include "log/log_disk.h"
 
 #include <dirent.h>
@@ -28,8 +29,8 @@ struct lane {
     pthread_t thread;
     struct ring to, from;
     void *to_slots[LOG_IO_MAX], *from_slots[LOG_IO_MAX];
-    sem_t count;        /* Of requests in `to`. */
-    struct log_io quit; /* The request that ends the thread. NULL cannot be in a ring. */
+    sem_t count;        /* The number of requests in `to`. */
+    struct log_io quit; /* The request that ends the thread. A ring cannot hold NULL. */
 };
 
 struct log_disk_real {
@@ -169,8 +170,9 @@ fill_with_zeros(int file, uint64_t size)
     return error;
 }
 
-/* Every tick tries to create a segment while the disk is full. Without this check each attempt
- * would fill the disk to its last byte, and the store would fail too. */
+/* Returns ENOSPC if the disk has no room for `size` bytes. While the disk is full, the log tries to
+ * create a segment at every tick. Without this check each attempt would fill the disk to its last
+ * byte, and writes of the store (RocksDB) would fail too. */
 static int
 check_room(const struct log_disk_real *real, uint64_t size)
 {
@@ -306,11 +308,11 @@ turn_ended(uv_idle_t *turn)
     start_append(real, io);
 }
 
-/* Starting an append takes up to 30 us. So it starts at the end of the loop iteration, after the
- * leader has sent the entries to its followers. An idle handle starts it then: as long as an idle
- * handle is active, the loop does not wait for events. Entries that had to wait for an earlier
- * append have been sent already, so their append starts at once, in the callback of the earlier
- * one. */
+/* Starting an append takes up to 30 us. To let the leader send the entries to its followers first,
+ * an idle handle starts the append at the end of the loop iteration. (While an idle handle is
+ * active, the loop does not wait for events.) There is one exception: entries that had to wait for
+ * an earlier append have already been sent. So an append that is submitted from the callback of an
+ * earlier one starts at once. */
 static void
 disk_submit(void *context, struct log_io *io)
 {

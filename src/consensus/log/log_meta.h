@@ -1,6 +1,6 @@
 /*
- * log_meta: a pair is a file with two copies of a small piece of data: the vote, the manifest or
- * the mark (log.h explains them).
+ * log_meta: reads and writes pairs. A pair is a file with two copies of a small piece of data: the
+ * vote, the manifest or the mark (log.h explains them).
  *
  * The file is created with its full size. One copy begins at offset 0, the other one in the middle
  * of the file. Format of a copy:
@@ -16,9 +16,10 @@
  * If one copy is damaged later, the other one still has the newest version, and log_pair_repair()
  * writes the damaged copy again.
  *
- * The mark is the sequence of an acknowledged record: if the log ends before it, the log is
- * damaged. It is written to the copies alternately. If the newest copy is damaged, the other one
- * still has the previous mark, which is lower. The log must not end before that one either.
+ * The mark is the sequence number of an acknowledged record: if the log ends before that record,
+ * the log is damaged. Each new mark is written to only one copy, alternately. If the newest copy is
+ * damaged, the other one still has the previous mark. That mark is lower, so it is still safe to
+ * use for the check.
  *
  * A crash never makes both copies invalid; if both are invalid, the file is damaged.
  *
@@ -40,8 +41,9 @@ enum log_pair_kind { LOG_PAIR_VOTE = 1, LOG_PAIR_MANIFEST, LOG_PAIR_MARK };
 struct log_pair {
     enum log_pair_kind kind;
     int file;
+    /* The space for one copy: half of the file. */
     uint64_t copy_bytes;
-    uint64_t version; /* The newest that was encoded or read. */
+    uint64_t version; /* The newest version that was encoded or read. */
     unsigned newest;  /* The copy that log_pair_open() has used: 0 or 1. */
     bool in_turn;     /* Each version is written to one copy, alternately. */
     void *memory;

@@ -1,4 +1,4 @@
-/* See log_publish() in log.h. Thread: the loop. */
+/* Writes the manifest of a new snapshot; see log_publish() in log.h. Thread: the loop. */
 #include <string.h>
 
 #include "log_state.h"
@@ -38,8 +38,8 @@ finish_publish(struct log *log)
     struct log_publish *request = log->publish;
     log->root = log->publish_root;
     log->publish = NULL;
-    /* Until log_clean() has removed all old entries from the disk, everything before the last entry
-     * of the snapshot may be removed, not only the entries that the caller no longer needs. */
+    /* Normally the caller decides how many entries before the snapshot are kept. While log_clean()
+     * is erasing old entries, all entries before the snapshot's last one may be removed instead. */
     log->removable_index =
         log_is_clean(log) ? log->publish_removable_index : log->root.snapshot_index - 1;
     log_segments_release(log);

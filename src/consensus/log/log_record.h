@@ -43,8 +43,9 @@ struct log_record {
     struct bytes data;
 };
 
-/* Returns the start value of all checksums in a segment. It makes the old records of a recycled
- * segment invalid, and prevents data of a client from being read as a record. */
+/* Returns the seed of all checksums in a segment. The seed depends on the segment's serial number,
+ * so the old records of a recycled segment are invalid. It also depends on the log's random salt,
+ * so a client cannot craft data that would be read as a record. */
 uint32_t log_record_seed(uint64_t salt, uint64_t serial);
 
 /* Returns the size of a record whose entry has `size` bytes. */

@@ -1,4 +1,6 @@
-/* See log.h, "The end of the log". Thread: the loop, before it runs. */
+/* Reads the segments when the log is opened, and finds the end of the log. See log.h, "The end of
+ * the log", which also explains good and bad records, sequences and the mark. Thread: the loop,
+ * before it runs. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,12 +131,12 @@ open_segments(struct log *log, struct leftover *leftover, struct log_failure *fa
 struct walk {
     struct log *log;
     struct log_failure *failure;
-    /* The current segment. */
+    /* The checksum seed and the contents of the current segment. */
     uint32_t seed;
     const uint8_t *data;
-    /* The records so far. */
+    /* The state after the records that were read so far. */
     uint64_t expected;   /* Sequence of the next record, or 0 before the first one. */
-    uint32_t chain;      /* Checksum of the last one. */
+    uint32_t chain;      /* Checksum of the last record. */
     bool shortened;      /* The first segments of the log were removed or recycled. */
     uint64_t base, last; /* The entries have the indexes `base` + 1 to `last`. */
     uint32_t tail;       /* The segment of the last good record. */
@@ -143,8 +145,9 @@ struct walk {
      * is none. */
     uint32_t bad;
     uint64_t bad_at;
-    /* The records with a valid checksum after that bad one: their highest `durable`, and whether
-     * there are any. `durable` is the last sequence that was durable when a record was written. */
+    /* Describes the records with a valid checksum that follow the bad one: the highest value of
+     * their field `durable`, and whether there are any. A record's `durable` is the last sequence
+     * that was durable when the record was written. */
     uint64_t durable_seen;
     bool any_seen;
 };
@@ -197,8 +200,9 @@ accept_record(struct walk *walk, uint32_t segment, uint64_t at, const struct log
     bool begins = walk->expected == 0;
     bool truncates = (record->flags & LOG_TRUNCATES) != 0;
     /* If the first segments were removed after a snapshot, the log begins with the first record
-     * that is left. A later record, if it was written before that snapshot, may truncate the log
-     * back to an index in the removed segments. Then the log begins with that record. */
+     * that is left. But a later record may be a truncation, written before the snapshot was taken,
+     * whose index lies in the removed segments. It replaces all entries that were read so far, so
+     * the log then begins with that record. */
     if (begins || (walk->shortened && truncates && record->index <= walk->base)) {
         walk->base = walk->last = record->index - 1;
     }
@@ -227,8 +231,9 @@ accept_record(struct walk *walk, uint32_t segment, uint64_t at, const struct log
     return true;
 }
 
-/* Looks for records of later writes, each of which starts on a block, and keeps their highest
- * `durable`. */
+/* Called where no good record follows. Searches the rest of the segment for records of later
+ * writes, and remembers their highest `durable`. Each write starts at a block boundary, so only
+ * these offsets are checked. */
 static void
 scan_later_records(struct walk *walk, uint32_t segment, uint64_t at)
 {
@@ -284,7 +289,7 @@ read_segment(struct walk *walk, uint32_t segment)
     void *memory;
     uint64_t size = log->root.segment_bytes;
     uint8_t *data = log_blocks_alloc(size, &memory);
-    /* With small pages, the page faults would take longer than reading. */
+    /* Without huge pages, the page faults would take longer than reading the file. */
     (void)madvise(data, size, MADV_HUGEPAGE);
     log->loaded_memory[log->loaded_memory_count++] = memory;
     int error =
@@ -356,8 +361,8 @@ check_snapshot(const struct walk *walk)
                              (unsigned long long)root->snapshot_term);
 }
 
-/* A segment that a crash has left without a valid header becomes the next segment. If it does not
- * have its full size, it is removed instead. */
+/* A segment that a crash has left without a valid header is reused as the next segment to be
+ * prepared. If it does not have its full size, it is removed instead. */
 static bool
 reuse_leftover(struct log *log, const struct leftover *leftover, struct log_failure *failure_out)
 {

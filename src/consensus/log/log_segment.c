@@ -1,4 +1,4 @@
-/* See log_segment.h. Thread: the loop. */
+/* See log_segment.h, which explains free, prepared and active segments. Thread: the loop. */
 #include "log_segment.h"
 
 #include <errno.h>
@@ -95,7 +95,8 @@ write_header(struct log *log)
 static uint32_t
 unused_number(const struct log *log)
 {
-    for (uint32_t number = 0;; number++) { /* Ends, because only `count` numbers are in use. */
+    /* The loop terminates, because only `count` numbers are in use. */
+    for (uint32_t number = 0;; number++) {
         bool used = false;
         for (uint32_t i = 0; i < log->count && !used; i++) {
             used = log->segments[i].number == number;
@@ -130,11 +131,11 @@ remove_lowest(struct log *log)
     submit_work(log, LOG_WORK_REMOVE, io);
 }
 
-/* Starts the next step. Free segments are prepared for new entries until there are
- * QO_LOG_SEGMENTS_AHEAD more prepared segments than segments with entries. The log will need them,
- * because it grows to about the same size again before the next snapshot. New files would have to
- * be filled with zeros, which writes as much as the log itself. The other free segments are
- * removed, because the next start would read them as a part of the log. */
+/* Starts the next piece of work. Free segments are recycled until the prepared segments outnumber
+ * the segments with entries by QO_LOG_SEGMENTS_AHEAD. The log will need that many, because it grows
+ * by about its current size before the next snapshot. Recycling is cheaper than creating files,
+ * which must be filled with zeros and so would double the bytes written. The remaining free
+ * segments are removed, because otherwise the next start would read them as part of the log. */
 void
 log_segments_work(struct log *log)
 {

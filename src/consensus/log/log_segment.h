@@ -1,5 +1,6 @@
 /*
- * log_segment: the files that contain records, and how they are prepared, recycled and removed.
+ * log_segment: prepares, recycles and removes segments, the files that contain the log's records.
+ * Each segment has a serial number (`serial`), which rises by one from segment to segment.
  *
  * The first block of a segment contains its header; records follow. The header is stored twice, at
  * 0 and at 2048, so that one flipped bit does no harm. If one copy is damaged, or outdated after a
@@ -10,20 +11,21 @@
  *   offset  bytes
  *   0       8      "QOLOGSEG"
  *   8       4      format, 1
- *   12      4      CRC-32C of 16 to 40
+ *   12      4      CRC-32C of the bytes 16 to 39
  *   16      8      serial
- *   24      8      salt of this log
+ *   24      8      salt: a random number that identifies this log
  *   32      8      size of the file
  *
- * A segment is first free (a new file, or one whose entries are in a snapshot), then prepared (its
- * header has the next serial), active, full, and free again. One preparation or removal is in
- * progress at a time, the lowest serial first. So the serials on the disk are contiguous, and at
- * most one file has no valid header. Records are written to a segment only after the next one has
- * been prepared. So a segment with records never has the highest serial, and if its header is
- * damaged, the serials have a gap.
+ * A segment goes through these states: free (a new file, or one whose entries are in a snapshot),
+ * prepared (its header has the next serial), active (records are written to it), full, and free
+ * again. Only one segment is prepared or removed at a time, and the lowest serial goes first. So
+ * the serials on the disk are contiguous, and at most one file has no valid header. Records are
+ * written to a segment only after the next one has been prepared, so a segment with records never
+ * has the highest serial. If the header of such a segment is damaged, log_open() therefore detects
+ * a gap in the serials.
  *
- * After log_clean(), prepared segments are emptied, and segments with old records are removed and
- * not recycled, until none is left.
+ * log_clean() erases old records from the disk. Until none is left, prepared segments are
+ * overwritten with zeros, and free segments with old records are removed instead of recycled.
  *
  * Thread: the loop. Never blocks.
  */
@@ -39,20 +41,20 @@ struct log;
 
 struct log_segment {
     int file;
-    uint32_t number; /* In the file name. */
+    uint32_t number; /* The number in the file's name. */
     uint64_t serial;
-    uint64_t first_index; /* Of the first durable record, or 0 if there is none. */
+    uint64_t first_index; /* The index of the first durable record, or 0 if there is none. */
     bool half;            /* One copy of the header is damaged or outdated. */
     bool emptied;         /* Contains no records from before log_clean(). */
 };
 
 void log_segment_name(uint32_t number, char name_out[LOG_NAME_MAX]);
 
-/* Fills the block at `block`. */
+/* Writes a segment's first block, with both copies of the header, to `block`. */
 void log_header_encode(uint8_t *block, uint64_t salt, uint64_t serial, uint64_t size);
 /* Returns the serial in the header at `block`, or 0 if the header does not belong to this log.
- * `whole_out`: both copies have the same serial. If one copy is damaged, or outdated after a crash,
- * the serial in the other one is returned. */
+ * Sets `*whole_out` to whether both copies have the same serial. If one copy is damaged, or
+ * outdated after a crash, the serial in the other one is returned. */
 uint64_t log_header_decode(const uint8_t *block, uint64_t salt, uint64_t size, bool *whole_out);
 
 /* Starts the next preparation or removal, if there is one to do and none in progress. */

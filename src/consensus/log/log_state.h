@@ -1,4 +1,5 @@
-/* log_state: struct log, which all files of this module share. Thread: the loop. */
+/* log_state: struct log, which all files of this module share. log/log.h explains the terms, such
+ * as segment, sequence and mark. Thread: the loop. */
 #ifndef CONSENSUS_LOG_LOG_STATE_H
 #define CONSENSUS_LOG_LOG_STATE_H
 
@@ -6,10 +7,10 @@
 #include "log_meta.h"
 #include "log_segment.h"
 
-/* The file `manifest` contains this before the caller's manifest. */
+/* The log's own data at the start of the file `manifest`. The caller's manifest follows it. */
 struct log_root {
     uint64_t salt, segment_bytes;
-    uint64_t base_index; /* The log was created without entries up to this one. */
+    uint64_t base_index; /* The log was created to begin after this index. */
     uint64_t snapshot_index, snapshot_term;
 };
 enum { LOG_ROOT_BYTES = 64, LOG_VOTE_BYTES = 16, LOG_MARK_BYTES = 8 };
@@ -28,21 +29,24 @@ struct log {
     /* A file that is being prepared. Its new header is not on the disk yet. */
     struct log_segment blank;
     bool has_blank;
-    /* The work in progress on `blank`, on a removed segment, or on `emptying`. */
+    /* The disk operation in progress: creating `blank` or writing its header, removing a segment,
+     * or filling the segment `emptying` with zeros. */
     enum log_work work;
     bool no_room; /* The disk is full: nothing is prepared until the next tick. */
     struct log_io work_io;
     void *header_memory;
     uint8_t *header;
 
-    /* log_clean(): segments up to this serial have old records, unless they were emptied. */
+    /* Set by log_clean(). Segments up to this serial may have records that must be erased, unless
+     * they have been filled with zeros (emptied). */
     uint64_t clean_serial;
     uint64_t emptying;   /* The serial of the prepared segment that is being emptied, or 0. */
     uint64_t emptied_to; /* The offset up to which that segment is empty. */
     void *zeros_memory;
     uint8_t *zeros; /* NULL before the first use. */
 
-    uint64_t position; /* Of the next write, in the active segment. A multiple of LOG_BLOCK. */
+    /* The offset of the next write in the active segment. A multiple of LOG_BLOCK. */
+    uint64_t position;
     /* Sequence, index and checksum of the last record that was written or is being written. */
     uint64_t sequence;
     uint64_t index;
@@ -56,8 +60,9 @@ struct log {
     bool writing;
     uint64_t write_max, write_first_index, writes;
     struct log_append *waiting, **waiting_end; /* Requests with entries that are in no write yet. */
-    struct log_append *written, **written_end; /* Requests that end with the write in progress. */
-    uint64_t next_index;                       /* Of the next entry that is appended. */
+    /* Requests whose last entry is in the write in progress. */
+    struct log_append *written, **written_end;
+    uint64_t next_index;       /* The index of the next appended entry. */
     uint64_t appended, stored; /* The number of the last request, and of the last finished one. */
 
     struct log_pair vote, manifest, mark;
@@ -67,7 +72,7 @@ struct log {
     struct log_root root;
     struct log_publish *publish; /* The request in progress, or NULL. */
     struct log_root publish_root;
-    uint64_t publish_size;  /* Of the encoded copy. */
+    uint64_t publish_size;  /* Bytes to write for each copy of the manifest. */
     uint64_t publish_after; /* The manifest is written after the append with this number. */
     uint64_t publish_removable_index;
     bool publish_begun;
@@ -77,7 +82,7 @@ struct log {
 
     struct log_io mark_io;
     bool marking;
-    uint64_t marked, mark_next; /* The durable mark; the one being written. */
+    uint64_t marked, mark_next; /* The mark on the disk, and the one being written. */
     unsigned ticks;
 
     struct log_loaded loaded;
@@ -103,15 +108,17 @@ bool log_recover(struct log *log, uint64_t mark, struct log_failure *failure_out
 /* Fills `failure_out` and returns false. */
 bool log_report(struct log_failure *failure_out, enum fatal_reason reason, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* The same for FATAL_CORRUPT. `advice`: the remedy for a node that cannot rebuild itself. */
+/* Like log_report(), with the reason FATAL_CORRUPT. `advice` is appended to the text. It tells the
+ * operator what to do if the node cannot replace its log by fetching another member's state. */
 bool log_report_damage(struct log_failure *failure_out, const char *advice, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* log_clean.c: whether a segment may have records from before log_clean(). */
+/* log_clean.c: returns whether a segment is stale: it may have records from before log_clean(). */
 bool log_is_stale(const struct log *log, const struct log_segment *segment);
-/* Whether the next write should start the next segment, so that the active one can be removed. */
+/* Returns whether the next write should go to the next segment, so that the active one, which is
+ * stale, can be removed later. */
 bool log_seal_due(const struct log *log);
-/* Starts to empty a prepared segment, if one is stale. */
+/* Starts to fill a prepared segment with zeros, if one is stale. */
 void log_empty_prepared(struct log *log);
 /* Called after each write of zeros: continues until the whole segment is empty. */
 void log_emptied(struct log *log);

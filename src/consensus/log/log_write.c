@@ -1,4 +1,5 @@
-/* See log.h: appends, merged into writes, and truncations. Thread: the loop. */
+/* Appends and truncates entries. All waiting appends are merged into one disk write. log.h explains
+ * records and segments. Thread: the loop. */
 #include <string.h>
 
 #include "log_record.h"

@@ -1,4 +1,5 @@
-/* See abstention.h. Thread: the loop. */
+/* A member that may have lost acknowledged entries abstains from elections until it has caught up
+ * with the leader. See abstention.h. Thread: the loop. */
 #include "abstention.h"
 
 #include <unistd.h>

@@ -2,7 +2,8 @@
  * abstention: a member that has lost its log may have acknowledged entries that it no longer has.
  * That happens if the log is damaged, or an operator discards it. If the member voted, a leader
  * without some of those entries could be elected, and acknowledged writes would be lost. So the
- * member abstains: it grants no votes, starts no elections and confirms no leader.
+ * member abstains: it grants no votes, starts no elections, and does not confirm the leader for
+ * linearizable reads (leading/rounds.h).
  *
  * To end the abstention, the member asks the leader for the index of the leader's last entry. The
  * leader answers after a majority without this member has confirmed that it leads. Then the member
@@ -25,11 +26,14 @@
 struct consensus;
 
 struct abstention {
-    bool discards_log;  /* The log will be replaced: the abstention cannot end before a restart. */
+    /* The log is about to be replaced, so the abstention must not end before the restart that
+     * replaces it. */
+    bool discards_log;
     uint64_t question;  /* Random number that identifies this process's question. */
     uint64_t end_index; /* The entry up to which the logs must be equal; 0 until it is known. */
     uint64_t next_ms;   /* When to ask the leader again. */
-    /* At a leader: the member that has asked, 0 if there is none, and its question. */
+    /* Used by the leader: the member whose question it is answering (0 if there is none), and the
+     * number of that question. */
     uint32_t asker;
     uint64_t asked;
 };

@@ -1,7 +1,7 @@
 /*
- * address_book: the file DIRECTORY/members with the ids and addresses of all members, for the time
- * at startup before the log provides them. It has a checksum (files/checked.h). Format of a member:
- * id:le32, address:bytes16. Thread: the loop.
+ * address_book: the file DIRECTORY/members, which has the ids and addresses of all members. A
+ * starting node uses it until the log provides this information. The file has a checksum
+ * (files/checked.h). Format of a member: id:le32, address:bytes16. Thread: the loop.
  */
 #ifndef CONSENSUS_MEMBERS_ADDRESS_BOOK_H
 #define CONSENSUS_MEMBERS_ADDRESS_BOOK_H
@@ -9,7 +9,7 @@
 #include "links/transport.h"
 
 /* Replaces the file. After a crash it may have the previous contents. Ignores errors: if the disk
- * fails, writing the log ends the process. */
+ * has failed, the next write to the log will end the process anyway. */
 void address_book_write(const char *directory, const struct transport_member *members,
                         uint32_t count);
 /* Reads one member in this format, which members also use in messages (news.c). Returns false if it

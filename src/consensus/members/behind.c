@@ -6,12 +6,14 @@
 #include "raft/peek.h"
 #include "state.h"
 
-/* Format of the message, a note (notes.h): le64, an index. The state that the member fetches must
- * contain all entries before this index. A member that has these entries already ignores the note.
+/* The notification is a note (notes.h) that contains one index, as le64. The state that the member
+ * fetches must contain all entries before this index. A member that has these entries already
+ * ignores the note.
  *
- * The index is usually the start of the leader's log. But the member's log can reach that start and
- * still be useless, for example with entries of a deposed leader. So the index is at least two
- * above the member's last entry; otherwise the member would ignore the note. */
+ * The index is usually the start of the leader's log. But the member's log can extend to that start
+ * and still be useless, for example if it ends with entries of a deposed leader. A member ignores
+ * an index of up to its last entry plus one, so the leader sends an index that is at least two
+ * above that entry. */
 enum { BEHIND_BYTES = 8 };
 
 void

@@ -101,12 +101,12 @@ leave_change(struct consensus *consensus, int status)
 }
 
 /*
- * Returns whether enough voters remain if this member loses its vote. A member that the leader
- * removes never gets the entry of that change (`gets_entry` is false), so one other voter is
- * enough. Otherwise two other voters must remain. With only one, a crash could leave the entry only
- * in the log of the member that loses its vote. That member would not vote for the other voter,
- * whose log is shorter, and libraft would not let it start an election itself (shim_members.c). So
- * there would never be a leader again.
+ * Returns whether enough voters remain if this member loses its vote. `gets_entry` tells whether
+ * the member will have the entry of that change in its log. A member that the leader removes never
+ * gets it, and then one other voter is enough. Otherwise two other voters must remain. With only
+ * one, a crash could leave the entry only in the log of the member that loses its vote. That member
+ * would not vote for the other voter, whose log is shorter, and libraft would not let it start an
+ * election itself (shim_members.c). So there would never be a leader again.
  */
 static bool
 can_do_without(const struct raft *raft, const struct raft_server *server, bool gets_entry)
@@ -116,7 +116,7 @@ can_do_without(const struct raft *raft, const struct raft_server *server, bool g
 }
 
 /* Returns whether the id is too low or the address belongs to a member. Ids only increase, so that
- * members recognize the id of a removed member. */
+ * members can tell a removed member from a new one by its id. */
 static bool
 is_member_taken(const struct consensus *consensus, uint32_t id, const char *address)
 {

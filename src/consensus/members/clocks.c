@@ -9,7 +9,8 @@ static_assert(ANSWER_BYTES <= QO_LINK_NOTE_BYTES_MAX, "the links carry notes of 
 
 /* -- Comparing --------------------------------------------------------------------------------- */
 
-/* Returns the number of voters whose clocks are known, or 0 if that is not a majority. */
+/* Computes the median of the voters' clocks, relative to this node's clock. Returns the number of
+ * voters whose clocks are known, or 0 if they are not a majority. */
 static uint32_t
 find_median(const struct clocks *clocks, int64_t *median_ms_out)
 {
@@ -97,7 +98,8 @@ send_answer(const struct clocks *clocks, uint32_t to, uint64_t question)
     transport->note(transport->context, to, CLOCKS_ANSWER, bytes_make(body, sizeof body));
 }
 
-/* Uses an answer even if another question was sent in the meantime, as happens over slow links. */
+/* Records the offset of a member's clock for clocks_majority(). Uses an answer even if a newer
+ * question has been sent in the meantime, as happens over slow links. */
 static void
 learn_offset(const struct clocks *clocks, struct clocks_member *member, int64_t asked_us,
              int64_t wall_us)

@@ -5,14 +5,15 @@
  * How: every QO_CLOCK_ASK_MS (QO_CLOCK_SEEK_MS while it knows too few clocks) a member asks each
  * other member for its wall clock. It assumes that the other clock showed the answered time after
  * half of the round trip, so the error is at most half of the round trip. Before it asks again, it
- * compares all clocks that it knows, its own included. If they belong to a majority of the voters,
- * each clock that differs from their median by more than QO_CLOCK_OFF_MS_MAX is logged.
+ * compares all clocks that it knows, its own included. If it knows the clocks of a majority of the
+ * voters, it logs each clock that differs from the median of the voters' clocks by more than
+ * QO_CLOCK_OFF_MS_MAX.
  *
  * Late: an answer that takes longer than QO_CLOCK_ANSWER_MS_MAX has waited in a queue, or a process
- * was stopped. The comparison ignores such an answer. It measures the round trip with this member's
- * wall clock. So it also ignores an answer if this clock was set back meanwhile, or forward by more
- * than QO_CLOCK_ANSWER_MS_MAX. The time of the majority also uses slower answers, with a round trip
- * of up to QO_CLOCK_TRIP_MS_MAX by the monotonic clock.
+ * was stopped. The comparison ignores such an answer. The comparison measures the round trip with
+ * this member's wall clock, so it also ignores an answer if this clock was set back meanwhile, or
+ * forward by more than QO_CLOCK_ANSWER_MS_MAX. clocks_majority() is less strict: it also uses
+ * slower answers, with a round trip of up to QO_CLOCK_TRIP_MS_MAX by the monotonic clock.
  *
  * Two members: the median of two clocks is halfway between them. If they differ by more than twice
  * the limit, both are logged, because nothing shows which of them is wrong.
@@ -22,8 +23,8 @@
  * every QO_CLOCK_REPORT_ROUNDS-th comparison after that. When the clock is right again, the member
  * logs `clock_right`.
  *
- * Limits: a question and its answer are one note each (notes.h). Each member gets one question per
- * interval. No memory is allocated.
+ * Limits: a question and its answer are one small message each, called a note (notes.h). Each
+ * member gets one question per interval. No memory is allocated.
  *
  * Thread: the loop.
  */
@@ -75,15 +76,16 @@ void clocks_remove(struct clocks *clocks, uint32_t id);
 /* Handles a note from a member. Ignores other kinds and sizes. */
 void clocks_receive(struct clocks *clocks, uint32_t from, uint8_t kind, struct bytes body);
 
-/* Returns how far a member's clock was ahead of the median at the last comparison, or false if that
- * is unknown. */
+/* Sets `*off_ms_out` to how far a member's clock was ahead of the median at the last comparison.
+ * Returns false if that is unknown. */
 bool clocks_off(const struct clocks *clocks, uint32_t id, int64_t *off_ms_out);
 
-/* Returns the latest time that the clocks of a majority of all voters have reached, or false if too
- * few clocks are known. */
+/* Sets `*time_us_out` to the latest time that the clocks of a majority of all voters have reached.
+ * Returns false if too few clocks are known. */
 bool clocks_majority(const struct clocks *clocks, int64_t *time_us_out);
 
-/* At ticks: compares the clocks and asks again when it is due. `now_ms` is monotonic. */
+/* Called on every tick. When the interval has passed, compares the clocks and asks the members
+ * again. `now_ms` is monotonic. */
 void clocks_tick(struct clocks *clocks, uint64_t now_ms);
 
 #endif

@@ -1,4 +1,4 @@
-/* See digests.h. Thread: the loop. */
+/* Compares the digests (hashes) of the members' states; see digests.h. Thread: the loop. */
 #include "digests.h"
 
 #include <string.h>
@@ -31,7 +31,8 @@ send_mark(const struct digests *digests, uint32_t to, uint8_t kind, const struct
     transport->note(transport->context, to, kind, bytes_make(body, sizeof body));
 }
 
-/* Called when `theirs` differs from this node's digest. */
+/* Called when `theirs` differs from this node's digest. Ends the process if a majority of the
+ * voters have sent `theirs`. */
 static void
 end_process_if_wrong(const struct digests *digests, const struct digests_mark *mark,
                      const struct digest *theirs)
@@ -50,7 +51,7 @@ end_process_if_wrong(const struct digests *digests, const struct digests_mark *m
     }
 }
 
-/* After a restart a member may send another digest than before. The last one counts. */
+/* After a restart a member may send a different digest than before. The last one counts. */
 static void
 remember_digest(const struct digests *digests, struct digests_mark *mark, uint32_t from,
                 const struct digest *theirs)
@@ -84,7 +85,7 @@ digests_add(struct digests *digests, uint32_t id, bool votes)
     digests->members_count++;
 }
 
-/* The last member moves to the position that becomes free, in all arrays. */
+/* In all arrays, the last member takes the position of the removed one. */
 void
 digests_remove(struct digests *digests, uint32_t id)
 {

@@ -1,8 +1,8 @@
 /*
  * digests: finds a member whose state differs from the others'. All members execute the same
- * entries, so the digest of the state after an entry is the same everywhere. If it is not, memory
- * is damaged, this program has a defect, or a member started with another state. Then any answer of
- * that member may be wrong.
+ * entries, so the digest (a hash) of the state after an entry is the same everywhere. If it is not,
+ * memory is damaged, this program has a defect, or a member started with another state. Then any
+ * answer of that member may be wrong.
  *
  * How: after the first entry that it executes at or above a multiple of QO_DIGEST_ENTRIES, a
  * member sends its digest to the others, in a short message called a note. Each member that has
@@ -12,7 +12,7 @@
  * note.
  *
  * End: a member ends its process (FATAL_DIGEST) if a majority of the voters agree on another
- * digest. As long as too few are reachable, nothing shows which one is wrong, and all continue.
+ * digest. Without such a majority, nothing shows which member is wrong, so all of them continue.
  *
  * Log: `digest_differs member=N index=I`, at most once a second.
  *
@@ -38,11 +38,12 @@ struct digests_member {
     bool votes;
 };
 
-/* The digests of the state after entry `index`: this node's, and those received. */
+/* One comparison: this node's digest of the state after entry `index`, and the digests that the
+ * other members have sent for the same entry. */
 struct digests_mark {
     uint64_t index;
     struct digest digest;
-    /* By position in `members`: the last digest that the member has sent. */
+    /* The last digest that each member has sent, indexed like `members` in struct digests. */
     bool received[QO_MEMBERS_MAX];
     struct digest theirs[QO_MEMBERS_MAX];
 };
@@ -63,7 +64,7 @@ void digests_init(struct digests *digests, const struct transport *transport, ui
 void digests_add(struct digests *digests, uint32_t id, bool votes);
 void digests_remove(struct digests *digests, uint32_t id);
 
-/* This node has executed entry `index`. Called once for each entry, in order. */
+/* Call this when this node has executed entry `index`, once for each entry and in order. */
 void digests_executed(struct digests *digests, uint64_t index, const struct digest *digest);
 
 /* Handles a note from a member. Ignores other kinds and sizes. */

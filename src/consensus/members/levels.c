@@ -85,8 +85,8 @@ levels_tick(struct levels *levels, uint64_t now_ms)
     }
 }
 
-/* The last level of a member expires: if the member has returned to the first release, it sends no
- * level any more. */
+/* A reported level expires, because the member may have been downgraded to the first release, which
+ * does not report its level. */
 static uint8_t
 level_of(const struct levels *levels, const struct levels_member *member)
 {

@@ -1,7 +1,8 @@
 /*
- * levels: the level of each member's build, which is the highest level of a cluster that the build
- * supports (common/level.h). The cluster's level is raised only if every member supports the new
- * one, so that no member gets commands that it cannot execute.
+ * levels: tracks the level of each member's build. A cluster's level determines which commands and
+ * formats it uses (common/level.h), and a build's level is the highest one that it supports. The
+ * cluster's level is raised only if every member supports the new one, so that no member gets
+ * commands that it cannot execute.
  *
  * The level of this node's build is in consensus_options. Each member sends its level to the others
  * every QO_LEVEL_TELL_MS and when a link comes up. A member that has not sent its level lately
@@ -39,9 +40,9 @@ void levels_init(struct levels *levels, const struct transport *transport, uint3
  * members. */
 void levels_add(struct levels *levels, uint32_t id);
 void levels_remove(struct levels *levels, uint32_t id);
-/* Handles a note from a member. Ignores other kinds and sizes. */
+/* Handles a note (a small message, see notes.h) from a member. Ignores other kinds and sizes. */
 void levels_receive(struct levels *levels, uint32_t from, uint8_t kind, struct bytes body);
-/* The link to a member has come up or is lost. */
+/* Call this when the link to a member has come up or is lost. */
 void levels_linked(struct levels *levels, uint32_t member, bool up);
 /* Called on every tick. Sends this node's level every QO_LEVEL_TELL_MS. `now_ms` is monotonic. */
 void levels_tick(struct levels *levels, uint64_t now_ms);

@@ -1,9 +1,9 @@
 /*
  * See state.h: members send each other the list of members. A member that was away while others
  * joined learns about them from the entries that it has missed. But one of the new members may lead
- * now, and no member accepts entries from a node that it does not know. So each member that has a
- * configuration other than the first one sends it to all others from time to time. The message is a
- * parcel, the larger kind of message between members (links/transport.h):
+ * now, and no member accepts entries from a node that it does not know. So once the members have
+ * changed, each member periodically sends its committed configuration to all others. The message is
+ * a parcel, the larger kind of message between members (links/transport.h):
  *
  *   at:le64   index of a committed configuration
  *   members   as in address_book.h
@@ -109,7 +109,7 @@ read_list(struct bytes body, struct member_list *out)
  * member that restarts before it has caught up would know only the members in its log. If these
  * were removed in the meantime, it would reject all current members forever.
  *
- * Ignores errors: if the disk fails, writing the log ends the process.
+ * Ignores errors: if the disk has failed, the next write to the log will end the process anyway.
  */
 static void
 write_reported(const struct consensus_environment *environment, struct bytes list)

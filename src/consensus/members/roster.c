@@ -1,6 +1,7 @@
 /*
- * See state.h: the members that this node links to and compares itself with. libraft does not
- * report changes of its configuration, so the roster checks for them after every event.
+ * The roster is the list of members to which this node connects, and with which it compares clocks,
+ * digests and levels (state.h). libraft does not report changes of its configuration, so the roster
+ * checks for them after every event.
  *
  * A member that is removed receives no more entries, not even the one that removes it, and would
  * ask for votes forever. So the others close their links to it, and when it connects again, they
@@ -22,7 +23,7 @@
 
 /* -- The list ---------------------------------------------------------------------------------- */
 
-/* Adds a member. If it is in the list already, it keeps its address there. */
+/* Adds a member. If it is in the list already, its address is not changed. */
 static void
 add_to_list(struct roster *roster, uint32_t id, const char *address)
 {
@@ -66,8 +67,8 @@ roster_update_address(const struct roster *roster, uint32_t id, char address[QO_
 /* Combines up to three configurations:
  * - the committed configuration that another member has reported, if this node does not have it yet
  * - the newest configuration in this node's log
- * - the newest one that this node knows to be committed. Only this one contains a leader that is
- *   removing itself, and that leads until its removal is committed. */
+ * - the newest one that this node knows to be committed. A leader that is removing itself appears
+ *   only in this one, but still leads until its removal is committed. */
 static void
 rebuild_list(struct consensus *consensus)
 {
@@ -163,7 +164,8 @@ roster_removed(void *context, uint32_t by)
     }
 }
 
-/* A leader that has removed itself learns it from the committed configuration. */
+/* A leader that has removed itself gets no report from another member. It detects its removal in
+ * the committed configuration. */
 static void
 check_own_membership(struct consensus *consensus)
 {
@@ -197,7 +199,8 @@ roster_handle_removal(struct consensus *consensus)
  * When a member moves, its new address is in a log entry, and takes effect when the entry is
  * executed. A member that is behind does not know the address yet and rejects the moved member,
  * although it may need that member's entries to catch up. Until it has executed the entry, it
- * uses the address from its address book, or from a member that has executed more. */
+ * uses the address from its address book (address_book.h), or from a member that has executed more
+ * entries. */
 
 static uint64_t
 executed_index(const struct consensus *consensus)

@@ -1,7 +1,7 @@
 /*
- * See state.h: a member without a log, because it has just joined or its log is damaged. It is
- * linked to the others and waits until it has fetched the state of one of them (src/rebuild/).
- * After the next start it has a log and takes part. Thread: the loop.
+ * Runs a member that has no log, because it has just joined or its log is damaged (state.h). The
+ * member connects to the others and waits until it has fetched the state of one of them
+ * (src/rebuild/). After the next start it has a log and takes part in Raft. Thread: the loop.
  */
 #include <string.h>
 
@@ -36,8 +36,9 @@ without_log_start(struct consensus *consensus)
     log_line(LOG_INFO, "waits_for_state", "member=%u", consensus->environment.identity.node_id);
 }
 
-/* Makes the list of members. A member that has lost its log reads it from its address book. A new
- * member has no address book yet, and uses the list in its file `identity`. */
+/* Makes the list of members. A member that has lost its log reads the list from its address book
+ * (address_book.h). A new member has no address book yet, and uses the list in its file
+ * `identity`. */
 void
 without_log_build(struct consensus *consensus)
 {

@@ -8,11 +8,13 @@
 #include <raft.h>
 #include <stdbool.h>
 
-/* Reads the members from a RAFT_CHANGE entry. The caller closes the result. Returns false if the
- * entry is damaged; then there is nothing to close. */
+/* Reads the members from a RAFT_CHANGE entry. The caller frees the result with
+ * raft_configuration_close(). Returns false if the entry is damaged; then there is nothing to
+ * free. */
 bool configuration_read(const struct raft_entry *entry, struct raft_configuration *out);
 
-/* Copies into `out`, which is overwritten. The caller closes the result. */
+/* Copies `from` into `out`, which is overwritten. The caller frees the copy with
+ * raft_configuration_close(). */
 void configuration_copy(const struct raft_configuration *from, struct raft_configuration *out);
 
 /* Returns the member with this id, or NULL. */

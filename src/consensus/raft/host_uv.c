@@ -1,5 +1,5 @@
-/* See host.h: clocks, random numbers, ticks and threads from libuv and the kernel. Thread: the
- * loop; run_work(): a thread of the pool. */
+/* Implements host.h with clocks, random numbers, ticks and threads from libuv and the kernel.
+ * Thread: the loop; run_work(): a thread of the pool. */
 #include <sys/random.h>
 #include <uv.h>
 

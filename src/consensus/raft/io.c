@@ -173,8 +173,8 @@ run_on_host(struct raft_io *raft, struct raft_io_async_work *request,
 /* -- The log ----------------------------------------------------------------------------------- */
 
 /* set_term() and set_vote() block until the disk has stored the value, and then update the host's
- * time. libraft starts an election timeout after them. If it started at the time before the write,
- * a candidate with a slow disk would have no time left to receive votes. */
+ * time. libraft starts an election timeout after them. If that timeout were measured from before
+ * the write, a candidate with a slow disk would have no time left to receive votes. */
 static int
 set_term(struct raft_io *raft, raft_term term)
 {
@@ -211,7 +211,7 @@ finish_append(struct log_append *below)
     struct io *io = append->io;
     struct raft_io_append *request = append->request;
     raft_io_append_cb callback = append->callback;
-    QO_ASSERT(append == io->appends_first); /* libraft relies on this sequence. */
+    QO_ASSERT(append == io->appends_first); /* libraft relies on this order. */
     io->appends_first = append->next;
     if (append->next == NULL) {
         io->appends_end = &io->appends_first;
@@ -310,8 +310,9 @@ io_recover(const struct log_disk *disk, const struct raft_configuration *members
     const struct log_loaded *loaded = log_loaded(log);
     *index_out = loaded->first_index + loaded->count - 1;
     *term_out = loaded->count > 0 ? loaded->entries[loaded->count - 1].term : loaded->snapshot_term;
-    /* The configuration gets the term of the last entry. With term 1, which libraft's own
-     * raft_uv writes, the log of a member that was not recovered would count as newer. */
+    /* The configuration gets the term of the last entry. libraft's own raft_uv backend writes term
+     * 1 here. But logs are compared by the term of their last entry, so the log of a member that
+     * was not recovered would then count as newer. */
     bool written = members == NULL || append_configuration(log, members, *term_out);
     log_free(log);
     return written || fail_with(failure_out, FATAL_STORAGE, "cannot write the new configuration");
@@ -335,7 +336,8 @@ snapshot_put(struct raft_io *raft, unsigned trailing, struct raft_io_snapshot_pu
 {
     struct io *io = io_of(raft);
     struct buf manifest = {0};
-    QO_PRE(io->put.request == NULL && trailing > 0); /* 0 would replace the whole log. */
+    /* In libraft, 0 means: discard the whole log. */
+    QO_PRE(io->put.request == NULL && trailing > 0);
     io->put.request = request;
     io->put.callback = callback;
     io->put.below.owner = io;

@@ -1,19 +1,19 @@
 /*
- * io: implements raft_io, the interface through which libraft uses disk and network. It does the
- * work below the shim (shim.h), with the log (log/log.h), a transport for messages
+ * io: implements raft_io, the interface through which libraft uses disk and network. libraft does
+ * not call it directly, but through the shim (shim.h), which works around libraft's faults. This
+ * layer does the actual work, using the log (log/log.h), a transport for messages
  * (links/transport.h), and a host for clocks, random numbers and threads (consensus/host.h).
  *
  * It keeps the contract that libraft relies on: it never calls back from inside a request. Appends
  * are reported in order, each when it and everything before it is durable. A truncation is durable
  * no later than the next append. Term and vote are durable on return. No request fails, because a
- * failing disk ends the process first (log/log.h). The rules that work around libraft's faults are
- * above this layer (shim.h).
+ * failing disk ends the process first (log/log.h).
  *
  * Thread   the loop.
  * Memory   entries are borrowed from libraft until their callback; manifests are copied. Everything
  *          that libraft takes over is from raft_malloc().
- * Limits   those of the log. The layer above limits the waiting requests (QO_PROPOSALS_MAX, and the
- *          rule `windows` in shim.h).
+ * Limits   those of the log. The caller limits the waiting requests (QO_PROPOSALS_MAX, and the rule
+ *          `windows` in shim.h).
  */
 #ifndef CONSENSUS_RAFT_IO_H
 #define CONSENSUS_RAFT_IO_H
@@ -41,8 +41,11 @@ bool io_recover(const struct log_disk *disk, const struct raft_configuration *me
 
 struct io_options {
     struct log_options log;
-    uint64_t salt; /* The log's salt must be the same; otherwise it belongs to another node. */
-    const struct transport *transport; /* Like `host`, valid until the process ends. */
+    /* The random number with which this node's log was created. A log with another salt belongs to
+     * another node. */
+    uint64_t salt;
+    /* `transport` and `host` must stay valid until the process ends. */
+    const struct transport *transport;
     const struct host *host;
 };
 
@@ -56,10 +59,11 @@ struct raft_io *io_raft(struct io *io);
 /* Returns the log, on which snapshots.c calls log_clean() and related functions. */
 struct log *io_log(const struct io *io);
 
-/* Passes a message from the transport (links/transport.h) to libraft. Not before raft_start(). */
+/* Passes a message from the transport (links/transport.h) to libraft. Must not be called before
+ * raft_start(). */
 void io_received(struct io *io, struct raft_message *message);
 
-/* For tests, after disk, transport and host have stopped. */
+/* Only for tests. Disk, transport and host must have stopped. */
 void io_free(struct io *io);
 
 #endif

@@ -1,5 +1,7 @@
 /*
- * io_manifest: libraft's snapshot, as the bytes that the log keeps as its manifest.
+ * io_manifest: encodes libraft's snapshot as the bytes that the log stores for it, which the log
+ * calls a manifest. The snapshot has only the members and a description of the state, not the state
+ * itself.
  *
  *   offset  bytes
  *   0       8      index of the configuration

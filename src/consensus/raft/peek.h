@@ -1,8 +1,8 @@
 /*
- * peek: reads, and in a few cases sets, what libraft 0.15 has no functions for: the entries in its
- * log, a leader's information about members, and pending requests. The header of libraft 0.15
- * defines these structures; later versions hide them. Other files use only simple fields of struct
- * raft, such as the state and the term. Thread: the loop.
+ * peek: reads, and in a few cases changes, internal data for which libraft 0.15 has no functions:
+ * the entries in its log, a leader's information about members, and pending requests. The header of
+ * libraft 0.15 defines these structures; later versions hide them. Other files use only simple
+ * fields of struct raft, such as the state and the term. Thread: the loop.
  */
 #ifndef CONSENSUS_RAFT_PEEK_H
 #define CONSENSUS_RAFT_PEEK_H
@@ -11,7 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Returns the entry at `index`, or NULL if the log does not hold it. Valid until libraft runs. */
+/* Returns the entry at `index`, or NULL if the log does not hold it. The pointer is valid until the
+ * next call into libraft. */
 const struct raft_entry *peek_entry(const struct raft *raft, uint64_t index);
 
 /* Returns the term of the entry at `index`, or of the snapshot if it ends there; 0 if unknown. */
@@ -37,19 +38,22 @@ bool peek_wants_snapshot(const struct raft_progress *progress);
 /* Returns whether the leader sends entries to this member without waiting for its answers. */
 bool peek_streams(const struct raft_progress *progress);
 
-/* Lets the leader send the entries from `next` on again, if it streams to this member and counts
- * them as sent. Always safe. */
+/* Makes the leader send the entries from `next` on again. Does nothing unless the leader streams to
+ * this member (peek_streams()) and counts these entries as sent. Sending entries again is always
+ * safe. */
 void peek_lower_next(struct raft *raft, raft_id id, uint64_t next);
 
-/* If the leader probes this member, makes the next probe start at the end of the leader's log, as
- * after an election. The member answers with the end of its own log. Always safe. */
+/* The leader probes a member to find the last entry that their logs have in common. If it is
+ * probing this member, makes the next probe start at the end of the leader's log, as after an
+ * election. The member answers with the end of its own log. This is always safe. */
 void peek_probe_from_end(struct raft *raft, raft_id id);
 
-/* Lets the leader send entries from `next` on to a member that would get a snapshot. Always safe:
- * the member compares the entry before them. */
+/* Makes the leader send entries from `next` on, instead of a snapshot, to a member. This is always
+ * safe, because the member checks that the entry before them matches its own log. */
 void peek_probe_at(struct raft *raft, raft_id id, uint64_t next);
 
-/* Replaces a configuration that is not committed. Takes over the memory of the new one. */
+/* Replaces libraft's uncommitted configuration with `configuration`, which counts as committed.
+ * Takes over the memory of `configuration`. */
 void peek_set_configuration(struct raft *raft, struct raft_configuration configuration);
 
 /* Ends libraft's transfer of the leadership. libraft no longer uses the request of the transfer. */

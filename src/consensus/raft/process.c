@@ -15,7 +15,8 @@
  * and must not delay the periodic scans of the store and name lookups. */
 enum { POOL_THREADS_MIN = 8 };
 
-/* Returns zeroed memory: libraft never sets 8 bytes of the barriers that it writes to the log. */
+/* Returns zeroed memory, because libraft does not initialize the 8 bytes of a barrier entry before
+ * it writes them to the log. */
 static void *
 heap_malloc(void *data, size_t size)
 {
@@ -57,8 +58,10 @@ end_no_work(uv_work_t *work, int status)
     (void)status;
 }
 
-/* Starts all threads of the pool, with all signals blocked: they start with the first work and
- * inherit the signal mask. A signal that interrupts a write would look like a failed disk. */
+/* Starts the threads of libuv's pool with all signals blocked, because a signal that interrupts a
+ * write would look like a failed disk. libuv creates the threads when the first job is queued, and
+ * they inherit the caller's signal mask. So this function blocks all signals and queues an empty
+ * job. */
 static void
 start_pool(void)
 {

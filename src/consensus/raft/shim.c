@@ -1,6 +1,8 @@
 /*
- * See shim.h: the raft_io that libraft gets, and all events from below. An event is passed to the
- * part of the shim that it belongs to; then shim_settle() does the rest. Thread: the loop.
+ * The shim is a layer between libraft and the disk and network that works around libraft's faults,
+ * with one rule for each fault (shim.h). This file has the raft_io that libraft calls, and receives
+ * all events from the layer below: ticks, messages and completions. It passes each event to the
+ * responsible part of the shim, and then calls shim_settle(). Thread: the loop.
  */
 #include "shim.h"
 
@@ -27,7 +29,8 @@ end_old_transfer(const struct shim *shim)
 }
 
 /* Rule watch: in a state that it did not expect, libraft turns itself off without any notice, and
- * still answers messages. Such a member neither works nor can be replaced. */
+ * still answers messages. Such a member does no useful work, but still looks alive, so nothing
+ * restarts or replaces it. This function ends the process instead. */
 static void
 end_process_if_raft_is_off(const struct shim *shim)
 {
@@ -40,11 +43,12 @@ void
 shim_settle(struct shim *shim)
 {
     if (shim->inside > 0 || shim->settling) {
-        return; /* The outer event settles. */
+        return; /* The outer event will call this function when it is done. */
     }
     shim->settling = true;
-    /* This loop terminates: each round reports postponed completions, and the requests that libraft
-     * then makes wait for the disk or the network. */
+    /* This loop terminates: each pass reports postponed completions. Any new requests that libraft
+     * makes in response must wait for the disk or the network, so they do not complete inside this
+     * loop. */
     bool more = true;
     while (more) {
         more = shim_begin_term(shim);

@@ -25,8 +25,9 @@
 
 #include "common/limits.h"
 
-/* One flag for each rule, with the fault that appears without it. The comment of the rule's
- * function explains both. All are on, except in tests that show the fault. */
+/* One flag for each rule. The comment on a flag describes the fault that appears WITHOUT the rule.
+ * For a full explanation, search this folder for "Rule" and the flag's name. All flags are on,
+ * except in tests that show a fault. */
 struct shim_rules {
     /* An acknowledged write is on one disk only. */
     bool clamp_acks;
@@ -47,30 +48,32 @@ struct shim_rules {
     /* Each heartbeat sends all entries that a member needs, possibly hundreds of megabytes. A
      * message with more than 262,144 entries cannot be read. */
     bool windows;
-    /* A member that was away gets only snapshots from this leader. */
+    /* The leader offers only snapshots to a member that was away and needs just a few entries. */
     bool probe_from_end;
     /* Entries that are already compacted are appended again, and libraft turns itself off. */
     bool skip_committed;
     /* A member with a longer log and one with a higher term refuse each other's pre-votes
      * forever. */
     bool learn_terms;
-    /* A member whose acknowledgements were lost gets only snapshots from this leader. */
+    /* The leader offers only snapshots to a member whose acknowledgements were lost. */
     bool believe_refusals;
     /* A follower still refuses its vote although the leader is gone. */
     bool forget_silent;
-    /* Entries that arrive again while they are written are acknowledged too early. */
+    /* Entries that arrive a second time while they are still being written are acknowledged too
+     * early. */
     bool spare_unstored;
     /* An entry is freed while a link still sends it. */
     bool spare_unsent;
     /* After a transfer of the leadership, one term has two leaders. */
     bool vote_once;
-    /* A leader that is elected again soon after it has transferred the leadership cannot work. */
+    /* A leader that is elected again soon after it has transferred the leadership cannot propose
+     * any entries. */
     bool end_transfers;
-    /* The target of a transfer is still writing, and starts no election for a whole timeout
-     * (transfer.c). */
+    /* If the target of a transfer is still writing entries, it starts no election for a whole
+     * timeout (transfer.c). */
     bool transfer_stored;
 
-    /* When members change: */
+    /* The remaining rules concern changes of members. */
 
     /* The next start treats an uncommitted configuration in a snapshot as committed
      * (snapshots.c). */
@@ -79,10 +82,10 @@ struct shim_rules {
     bool doubt_loaded;
     /* libraft reads a configuration from an entry that a snapshot has removed. */
     bool restore_members;
-    /* A new voter does not know yet that it is one, and refuses the vote that is needed. */
+    /* A new voter that does not know of its promotion yet refuses a vote that a candidate needs. */
     bool vote_by_log;
-    /* A member that loses its vote starts no elections, although only its log may be long
-     * enough. */
+    /* A member that loses its vote starts no elections, although it may be the only member whose
+     * log is long enough to win. */
     bool stand_voteless;
     /* After a crash, a sole voter writes entries that differ from those which its followers have
      * from the same term. */
@@ -109,34 +112,36 @@ struct shim_hooks {
     /* After every event, when no call of libraft is on the stack. */
     void (*settled)(void *context);
     void (*loaded)(void *context, const struct shim_loaded *loaded);
-    /* At a leader: `member` needs entries after `last` that this log no longer has. Called at each
-     * of the member's answers. */
+    /* Called on the leader if `member` needs the entries after `last`, and the leader's log no
+     * longer has them. Called again for each answer of the member. */
     void (*behind)(void *context, raft_id member, raft_index last);
-    /* An append took this long on this node's disk. */
+    /* Reports how long an append took on this node's disk. */
     void (*appended)(void *context, uint64_t ms);
 };
 
 struct shim_write; /* An append whose completion libraft has not received. */
 struct shim_send;  /* A message that is being sent, or whose failure libraft has not received. */
 
-/* All members, and removed ones while messages to them are in flight. */
+/* Room for all members, and for removed members while messages to them are in flight. */
 enum { SHIM_PEERS_MAX = 2 * QO_MEMBERS_MAX };
 
 struct shim_peer {
     raft_id id; /* 0 if the slot is free. */
     uint32_t messages_count;
-    uint64_t bytes; /* Of entries in flight. */
+    uint64_t bytes; /* The size of the entries in flight. */
     /* A leader sends entries in portions, so that a slow member does not keep too many in memory
      * (shim_send.c). The current portion starts after entry `mark`, and `mark_bytes` of it were
      * sent. */
     raft_index mark;
     uint64_t mark_bytes;
-    uint64_t trimmed_next; /* The first entry cut from the last message, or 0. */
-    raft_time received_ms; /* When the last message from it arrived, or 0. */
+    /* If the last message was shortened, the first entry that was cut off. Otherwise 0. */
+    uint64_t trimmed_next;
+    raft_time received_ms; /* When the member's last message arrived, or 0. */
     /* Rule own_entry_first: the term of an acknowledgement that is held back, or 0. */
     raft_term held_term;
     raft_index held_index;
-    raft_term behind_term; /* The last term in which a log line reported that it is behind, or 0. */
+    /* The last term in which `needs_rebuild` was logged for the member, or 0. */
+    raft_term behind_term;
 };
 
 struct shim {
@@ -148,24 +153,25 @@ struct shim {
     raft_io_recv_cb recv;
     unsigned heartbeat_ms;
     raft_time started_ms, ticked_ms;
-    bool abstains;    /* Grants no votes and starts no elections (abstention.h). */
-    bool stands_last; /* Others should lead: this node starts elections later than they do. */
-    int inside;       /* Number of calls into libraft or `below` on the stack. */
+    bool abstains; /* Grants no votes and starts no elections (abstention.h). */
+    /* This node starts elections later than the others, because it should not lead (fitness.h). */
+    bool stands_last;
+    int inside; /* Number of calls into libraft or `below` on the stack. */
     bool settling;
 
     /* Rule clamp_acks: up to `verified_index`, this log is known to equal the log of the leader of
      * `verified_term`. */
     raft_term verified_term;
     raft_index verified_index;
-    raft_term message_term;   /* Of the append request that is being received, or 0. */
-    raft_index message_end;   /* The last index in that request. */
+    raft_term message_term;   /* The term of the AppendEntries being received, or 0. */
+    raft_index message_end;   /* The last index in that message. */
     raft_index leader_commit; /* The highest commit index that a leader has sent to this node. */
 
-    /* Rule own_entry_first. */
+    /* Rule own_entry_first: the barrier is the empty entry with which a leader starts its term. */
     struct raft_barrier barrier;
     raft_term lead_term; /* The last term in which this node has led. */
     raft_index barrier_index;
-    bool barrier_pending, barrier_applied; /* Both for `lead_term`. */
+    bool barrier_pending, barrier_applied; /* The state of the barrier of `lead_term`. */
 
     /* The appends whose completion libraft has not received yet, oldest first. */
     struct shim_write *writes_first, **writes_end;
@@ -179,18 +185,21 @@ struct shim {
         uint64_t waited_ms;
     } put;
 
-    /* The checkpoint that libraft has requested, until shim_begin_work(). May be NULL. */
+    /* The checkpoint that libraft has requested and shim_begin_work() has not started yet, or
+     * NULL. */
     struct raft_io_async_work *work;
     raft_io_async_work_cb work_done;
 
-    struct shim_send *failed_first, **failed_end; /* Not sent, and not yet reported to libraft. */
-    struct shim_send *unsent;                     /* Sends with entries in flight, newest first. */
+    /* Messages that were not sent, and whose callbacks have not run yet. */
+    struct shim_send *failed_first, **failed_end;
+    struct shim_send *unsent; /* Sends with entries in flight, newest first. */
     struct shim_peer peers[SHIM_PEERS_MAX];
 
     /* The newest configuration that is committed on this node, and its index. */
     struct raft_configuration committed;
     raft_index committed_at;
-    /* libraft's configuration while shim_tick() replaces it by another one; otherwise `n` is 0. */
+    /* libraft's real configuration, while shim_tick() has replaced it with a temporary one. At all
+     * other times, `n` is 0. */
     struct raft_configuration own_members;
     /* Index of a configuration in the loaded log that may not be committed, or 0. */
     raft_index change_loaded;
@@ -209,7 +218,8 @@ void shim_leave(struct shim *shim);
 /* Does the work after an event. Call it after raft_start() too: a sole voter leads at once. */
 void shim_settle(struct shim *shim);
 
-/* Starts the work that libraft passed to async_work(), if any. Not from inside libraft. */
+/* Starts the work that libraft passed to async_work(), if any. Must not be called from inside
+ * libraft. */
 void shim_begin_work(struct shim *shim);
 
 /* Returns whether this node is still in the first term: the cluster has never had a leader. */

@@ -1,9 +1,11 @@
 /*
- * See shim_parts.h: rule own_entry_first. libraft commits entries of older terms by counting
- * copies, which is unsafe (figure 8 of the Raft paper), and does not start a term with a new entry.
- * So when a node becomes the leader, the shim proposes a barrier, which is an entry of the new
- * term. The shim holds back acknowledgements until the barrier is on the leader's disk. So the
- * first index whose copies libraft counts belongs to the new term. Thread: the loop.
+ * Rule own_entry_first, one of the shim's workarounds for faults of libraft (shim.h). libraft
+ * commits entries of older terms by counting copies, which is unsafe (figure 8 of the Raft paper),
+ * and does not start a term with a new entry. So when a node becomes the leader, the shim proposes
+ * a barrier, which is an empty entry of the new term. It then holds back the followers'
+ * acknowledgements until the barrier is on the leader's disk. libraft counts copies only of the
+ * leader's last stored entry, so the first entry that it commits belongs to the new term.
+ * Thread: the loop.
  */
 #include "common/assert.h"
 #include "peek.h"
@@ -50,7 +52,8 @@ holds_acks(const struct shim *shim)
            (shim->lead_term != raft->current_term || raft->last_stored < shim->barrier_index);
 }
 
-/* libraft still gets the message, as a sign that the follower is alive, but with index 0. */
+/* Remembers the acknowledged index for later, and replaces it with 0 in the message. libraft still
+ * gets the message, as a sign that the follower is alive. */
 void
 shim_hold_ack(struct shim *shim, struct raft_message *message)
 {

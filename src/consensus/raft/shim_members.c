@@ -1,4 +1,5 @@
-/* See shim_parts.h: the rules for changes of members. Thread: the loop. */
+/* The shim's rules for changes of members. Each rule works around a fault of libraft (shim.h).
+ * Thread: the loop. */
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "configuration.h"
@@ -28,7 +29,7 @@ set_committed_from_entry(struct shim *shim, const struct raft_entry *entry, raft
 }
 
 /* The newest configuration in the log is possibly not committed. All earlier ones are committed,
- * because the leader checked that before it proposed the newest one. */
+ * because a leader proposes a configuration only after the previous one is committed. */
 void
 shim_members_loaded(struct shim *shim, const struct raft_snapshot *snapshot, raft_index start,
                     const struct raft_entry *entries, size_t count)
@@ -91,8 +92,9 @@ find_conflict(const struct raft *raft, const struct raft_append_entries *message
 
 /*
  * Rule restore_members: before libraft truncates a configuration, it reads the previous one from
- * the log, and uses the result even if a snapshot has removed that entry. So the previous one is
- * restored here from memory, and libraft has nothing to undo.
+ * the log, without checking whether a snapshot has removed that entry. So this function first
+ * restores the previous configuration from the shim's copy in memory. Then libraft has nothing to
+ * undo, and does not read the log.
  */
 void
 shim_restore_committed(struct shim *shim, const struct raft_append_entries *message)
@@ -112,10 +114,10 @@ shim_restore_committed(struct shim *shim, const struct raft_append_entries *mess
 }
 
 /*
- * Rule change_in_own_term: libraft only prevents two changes at a time. If the leader of an earlier
- * term has proposed a change that this leader does not know, the two changes can rely on different
- * majorities, and both leaders commit different entries (Ongaro, raft-dev, 2015). So a leader
- * changes members only after an entry of its own term is committed.
+ * Rule change_in_own_term: libraft only checks that its own log has no uncommitted change. If the
+ * leader of an earlier term has proposed a change that this leader does not know, the two changes
+ * can rely on different majorities, and both leaders commit different entries (Ongaro, raft-dev,
+ * 2015). So a leader changes members only after an entry of its own term is committed.
  */
 bool
 shim_may_change(const struct shim *shim)
@@ -141,12 +143,13 @@ is_sole_voter(const struct raft *raft)
 }
 
 /*
- * Rule vote_by_log: in libraft, a member grants no vote if it does not vote in the newest
- * configuration of its own log. A new voter may not have the entry that makes it one when a
- * candidate asks it, and the candidate may need the vote: if a cluster of one gets a second voter
- * and restarts before that voter receives the entry, it would never have a leader again. So the
- * member answers by its log alone, as in the Raft paper. The candidate counts only the voters of
- * its own configuration.
+ * Rule vote_by_log: in libraft, a member grants no vote unless it is a voter in the newest
+ * configuration of its own log. But a candidate may ask a new voter before that voter has received
+ * the entry that promotes it, and the candidate may need the vote. For example, if a cluster of one
+ * gets a second voter and restarts before that voter receives the entry, it would never have a
+ * leader again. So while libraft handles the request, it gets a temporary configuration in which
+ * this member votes. The answer then does not depend on the member's role, as in the Raft paper.
+ * The candidate counts only the voters of its own configuration.
  */
 void
 shim_pass_vote_request(struct shim *shim, struct raft_message *message)
@@ -165,10 +168,10 @@ shim_pass_vote_request(struct shim *shim, struct raft_message *message)
 }
 
 /*
- * Rule own_term_alone: a sole voter makes itself leader in the term that is on its disk. After a
- * crash its log may miss entries of that term that members without a vote have received, and it
- * would write other entries at their indexes. So it starts a new term first, as every candidate
- * does.
+ * Rule own_term_alone: in libraft, a sole voter makes itself leader in the term that is on its
+ * disk. After a crash, its log may be missing entries of that term that non-voting members have
+ * already received. It would then write different entries with the same index and term. So the shim
+ * makes it start a new term first, as every candidate does.
  */
 static void
 start_term_alone(struct shim *shim)
@@ -185,7 +188,8 @@ start_term_alone(struct shim *shim)
 
 /*
  * Rule doubt_loaded: libraft assumes that the last configuration in the log that it has loaded is
- * committed. If it is not, and another leader overwrites it, the member would keep using it.
+ * committed. If it is not, and another leader overwrites it, the member would keep using it. So
+ * this function marks that configuration as uncommitted.
  */
 void
 shim_members_start(struct shim *shim)
@@ -211,9 +215,10 @@ is_election_due(const struct shim *shim)
  * Rule stand_voteless: in libraft, a member that loses its vote in the newest configuration of its
  * log starts no elections. But that configuration may be uncommitted, and exist in this log only.
  * Then all other logs are shorter, so this member votes for no other candidate, although a
- * candidate may need its vote. So the member does stand, as in the Raft paper, and asks the voters
- * of that configuration. Once it leads, it commits the configuration and steps down. If there is
- * only one other voter, libraft does not ask it, so changes.c never creates such a configuration.
+ * candidate may need its vote. So the shim lets the member stand for election, as in the Raft
+ * paper, and ask the voters of that configuration. Once it leads, it commits the configuration and
+ * steps down. This does not work if that configuration has only one voter, because libraft does not
+ * ask that voter for its vote. So changes.c never creates such a configuration.
  */
 static bool
 stands_without_vote(const struct shim *shim)
@@ -235,8 +240,9 @@ shim_put_back_members(struct shim *shim)
 }
 
 /* In a tick, libraft looks up its own role, then asks for the time, then starts an election among
- * the voters. If this member stands without a vote, libraft sees it as a voter in the first step,
- * in a temporary configuration. time_ms() in shim.c puts the real one back. */
+ * the voters. If this member must stand for election although it has no vote (rule stand_voteless),
+ * it must look like a voter in the first step only. So this function installs a temporary
+ * configuration, and time_ms() in shim.c puts the real one back when libraft asks for the time. */
 void
 shim_tick(struct shim *shim)
 {

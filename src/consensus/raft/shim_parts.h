@@ -1,5 +1,5 @@
-/* shim_parts: the functions by which the files of the shim (shim.h) use each other. Thread: the
- * loop. */
+/* shim_parts: the functions that the files of the shim call in each other. shim.h explains the
+ * shim, its rules, and `below`, the layer that does the actual I/O. Thread: the loop. */
 #ifndef CONSENSUS_RAFT_SHIM_PARTS_H
 #define CONSENSUS_RAFT_SHIM_PARTS_H
 
@@ -39,7 +39,7 @@ bool shim_release_acks(struct shim *shim);
 
 /* -- shim_receive.c: incoming messages --------------------------------------------------------- */
 
-/* Returns whether an election may not start on this node now. */
+/* Returns true if this node must not start an election now. */
 bool shim_may_not_stand(const struct shim *shim);
 /* Applies the rules to a message from below, and passes it to libraft unless a rule drops it. */
 void shim_receive(struct shim *shim, struct raft_message *message);
@@ -71,20 +71,23 @@ struct shim *shim_finish_append(struct raft_io_append *below, int status);
 /* Reports durable appends to libraft, as far as rule pace_completions allows. Returns whether there
  * were any. */
 bool shim_report_appends(struct shim *shim);
-/* Rule watch: adds `step_ms`, the time since the last tick, to the time that the disk has needed.
- * Ends the process if that is above the limit. libraft would wait forever, and the member would
- * vote and receive entries without ever acknowledging one. */
+/* Rule watch: adds `step_ms`, the time since the last tick, to the time that the oldest append and
+ * the snapshot in progress have waited for the disk. Ends the process if one of them exceeds its
+ * limit. Without this rule, libraft would wait forever, and the member would vote and receive
+ * entries without ever acknowledging one. */
 void shim_watch_disk(struct shim *shim, uint64_t step_ms);
 /* Returns how long the disk has worked on the oldest append, or 0 if none is in progress. */
 uint64_t shim_appending_ms(const struct shim *shim);
 
 /* -- shim_members.c: changes of members -------------------------------------------------------- */
 
+/* Finds the newest configuration of the loaded log that is certainly committed. */
 void shim_members_loaded(struct shim *shim, const struct raft_snapshot *snapshot, raft_index start,
                          const struct raft_entry *entries, size_t count);
-/* Inside raft_start(), after libraft has taken over the loaded log and before it can lead. */
+/* Called inside raft_start(), after libraft has taken over the loaded log and before it can
+ * lead. */
 void shim_members_start(struct shim *shim);
-/* After every event: remembers the newest committed configuration. */
+/* Called after every event. Remembers the newest committed configuration. */
 void shim_keep_committed(struct shim *shim);
 /* Prepares libraft for an append request that truncates its newest configuration. */
 void shim_restore_committed(struct shim *shim, const struct raft_append_entries *message);

@@ -1,4 +1,5 @@
-/* See shim_parts.h: the rules for incoming messages. Thread: the loop. */
+/* The shim's rules for incoming messages. Each rule works around a fault of libraft (shim.h).
+ * Thread: the loop. */
 #include <string.h>
 
 #include "common/assert.h"
@@ -9,10 +10,10 @@
 /* -- Votes ------------------------------------------------------------------------------------- */
 
 /*
- * Rule stored_candidacy: libraft stands for election with entries that are not on its disk. While
- * writes are in progress on a node that does not lead, libraft gets no ticks, so it starts no
- * election. It gets no TimeoutNow message either, with which a leader would make it a candidate. So
- * a node whose disk hangs cannot become the leader.
+ * Rule stored_candidacy: libraft stands for election with entries that are not on its disk. So
+ * while writes are in progress on a node that does not lead, the shim passes no ticks to libraft,
+ * which therefore starts no election. The shim also drops TimeoutNow messages, with which a leader
+ * would make the node a candidate. As a result, a node whose disk hangs cannot become the leader.
  */
 bool
 shim_may_not_stand(const struct shim *shim)
@@ -42,8 +43,8 @@ refuses_vote(const struct shim *shim, const struct raft_request_vote *request)
 
 /*
  * Rule vote_once: a libraft node that transfers its leadership votes for the target even if it has
- * voted for another candidate in that term, so the term may get two leaders. So once this node has
- * voted, the shim drops the requests of all other candidates in that term.
+ * voted for another candidate in that term, so the term may get two leaders. To prevent this, once
+ * this node has voted, the shim drops the requests of all other candidates in that term.
  */
 static bool
 has_voted_for_another(const struct shim *shim, const struct raft_request_vote *request)
@@ -71,11 +72,11 @@ drops_message(const struct shim *shim, const struct raft_message *message)
 /*
  * Rule learn_terms: libraft's answer to a request for a pre-vote has the term of the request, so a
  * candidate never learns that others are terms ahead. A member with the longer log and the lower
- * term, and one with the shorter log and the higher term, then refuse each other forever. The term
- * in such a request is the sender's own term plus one. A node that knows no leader adopts the
- * sender's term, as it would from any other message. For this, the shim passes libraft a request
- * for a vote in that term from a candidate with an empty log. libraft adopts the term and refuses
- * the vote.
+ * term, and one with the shorter log and the higher term, then refuse each other forever. With this
+ * rule, a node that knows no leader adopts the term of a member that asks for a pre-vote, as it
+ * would from any other message. (That term is one less than the term in the request.) To achieve
+ * this, the shim passes libraft a request for a vote in that term from a candidate with an empty
+ * log. libraft adopts the term and refuses the vote.
  */
 static void
 learn_term(struct shim *shim, const struct raft_message *message)
@@ -93,12 +94,13 @@ learn_term(struct shim *shim, const struct raft_message *message)
 }
 
 /*
- * Rule forget_silent: for a libraft follower the leader exists until the follower's own timer ends.
- * So an election needs a majority whose timers, of one to two election timeouts each, have all
- * ended. Here a follower that has received nothing from its leader for one election timeout forgets
- * it when it is asked for a vote (Ongaro's thesis, 4.2.3: the minimum timeout, not the randomized
- * one). Only the leader's append requests count, which also restart the timer. Its other messages
- * do not, because the candidate may be the old leader itself.
+ * Rule forget_silent: a libraft follower refuses all votes until its own election timer has
+ * expired, which takes one to two election timeouts. So an election succeeds only once the timers
+ * of a majority have expired. With this rule, a follower that has received nothing from its leader
+ * for one election timeout forgets the leader when it is asked for a vote (Ongaro's thesis, 4.2.3:
+ * the minimum timeout, not the randomized one). Only the leader's AppendEntries, which restart the
+ * timer, count as a sign of life. Its other messages do not, because the candidate may be the old
+ * leader itself.
  */
 static void
 forget_lost_leader(struct shim *shim)
@@ -141,9 +143,9 @@ cut_entries(struct raft_append_entries *message, unsigned count)
 /*
  * Rule skip_committed: libraft compares a message only with entries that its log still holds. A
  * message may start before them, for example if a leader probes from index 1 after a failed send.
- * Then libraft takes all its entries for new, appends them at the end, and turns itself off.
- * Committed entries are the same in the log of every leader that this node can follow, so they are
- * removed from the message, which then starts after them.
+ * Then libraft treats all entries of the message as new, appends them at the end, and turns itself
+ * off. Committed entries are the same in the log of every leader that this node can follow, so they
+ * are removed from the message, which then starts after them.
  */
 static void
 skip_committed(const struct shim *shim, struct raft_append_entries *message)
@@ -172,10 +174,11 @@ skip_committed(const struct shim *shim, struct raft_append_entries *message)
  * whose term matches the log in memory. If entries were truncated during their write, and the
  * leader of their term has sent them again, they are written and counted twice. From then on this
  * node acknowledges and executes entries that are not on its disk, and commits nothing if it is
- * elected. So nothing is truncated while a write is in progress: the message ends before the first
- * entry that differs from the log. The leader sends the rest again after one of its next
- * heartbeats. The fault needs a second leader that does not have the first one's entries, and a
- * third that has them. So it needs a cluster of five voters, or of three voters and another member.
+ * elected. So the shim prevents truncations while a write is in progress: it cuts the message off
+ * before the first entry that differs from the log. The leader sends the rest again after one of
+ * its next heartbeats. The fault needs a second leader that does not have the first one's entries,
+ * and a third that has them. So it needs a cluster of five voters, or of three voters and another
+ * member.
  */
 static void
 spare_unstored(const struct shim *shim, struct raft_append_entries *message)
@@ -199,9 +202,9 @@ spare_unstored(const struct shim *shim, struct raft_append_entries *message)
 /*
  * Rule spare_unsent: libraft counts references to an entry by its index and term. If this node, as
  * a former leader, is still sending entries that were truncated in the meantime, and receives them
- * again, both copies share one count, and one copy is freed while it is in use. So the message ends
- * before the first entry that is being sent. The fault needs two more elections while a send waits;
- * a send ends with its link at the latest.
+ * again, both copies share one count, and one copy is freed while it is in use. So the shim cuts
+ * the message off before the first entry that is still being sent. The fault needs two more
+ * elections while a send is waiting, and a send waits at most until its connection is closed.
  */
 static void
 spare_unsent(const struct shim *shim, struct raft_append_entries *message)
@@ -233,7 +236,8 @@ prepare_entries(struct shim *shim, struct raft_append_entries *message)
     shim->message_term = message->term;
     shim->message_end = message->prev_log_index + message->n_entries;
     if (shim->rules.windows && message->leader_commit > shim->message_end) {
-        /* libraft commits up to the end of its log, even entries that no message has verified. */
+        /* libraft would commit up to `leader_commit` or the end of its log, including entries that
+         * no message has compared with the leader's log. */
         message->leader_commit = shim->message_end;
     }
     QO_POST(!shim->rules.windows || message->leader_commit <= shim->message_end);
@@ -241,8 +245,9 @@ prepare_entries(struct shim *shim, struct raft_append_entries *message)
 
 /* -- Answers ----------------------------------------------------------------------------------- */
 
-/* Reports that a member needs a rebuild: its log ends with `last`, and this log no longer has the
- * next entry. The member cannot find that out by itself. Logs this once per term. */
+/* Reports that a member needs a rebuild, which means fetching another member's state. Its log ends
+ * with `last`, and this log no longer has the next entry. The member cannot find that out by
+ * itself. Logs this once per term. */
 static void
 report_behind(struct shim *shim, raft_id id, raft_index last)
 {
@@ -259,7 +264,8 @@ report_behind(struct shim *shim, raft_id id, raft_index last)
 }
 
 /* A member needs a rebuild too if its log already differs from this one at the first entry that
- * this log still holds. Such a log is the tail of a leader that was deposed long ago. */
+ * this log still holds. This happens if the member was a leader that was deposed long ago, and
+ * still has its uncommitted entries. */
 static void
 check_common_entries(struct shim *shim, raft_id id, const struct raft_append_entries_result *answer)
 {
@@ -278,8 +284,8 @@ check_common_entries(struct shim *shim, raft_id id, const struct raft_append_ent
  * it rejects the next message and names the end of its log. libraft still probes after the last
  * acknowledged entry. If the leader's log no longer holds that entry, libraft offers a snapshot and
  * sends no entries as long as this node leads, although the log has all entries that the member
- * needs. So if libraft wants to send a snapshot, the shim continues at the end of the log that the
- * member names. One such answer arrives per heartbeat, so a member that really needs older entries
+ * needs. So if libraft wants to send a snapshot, the shim makes it probe at the end of the member's
+ * log instead. One such answer arrives per heartbeat, so a member that really needs older entries
  * causes no flood of messages.
  */
 static void
@@ -303,10 +309,10 @@ believe_refusal(struct shim *shim, raft_id id, const struct raft_append_entries_
 /*
  * Rule step_back: to find the last entry that two logs have in common, libraft goes back one entry
  * per heartbeat. But a deposed leader can have QO_PROPOSALS_MAX uncommitted entries and the first
- * entry of its term. If a member rejects an index that its log has, the next probe goes back by as
- * many entries at once. Some entries may be sent that the member has already, which is always safe.
- * The probe does not go back further than the leader can compare, because that would end in a
- * snapshot.
+ * entry of its term. So if a member rejects an index that its log has, the shim makes the next
+ * probe go back by that many entries at once. Some entries may be sent that the member has already,
+ * which is always safe. The probe never goes back beyond the start of the leader's log, because
+ * libraft would then want to send a snapshot.
  */
 static void
 step_back(struct shim *shim, raft_id id, struct raft_append_entries_result *answer)

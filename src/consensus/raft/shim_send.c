@@ -1,12 +1,13 @@
-/* See shim_parts.h: the rules for outgoing messages. A follower acknowledges only entries that were
- * compared with the leader's, a candidate counts only entries that are on its disk, and messages
- * have a limited size. Thread: the loop. */
+/* The shim's rules for outgoing messages. Each rule works around a fault of libraft (shim.h). With
+ * these rules, a follower acknowledges only entries that were compared with the leader's, a
+ * candidate counts only entries that are on its disk, and messages have a limited size. Thread: the
+ * loop. */
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "peek.h"
 #include "shim_parts.h"
 
-enum { ENTRY_OVERHEAD_BYTES = 32 }; /* What an entry needs in addition to its data. */
+enum { ENTRY_OVERHEAD_BYTES = 32 }; /* Bytes counted for each entry besides its data. */
 
 struct shim_send {
     struct raft_io_send below;
@@ -77,11 +78,11 @@ shim_sends_entry(const struct shim *shim, raft_index index, raft_term term)
 /* -- Rules for a message ----------------------------------------------------------------------- */
 
 /*
- * Rule clamp_acks: an acknowledgement covers only the entries that messages of its own term have
- * brought or compared. Without this rule, a libraft follower acknowledges its whole log. The log
- * may end with entries that this leader has not sent and never compared. The leader then counts
- * copies that do not exist, and acknowledged writes are lost. An acknowledgement of index 0 has no
- * effect, except that it shows that the follower runs.
+ * Rule clamp_acks: an acknowledgement covers only the entries that were received in, or compared
+ * by, messages of the acknowledgement's term. Without this rule, a libraft follower acknowledges
+ * its whole log. The log may end with entries that this leader has not sent and never compared. The
+ * leader then counts copies that do not exist, and acknowledged writes are lost. An acknowledgement
+ * of index 0 has no effect, except that it shows that the follower is alive.
  */
 static void
 clamp_ack(struct shim *shim, struct raft_append_entries_result *ack)
@@ -99,8 +100,8 @@ clamp_ack(struct shim *shim, struct raft_append_entries_result *ack)
     QO_POST(ack->last_log_index <= most);
 }
 
-/* Rule stored_candidacy: a request for a vote names the last entry of the candidate's log. Here
- * that is the last entry on its disk. */
+/* Rule stored_candidacy: a request for a vote names the last entry of the candidate's log. libraft
+ * names the last entry in memory; this function replaces it with the last entry on the disk. */
 static void
 name_stored_log(const struct shim *shim, struct raft_request_vote *request)
 {
@@ -113,9 +114,9 @@ name_stored_log(const struct shim *shim, struct raft_request_vote *request)
 }
 
 /* Returns whether the member may get more entries. A member keeps entries in memory until they are
- * on its disk, which may be slower than those of the other members for a long time. So a leader
- * sends entries in portions of half the default log size. A portion begins after entry `mark`, and
- * the next one begins only when the member has stored `mark`. */
+ * on its disk. If that disk is slower than the others for a long time, the entries would fill the
+ * memory. So a leader sends entries in portions of half the default log size. A portion begins
+ * after entry `mark`, and the next one begins only when the member has stored `mark`. */
 static bool
 stores_in_time(const struct shim *shim, struct shim_peer *peer, raft_index previous)
 {
@@ -129,10 +130,10 @@ stores_in_time(const struct shim *shim, struct shim_peer *peer, raft_index previ
 
 /*
  * Rule windows: libraft sends all entries that it has, without a limit, and while it probes it
- * sends them again at every heartbeat. Here one message has at most QO_APPEND_BYTES_MAX, and all
- * messages in flight to one peer QO_PEER_WINDOW_BYTES_MAX. The entries that are cut off are sent
- * later (shim_state.c). A message without entries is still a heartbeat. Returns the bytes of the
- * remaining entries.
+ * sends them again at every heartbeat. This function limits one message to QO_APPEND_BYTES_MAX, and
+ * all messages in flight to one peer to QO_PEER_WINDOW_BYTES_MAX. The entries that are cut off are
+ * sent later (shim_state.c). A message without entries is still a heartbeat. Returns the bytes of
+ * the remaining entries.
  */
 static uint64_t
 trim_to_window(struct shim *shim, struct shim_peer *peer, struct raft_append_entries *message)
@@ -191,8 +192,8 @@ apply_rules(struct shim *shim, struct shim_send *send, struct raft_message *mess
  * acknowledged in this term. If the member has been away since the election, that is index 1, which
  * a log with a snapshot no longer holds. So when the member returns, the leader offers it a
  * snapshot and sends it no entries as long as it leads, although the member may need only a few.
- * The rule applies even while the log has all entries, because a snapshot may be taken before the
- * member returns.
+ * The rule applies even while the leader's log still has all entries, because a snapshot may be
+ * taken before the member returns.
  */
 static void
 probe_from_end(struct shim *shim, const struct shim_send *send)
@@ -258,8 +259,8 @@ shim_finish_send(struct raft_io_send *below, int status)
     return shim;
 }
 
-/* Each send has a request of its own: libraft may free its request of a TimeoutNow message while
- * the message is being sent. */
+/* The shim allocates its own request for each send, because libraft may free its request for a
+ * TimeoutNow message while the message is still being sent. */
 void
 shim_send(struct shim *shim, struct raft_io_send *request, const struct raft_message *message,
           raft_io_send_cb callback, raft_io_send_cb sent)
@@ -271,7 +272,8 @@ shim_send(struct shim *shim, struct raft_io_send *request, const struct raft_mes
     send->callback = callback;
     send->below.data = send;
     if (message->server_id == 0) {
-        /* An answer to a leader that was forgotten while its entries were written (failover.h). */
+        /* This is an answer to the leader, but this node has forgotten its leader while the entries
+         * were being written (failover.h). The answer is dropped. */
         report_send_later(send, 0);
         return;
     }

@@ -91,6 +91,8 @@ shim_note_verified(struct shim *shim)
 
 /* -- Members ----------------------------------------------------------------------------------- */
 
+/* Rule reuse_slots: if no slot is free, a new member gets the slot of a former member to which no
+ * messages are in flight. */
 struct shim_peer *
 shim_peer(struct shim *shim, raft_id id)
 {

@@ -1,4 +1,5 @@
-/* See shim_parts.h: the rules for writes to the disk. Thread: the loop. */
+/* The shim's rules for writes to the disk. Each rule works around a fault of libraft (shim.h).
+ * Thread: the loop. */
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "shim_parts.h"
@@ -73,8 +74,8 @@ shim_append(struct shim *shim, struct raft_io_append *request, const struct raft
     QO_ASSERT(status == 0);
 }
 
-/* Returns how long the disk has worked on an append. The time before that does not count: under
- * load, most appends first wait for the previous one. */
+/* Returns how long the disk has worked on an append. The time that the append has waited for the
+ * previous one does not count: under load, most appends have to wait. */
 static uint64_t
 disk_time_ms(const struct shim *shim, const struct shim_write *write)
 {
@@ -123,8 +124,8 @@ shim_truncate(struct raft_io *io, raft_index index)
  * ahead of the followers, so nothing would ever be committed. The shim therefore reports the next
  * stored batch to libraft only when the previous one is committed. The writes still overlap, and a
  * late report is always safe. A new configuration, and the entries before it, are reported at once,
- * because possibly only the majority of the new configuration can commit them. For instance, the
- * change may remove the only other voter, which has failed.
+ * because the old configuration may no longer have a majority that could commit them. For instance,
+ * the change may remove the only other voter, which has failed.
  */
 static bool
 may_report_append(const struct shim *shim)

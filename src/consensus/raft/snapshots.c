@@ -1,12 +1,14 @@
 /*
  * See state.h: snapshots keep the log within a limit of bytes and entries. When enough entries have
- * been delivered, libraft may take a snapshot. It contains a manifest: the engine's description of
- * a checkpoint of the store. The manifest has a wrapper: magic, CRC-32C of the rest, applied index,
- * size, manifest, zeros to a multiple of 8.
+ * been delivered, libraft may take a snapshot. The snapshot does not contain the state, only a
+ * manifest: the engine's description of a checkpoint of the store. The manifest is wrapped in this
+ * format: magic, CRC-32C of the rest, applied index, size, manifest, zero padding to a multiple of
+ * 8.
  *
  * Each time libraft applies an entry, it compares the number of entries since the last snapshot
- * with a threshold. The threshold is UINT_MAX until the log has enough bytes, and then 1, so that
- * the next entry starts a snapshot. Thread: the loop; create_checkpoint(): a thread of the pool.
+ * with a threshold. This file keeps the threshold at UINT_MAX until the log has enough bytes or
+ * entries, and then sets it to 1, so that the next entry starts a snapshot. Thread: the loop;
+ * create_checkpoint(): a thread of the pool.
  */
 #include <limits.h>
 #include <string.h>
@@ -76,8 +78,8 @@ entries_max(const struct snapshots *snapshots)
     return QO_LOG_ENTRIES_MAX * (times > 1 ? times : 1);
 }
 
-/* Returns how many entries up to `index` to keep after the snapshot: the last ones that have
- * `bytes_max` bytes together, or all if the log has fewer. */
+/* Returns how many entries up to `index` to keep after the snapshot: as many of the latest entries
+ * as make up `bytes_max` bytes, but at most entries_max(). */
 static unsigned
 count_trailing(const struct consensus *consensus, uint64_t index)
 {

@@ -1,4 +1,4 @@
-/* See committed.h. Thread: the loop; run_write(): a thread of the host. */
+/* See committed.h. Thread: the loop; run_write() runs on a background thread. */
 #include "committed.h"
 
 #include <fcntl.h>

@@ -2,15 +2,16 @@
  * committed: remembers across restarts up to which index the log is known to be committed.
  *
  * A restart loses the changes that the store has not flushed, so the member must execute their
- * entries again. But libraft learns the commit index from a leader. Without a leader, the orders,
- * the machines and the cluster's level from these entries would be missing. A committed entry never
- * changes, so this member may deliver the entries up to the remembered index at startup. Before the
- * restart, it may also have executed later entries, and it cannot know which. Until it has executed
- * the rest of its log, an order that it does not find may exist (consensus_may_lack_entries()).
+ * entries again. But after a restart, libraft learns the commit index only from a leader. Until
+ * there is a leader, the effects of these entries, such as orders, machines and the cluster's
+ * level, would be missing. A committed entry never changes, so this member may deliver the entries
+ * up to the remembered index at startup. Before the restart, it may also have executed later
+ * entries, and it cannot know which. So until it has executed the rest of its log, an order may
+ * exist although the member does not find it (consensus_may_lack_entries()).
  *
  * DIRECTORY/committed contains CRC-32C:le32 index:le64. It is written at a tick if the index has
  * grown, without a sync: after a power cut the index may be old or missing, which is safe.
- * Thread: the loop; run_write() runs on a thread of the host.
+ * Thread: the loop; run_write() runs on a background thread (consensus/host.h).
  */
 #ifndef CONSENSUS_START_COMMITTED_H
 #define CONSENSUS_START_COMMITTED_H
@@ -26,12 +27,13 @@ struct consensus;
 enum { COMMITTED_BYTES = 12 };
 
 struct committed {
-    uint64_t remembered;   /* The file's index at startup; 0 if unknown, or already applied. */
-    uint64_t last_unknown; /* At startup: the last command that is possibly not committed, or 0. */
-    uint64_t written;      /* The index in the file. */
-    bool writing;          /* A write of `bytes` is waiting or in progress. */
-    pthread_mutex_t lock;  /* Held during a write. */
-    int file;              /* -1 until the first write. */
+    uint64_t remembered; /* The file's index at startup; 0 if unknown, or already applied. */
+    /* The last command in the log that was not known to be committed at startup, or 0. */
+    uint64_t last_unknown;
+    uint64_t written;     /* The index in the file. */
+    bool writing;         /* A write of `bytes` is waiting or in progress. */
+    pthread_mutex_t lock; /* Held during a write. */
+    int file;             /* -1 until the first write. */
     uint8_t bytes[COMMITTED_BYTES];
     struct host_work work;
 };

@@ -25,7 +25,8 @@ discarded_state_exists(const char *directory)
     return tree_exists(directory, discarded_name);
 }
 
-/* While the member abstains, the others must be able to elect a leader without it. */
+/* After its store is discarded, the member abstains from elections for a while (abstention.h). So
+ * the others must be able to elect a leader without it. */
 static bool
 have_others_a_majority(const char *directory, const struct consensus_identity *identity,
                        char *text_out)

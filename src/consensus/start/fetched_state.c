@@ -16,8 +16,8 @@ consensus_incoming_path(const char *directory, char path_out[QO_PATH_MAX + 1])
     path_in(directory, INCOMING_DIRECTORY, path_out);
 }
 
-/* The next start installs the state if this function has renamed its directory. A crash before the
- * rename leaves only received files. */
+/* The rename of the directory is the commit point: after it, the next start installs the state.
+ * After a crash before the rename, the files count only as partly fetched. */
 bool
 consensus_prepare_install(const char *directory, struct bytes start)
 {

@@ -1,6 +1,6 @@
 /*
- * fetched_state: the state of another member, or of a backup, until the next start installs it
- * (install.h). The node runs on its old state in the meantime.
+ * fetched_state: stores the state that was fetched from another member or from a backup, until the
+ * next start installs it (install.h). The node runs on its old state in the meantime.
  *
  *   DIRECTORY/incoming/   the files received so far; the state itself is in `store`
  *   DIRECTORY/reborn/     the complete state, ready to be installed:
@@ -22,11 +22,12 @@
 #define INCOMING_DIRECTORY "incoming"
 #define READY_DIRECTORY "reborn"
 
-/* Reads the file `start`. `start_out` points into `file`. Returns false with errno. */
+/* Reads the file `start`. `start_out` points into `file`. On failure, returns false and sets
+ * errno. */
 bool fetched_state_read_start(const char *ready_path, uint8_t file[CHECKED_BYTES_MAX],
                               struct bytes *start_out);
 
-/* Removes both directories, if they exist. Returns false with errno. */
+/* Removes `incoming` and `reborn`, if they exist. On failure, returns false and sets errno. */
 bool fetched_state_remove(const char *directory);
 
 #endif

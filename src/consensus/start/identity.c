@@ -11,8 +11,9 @@
 #include "reason.h"
 
 static const char file_name[] = "identity";
-static const uint32_t first_magic = 0x314f4951; /* "QIO1": a member of the first configuration. */
-/* "QIO2": also has `joined_index` and the fields after it. */
+/* "QIO1": the format for a member of the first configuration. */
+static const uint32_t first_magic = 0x314f4951;
+/* "QIO2": the longer format, which also has `joined_index` and the fields after it. */
 static const uint32_t joined_magic = 0x324f4951;
 
 /* -- The file ---------------------------------------------------------------------------------- */
@@ -109,7 +110,7 @@ consensus_read_identity(const char *directory, struct consensus_identity *identi
 
 /* -- Checks ------------------------------------------------------------------------------------ */
 
-/* Checks one member alone and against the members before it. */
+/* Checks a member's id and address, and that no earlier member in the list has the same. */
 static bool
 is_member_valid(const struct consensus_identity *identity, uint32_t index, char *text_out)
 {

@@ -10,13 +10,14 @@
 
 #include "consensus/consensus.h"
 
-/* Replaces the file durably. Returns false with errno. */
+/* Replaces the file durably. On failure, returns false and sets errno. */
 bool identity_write(const char *directory, const struct consensus_identity *identity);
 
 /* Returns the node's own entry in its list of members. */
 const struct consensus_member *identity_self(const struct consensus_identity *identity);
 
-/* Builds libraft's list of the same members, all with a vote. The caller closes it. */
+/* Builds a libraft configuration in which all members of the identity are voters. The caller frees
+ * it with raft_configuration_close(). */
 void identity_configuration(const struct consensus_identity *identity,
                             struct raft_configuration *out);
 

@@ -1,6 +1,6 @@
 /*
  * install: at startup, replaces a member's state and log with a state that it has fetched into the
- * directory `reborn` (fetched_state.h), before the state and the log are opened.
+ * directory `reborn` (fetched_state.h). This happens before the store and the log are opened.
  *
  * The member keeps its id, its incarnation (the random number of its directory) and, most
  * importantly, its term and vote: they are read from its old log at the moment of the installation,

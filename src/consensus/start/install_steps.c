@@ -31,7 +31,7 @@ install_read_old_log(const struct log_options *options, bool abstains, struct ol
     return true;
 }
 
-/* The result points into `start`. */
+/* Decodes where the new log starts. The manifest in the result points into `start`. */
 static struct log_base
 read_log_base(struct bytes start)
 {

@@ -1,16 +1,19 @@
 /*
  * install_steps: the steps that install a fetched state (install.h), in their order, and the
- * contents of the new log. The steps act through struct install_actions: on directories, or on the
- * simulated cluster of the tests. Thread: as install_fetched_state().
+ * contents of the new log. The steps do all I/O through struct install_actions, so that they work
+ * both on real directories and in the simulator. Thread: the loop's, before the loop runs.
  */
 #ifndef CONSENSUS_START_INSTALL_STEPS_H
 #define CONSENSUS_START_INSTALL_STEPS_H
 
 #include "log/log.h"
 
+/* The two parts of a node directory that are replaced. A new part is ready when it is complete but
+ * has not been moved into place yet. */
 enum install_part { INSTALL_STATE, INSTALL_LOG };
 
-/* The facts of the member's old log that the new one depends on. All 0 if there is no old log. */
+/* The values from the member's old log that are needed to create the new one. All are 0 if there is
+ * no old log. */
 struct old_log {
     uint64_t term, vote;
     /* 0 if the log is damaged, or if the member already abstains from voting (abstention.h). Then
@@ -20,8 +23,8 @@ struct old_log {
 };
 
 /* Each action ends the process if it fails, and is durable when it returns. After a crash during
- * replace(), the member has the old part or the new one, or it has none and the new one is still
- * ready. */
+ * replace(), the member has either the old part or the new one. Or it has neither, and the new one
+ * is still ready, so that the next start can move it. */
 struct install_actions {
     void *context;
     /* Returns whether this part is ready to be moved to its place. */
@@ -38,8 +41,9 @@ struct install_actions {
     void (*replace)(void *context, enum install_part part);
     /* Removes everything that is left of the installation, once all parts are in place. */
     void (*finish)(void *context);
-    /* If the state is too old to be installed: turns it back into partly fetched files, because the
-     * next state that the member fetches has most of these files too. */
+    /* Called if the state is too old to be installed. Turns it back into partly fetched files
+     * instead of deleting it, because the next state that the member fetches will have most of
+     * these files too. */
     void (*put_back)(void *context);
 };
 

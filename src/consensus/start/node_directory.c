@@ -47,7 +47,8 @@ is_one_of(const char *name, const char *const *names, size_t count)
 bool
 consensus_directory_is_free(const char *directory)
 {
-    /* Entries of a new file system, and of a restore that has failed or is in progress. */
+    /* These names exist in a new file system, or belong to a restore that has failed or is in
+     * progress. */
     static const char *const ignored[] = {".", "..", "lost+found", INCOMING_DIRECTORY,
                                           READY_DIRECTORY};
     DIR *listing = opendir(directory);
@@ -94,7 +95,8 @@ create_first_log(const char *directory, const struct consensus_identity *identit
     return created || write_reason(text_out, "%.300s: %.200s", path, failure.text);
 }
 
-/* Writes the identity last, because it makes this a node directory. */
+/* Writes the identity last, because a directory counts as a node directory once it has that
+ * file. */
 static bool
 create_files(const char *directory, const struct consensus_identity *identity, char *text_out)
 {
@@ -142,7 +144,8 @@ node_directory_can_create(const char *directory, char *text_out)
                : write_reason(text_out, "cannot read %.300s: %s", directory, strerror(errno));
 }
 
-/* Returns the locked file that marks the directory as unfinished, or -1 with the reason. */
+/* Creates and locks the file that marks the directory as unfinished, and returns its descriptor. On
+ * failure, returns -1 and writes the reason to `text_out`. */
 static int
 lock_unfinished(const char *directory, const char *path, char *text_out)
 {
@@ -160,7 +163,7 @@ lock_unfinished(const char *directory, const char *path, char *text_out)
 }
 
 /* Creates the files in the directory itself, not under a temporary name: the directory may be a
- * mount point, and nothing can be renamed to one. */
+ * mount point, and rename() cannot replace a mount point. */
 static bool
 create_under_lock(const char *directory, const struct consensus_identity *identity, char *text_out)
 {
@@ -307,7 +310,7 @@ node_directory_open(const char *directory, struct consensus_identity *identity_o
     if (!consensus_read_identity(directory, identity_out)) {
         qo_fatal(FATAL_CORRUPT, "%s/identity is damaged", directory);
     }
-    /* A process that is killed after it has written the identity leaves this file. */
+    /* A process that is killed after it has written the identity may leave this file behind. */
     path_in(directory, unfinished_name, path);
     (void)unlink(path);
     count_boot(directory, identity_out);

@@ -1,11 +1,11 @@
 /*
  * node_directory: creates and opens the data directory of a node.
  *
- *   identity      which node this is (identity.h); its file lock is the lock of the directory
+ *   identity      which node this is (identity.h); a lock on this file locks the directory
  *   boot          how many times the directory was opened; with a checksum
- *   incarnations  for each member that had a link to this node, the incarnation of its directory: a
- *                 random number from the directory's creation (links/incarnations.h)
- *   being-born    exists only while the directory is created
+ *   incarnations  the incarnation of each member that has connected to this node: the random number
+ *                 that the member's directory got at its creation (links/incarnations.h)
+ *   being-born    exists only while the directory is being created
  *   log/          entries, term, vote and snapshots (log/log.h). The log's random number `salt` is
  *                 also the incarnation of this directory
  *
@@ -21,15 +21,17 @@
 
 #include "consensus/consensus.h"
 
-/* Locks the directory until the process ends, reads its identity and counts this boot durably. Ends
- * the process (FATAL_DIRECTORY, FATAL_CORRUPT) in the cases that consensus_open() describes. */
+/* Locks the directory until the process ends, reads its identity, and durably increments the
+ * counter in `boot`. Ends the process (FATAL_DIRECTORY, FATAL_CORRUPT) in the cases that
+ * consensus_open() describes. */
 void node_directory_open(const char *directory, struct consensus_identity *identity_out);
 
-/* Writes a new identity into a directory that this process has opened, and locks it again. Returns
- * false with errno. */
+/* Writes a new identity into a directory that this process has opened, and locks the new file. On
+ * failure, returns false and sets errno. */
 bool node_directory_set_identity(const char *directory, const struct consensus_identity *identity);
 
-/* Returns whether `directory` can become a node directory; otherwise writes the reason. */
+/* Returns whether `directory` can become a node directory; if not, writes the reason to
+ * `text_out`. */
 bool node_directory_can_create(const char *directory, char *text_out);
 
 #endif

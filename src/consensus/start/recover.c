@@ -1,8 +1,8 @@
 /*
  * See consensus/consensus.h: recovers a cluster whose majority is lost, from one member that is
- * left. The result is a new cluster with a new epoch and another `origin`, a number that members
- * compare when they connect. So old members that start again cannot link to it. Thread: main, and
- * for consensus_finish_recovery() the loop; blocks on disk.
+ * left. The result is a new cluster with a new epoch and a new origin, a number that members
+ * compare when they connect. So old members that start again cannot connect to it. Thread: main,
+ * and for consensus_finish_recovery() the loop; blocks on disk.
  */
 #include <errno.h>
 #include <string.h>

@@ -2,12 +2,12 @@
  * consensus: one replicated log. An entry is delivered on every member, in the same order, after a
  * majority has it on disk. This module does not interpret the bytes of an entry.
  *
- * Client: the module that proposes entries and executes them, which is the engine. It implements
- * struct consensus_client.
+ * Client: in this header, the module that proposes entries and executes them (src/engine/). It
+ * implements struct consensus_client.
  *
- * Entry: the bytes of one proposal, padded with zeros to a multiple of 8. The client puts the
- * length and a unique name into them. A proposal and a delivered entry are matched by that name,
- * never by index.
+ * Entry: the bytes of one proposal, padded with zeros to a multiple of 8. The client includes the
+ * real length and a unique name in these bytes. It recognizes its own proposals among the delivered
+ * entries by that name, never by index.
  *
  * Committed: a majority has the entry on disk; it will never change.
  *
@@ -17,15 +17,17 @@
  * delivered here, and the client has executed all of it except for a few entries. A leader that is
  * not ready takes no proposals and no reads.
  *
- * Read point: an index. A reader whose state has executed everything up to it sees everything that
- * was acknowledged before the read point was requested.
+ * Read point: a log index for linearizable reads (Raft's ReadIndex). A reader whose state has
+ * executed everything up to it sees everything that was acknowledged before the read point was
+ * requested.
  *
- * Configuration: an entry of this module with the list of members.
+ * Configuration: a log entry with the list of members. This module creates such entries itself.
  *
  * Order: deliver() is called once for each index, in order, but not for the first configuration.
  *
- * Thread: the loop that is passed in, for all functions and callbacks, except `checkpoint` (a
- * thread of libuv's pool) and functions that say otherwise.
+ * Thread: all functions and callbacks run on the libuv loop that is passed to consensus_open(). The
+ * exceptions are `checkpoint`, which runs on a thread of libuv's pool, and functions whose comment
+ * names another thread.
  *
  * Memory: this module owns everything; delivered entries are valid until the callback returns.
  *
@@ -55,7 +57,7 @@ struct host;
 /* -- The node directory ------------------------------------------------------------------------ */
 
 struct consensus_member {
-    uint32_t id; /* From 1. */
+    uint32_t id; /* At least 1. */
     /* host:port, for clients and for the other members. */
     char address[QO_ADDRESS_MAX + 1];
 };
@@ -67,15 +69,18 @@ struct consensus_identity {
     uint32_t node_id;                       /* One of `members`. */
     uint64_t incarnation; /* Random number of this directory, from consensus_init_directory(). */
     uint32_t shards;
-    uint64_t epoch; /* 0 if the first entry of the log sets it. See also `recovered`. */
-    uint64_t boot;  /* How many times the directory was opened, including now. */
+    /* The epoch of the cluster's events (include/PROTOCOL.md), or 0 if the first entry of the log
+     * sets it. See also `recovered`. */
+    uint64_t epoch;
+    uint64_t boot; /* How many times the directory was opened, including now. */
     uint32_t members_count;
-    /* The first configuration, in which all members vote. For a member that joined later: the
-     * members that it knew then. */
+    /* The first configuration, in which all members vote. A member that joined later has the
+     * members that it knew at that time instead. */
     struct consensus_member members[QO_MEMBERS_MAX];
-    /* For a member that joined later: the index of the log entry that added it, which its state
-     * must include, and the origin of the cluster (consensus_origin()). Both are 0 for a member of
-     * the first configuration, unless the cluster was recovered or restored. */
+    /* These two fields are for a member that joined later. `joined_index` is the index of the log
+     * entry that added the member; the member's state must include that entry. `joined_origin` is
+     * the origin of the cluster (consensus_origin()). Both are 0 for a member of the first
+     * configuration, unless the cluster was recovered or restored. */
     uint64_t joined_index, joined_origin;
     uint32_t last_id; /* The highest member id before the cluster was recovered, or 0. */
     /* The cluster was recovered or restored, and its events need a new epoch. `epoch` is the old
@@ -83,19 +88,20 @@ struct consensus_identity {
     bool recovered;
 };
 
-/* Size of the buffers `text_out` for sentences to the operator. */
+/* The size of each `text_out` buffer, which receives an error message for the operator. */
 #define CONSENSUS_TEXT_MAX 512u
 
-/* Checks an identity. Returns NULL if it is valid. Otherwise writes a sentence that names the
+/* Checks an identity. Returns NULL if it is valid. Otherwise writes a message that names the
  * invalid value, and returns `text_out`. Thread: any. */
 const char *consensus_identity_fault(const struct consensus_identity *identity, char *text_out);
 
 /* Reads the identity of a node directory, except `boot`. The node may be running. Returns false if
- * there is none or it is damaged; consensus_open() reports which. Thread: any; blocks on disk. */
+ * the identity is missing or damaged; consensus_open() reports which is the case. Thread: any;
+ * blocks on disk. */
 bool consensus_read_identity(const char *directory, struct consensus_identity *identity_out);
 
-/* Reads the last address of member `id` that the node of a directory knew. Returns false if it knew
- * none. Thread: any; blocks on disk. */
+/* Reads the last known address of member `id` from a node directory. Returns false if the directory
+ * has none. Thread: any; blocks on disk. */
 bool consensus_read_address(const char *directory, uint32_t id,
                             char address_out[QO_ADDRESS_MAX + 1]);
 
@@ -113,19 +119,19 @@ bool consensus_directory_is_free(const char *directory);
  *   directory  must be free (consensus_directory_is_free()); may be a mount point. Its parent must
  *              exist.
  *   identity   `incarnation` and `boot` are ignored
- *   text_out   on failure: a sentence for the operator
+ *   text_out   on failure, receives a message for the operator
  *
  * Returns false on failure, and leaves nothing in `directory`.
- * Thread: any that runs no loop; blocks on disk.
+ * Thread: any that does not run an event loop; blocks on disk.
  */
 bool consensus_init_directory(const char *directory, const struct consensus_identity *identity,
                               char *text_out);
 /* Removes the files of a member that was created and has never started. */
 void consensus_undo_init(const char *directory);
 
-/* The origin is a number that only members of the same cluster share: members with different ones
- * never link to each other. It depends on the first members, or on the recovery or restore that
- * created the cluster. */
+/* Returns the origin, a number that only members of the same cluster share. Members with different
+ * origins never connect to each other. The origin depends on the first members, or on the recovery
+ * or restore that created the cluster. */
 uint64_t consensus_origin(const struct consensus_identity *identity);
 
 /* -- Recovery and restore ---------------------------------------------------------------------- */
@@ -135,8 +141,8 @@ struct consensus_end {
     uint64_t index, term;
 };
 
-/* Reads the index and term of the last entry in the log of a stopped member. Returns false with a
- * sentence for the operator. Thread: main; blocks on disk. */
+/* Reads the index and term of the last entry in the log of a stopped member. On failure, returns
+ * false and writes a message to `text_out`. Thread: main; blocks on disk. */
 bool consensus_read_end(const char *directory, struct consensus_end *end_out, char *text_out);
 
 /*
@@ -155,12 +161,12 @@ void consensus_finish_recovery(struct consensus *consensus);
  *      caller puts the state into the directory `store` at this path.
  *   2. consensus_end_restore() creates the node. Its first start installs the state.
  * If the process crashes before the second step has ended, there is no node, and the directory is
- * free. On failure, both functions return false with a sentence for the operator.
+ * free. On failure, both functions return false and write a message to `text_out`.
  *
- *   identity  as for consensus_init_directory(), and `joined_index`: the last log entry that the
- *             state includes; `joined_origin`: a number that differs for every restored state;
- *             `epoch`: that of the old cluster
- *   term      of the entry `joined_index`
+ *   identity  as for consensus_init_directory(). In addition, `joined_index` is the last log entry
+ *             that the state includes, `joined_origin` is a number that differs for every restored
+ *             state, and `epoch` is the epoch of the old cluster.
+ *   term      the term of the entry at `joined_index`
  *   manifest  from `checkpoint`
  *
  * Thread: main; blocks on disk.
@@ -168,21 +174,21 @@ void consensus_finish_recovery(struct consensus *consensus);
 bool consensus_begin_restore(const char *directory, char path_out[QO_PATH_MAX + 1], char *text_out);
 bool consensus_end_restore(const char *directory, const struct consensus_identity *identity,
                            uint64_t term, struct bytes manifest, char *text_out);
-/* Instead of the second step: removes everything that was restored. */
+/* Call this instead of consensus_end_restore() to remove everything that was restored. */
 void consensus_cancel_restore(const char *directory);
 
 /* -- Start ------------------------------------------------------------------------------------- */
 
 /*
  * Call this once, first thing in main(). It starts libuv's pool with at least 8 threads, which
- * block all signals: an interrupted call would look like a failed disk. It ignores SIGPIPE, and
- * gives libraft zeroed memory from mem_alloc(). Further calls do nothing.
+ * block all signals, because an interrupted system call would look like a failed disk. It ignores
+ * SIGPIPE, and gives libraft zeroed memory from mem_alloc(). Further calls do nothing.
  */
 void consensus_prepare_process(void);
 
-/* Callbacks, on the loop except `checkpoint`. consensus_start() and consensus_resume() may call
- * them before they return; the other functions of this header never do. The callbacks may call
- * consensus_propose(), consensus_read_point() and consensus_status(). */
+/* The client's callbacks. They run on the loop, except `checkpoint`. consensus_start() and
+ * consensus_resume() may call them before they return; the other functions of this header never do.
+ * The callbacks may call consensus_propose(), consensus_read_point() and consensus_status(). */
 struct consensus_client {
     void *context;
     /* Returns whether an entry of `size` bytes can be delivered now. If not, committed entries wait
@@ -190,12 +196,13 @@ struct consensus_client {
      * event and tick, and by consensus_resume(). */
     bool (*room)(void *context, size_t size);
     /* Delivers a committed entry. Its index is above the applied index that was passed to
-     * consensus_start(). The bytes are valid until return. Must not block or fail. BYTES_NONE is an
-     * entry of this module (a barrier or a configuration). The client has nothing to execute, and
-     * may count the entry as executed. */
+     * consensus_start(). The bytes are valid until return. Must not block or fail. `entry` is
+     * BYTES_NONE for this module's own entries: configurations, and barriers (the empty entries
+     * with which a leader starts its term). The client has nothing to execute for them, and may
+     * count them as executed. */
     void (*deliver)(void *context, uint64_t index, uint64_t term, struct bytes entry);
     /* If `ready`, this node has become ready in `term`. Otherwise it is no longer ready, and `term`
-     * is the one in which it was. */
+     * is the term in which it was ready. */
     void (*leadership)(void *context, bool ready, uint64_t term);
     /* Makes the state durable. Called on a thread of the pool, once `applied` has returned `index`
      * or more. `applied_out` is the last entry that the durable state includes, at least `index`.
@@ -209,11 +216,12 @@ struct consensus_client {
     /* This member needs entries that the leader's log no longer has: the log starts at
      * `first_index`. Called repeatedly as long as that is so. */
     void (*behind)(void *context, uint64_t first_index);
-    /* Returns the last entry that the state has executed. While a node has a backlog, it lets
-     * others lead. */
+    /* Returns the index of the last entry that the client has executed. While a node has many
+     * entries left to execute, it lets other members lead. */
     uint64_t (*applied)(void *context);
     /* Member `by` reports that this node was removed from the cluster, for good. Called once. The
-     * node should end with FATAL_REMOVED; if this is NULL, it does so at once. */
+     * client should then end the node with FATAL_REMOVED. If this callback is NULL, this module
+     * does so at once. */
     void (*removed)(void *context, uint32_t by);
 };
 
@@ -226,13 +234,15 @@ struct consensus_options {
      * snapshot, as many bytes of older entries are kept. Both apply to the disk and to memory. 0
      * means the default. At most QO_LOG_BYTES_MAX_MOST. */
     uint64_t log_bytes_max;
-    uint8_t level; /* Of this build; sent to the other members. 0 means 1. */
+    /* The highest level that this build supports (common/level.h), which is sent to the other
+     * members. 0 means 1. */
+    uint8_t level;
     /* A secret that all members share. A member that opens a link proves that it knows the secret.
      * QO_SECRET_BYTES_MIN to QO_SECRET_BYTES_MAX, or BYTES_NONE for no check. Valid until return.
      */
     struct bytes secret;
-    /* While the secret is being replaced: another one that is also accepted from members. If it is
-     * BYTES_NONE, members without a secret are accepted. */
+    /* While the secret is being replaced, `old_secret` is also accepted from members. If
+     * `old_secret` is BYTES_NONE, members without a secret are accepted. */
     bool has_old_secret;
     struct bytes old_secret;
     bool tls;                       /* Encrypt the links to members that accept TLS. */
@@ -241,9 +251,9 @@ struct consensus_options {
 };
 
 /*
- * Opens and locks a node directory, and counts this boot. Ends the process (FATAL_DIRECTORY) with
- * advice if the directory is empty, foreign, incomplete or in use. Sends and answers nothing yet.
- * The result lives until the process ends.
+ * Opens and locks a node directory, and increments its counter `boot`. Ends the process
+ * (FATAL_DIRECTORY) with advice for the operator if the directory is empty, foreign, incomplete or
+ * in use. Sends and answers nothing yet. The result lives until the process ends.
  */
 struct consensus *consensus_open(const struct consensus_options *options);
 
@@ -253,15 +263,18 @@ const struct consensus_identity *consensus_identity(const struct consensus *cons
  * until the process ends. */
 const struct host *consensus_host(const struct consensus *consensus);
 
-/* Returns the index up to which this node's log was known to be committed before the start, 0 if
- * it is unknown or already executed. Entries up to it are delivered without a leader. Once they are
- * executed, the client's state is as recent as before the restart. */
+/* Returns the index up to which this node's log was known to be committed before the restart.
+ * Returns 0 if that index is unknown or the client has already executed it. Entries up to the index
+ * are delivered without a leader. Once they are executed, the client's state is as recent as before
+ * the restart. */
 uint64_t consensus_remembered_index(const struct consensus *consensus);
-/* Reports whether the client's state may be older than before the restart. This is so while the log
- * has commands from before the restart, and only a leader knows whether they are committed. This
- * node may have executed them before the restart, but cannot execute them again yet. */
+/* Reports whether the client's state may be older than before the restart. The log may end with
+ * commands that this node executed before the restart, and whose effects were lost. The node cannot
+ * execute them again until a leader confirms that they are committed. Returns true until the node
+ * has executed them. */
 bool consensus_may_lack_entries(const struct consensus *consensus);
-/* Records the committed index for the next start. Call it last; blocks on the disk for a moment. */
+/* Records the committed index for the next start. Call it just before the process ends; blocks on
+ * the disk for a moment. */
 void consensus_stop(struct consensus *consensus);
 
 /*
@@ -277,9 +290,11 @@ void consensus_start(struct consensus *consensus, uint64_t applied_index, uint64
  * since the Unix epoch, or false if too few clocks are known. */
 bool consensus_time(const struct consensus *consensus, int64_t *time_us_out);
 
-/* Returns the lowest level of any member's build, and a member that has it. */
+/* Each member's build supports the levels up to some number (common/level.h). Returns the lowest of
+ * these numbers, and a member that has it. */
 uint8_t consensus_level(const struct consensus *consensus, uint32_t *member_out);
-/* Returns the level of one member's build; 1 if it has sent none lately. */
+/* Returns the highest level that one member supports, or 1 if the member has not reported its level
+ * recently. */
 uint8_t consensus_level_of(const struct consensus *consensus, uint32_t member);
 
 /* -- Running ----------------------------------------------------------------------------------- */
@@ -289,15 +304,16 @@ uint8_t consensus_level_of(const struct consensus *consensus, uint32_t member);
  *   QO_OK           the entry is delivered here once it is committed. If `leadership` reports first
  *                   that this node is no longer ready, the entry may still be committed later, by
  *                   this or another leader, or never.
- *   QO_NOT_LEADER   nothing was proposed, as in the next cases.
+ *   QO_NOT_LEADER   this node does not lead. After this and the next two errors, nothing was
+ *                   proposed.
  *   QO_UNAVAILABLE  this node leads but is not ready, or transfers its leadership.
  *   QO_OVERLOADED   QO_PROPOSALS_MAX proposals are in progress.
  */
 enum qo_error consensus_propose(struct consensus *consensus, struct bytes entry)
     __attribute__((warn_unused_result));
 
-/* QO_OK: everything up to `index` is delivered. QO_NOT_LEADER: the leadership has ended, and there
- * is no read point. */
+/* Receives a read point. With QO_OK, `index` is the read point, and all entries up to it have been
+ * delivered. With QO_NOT_LEADER, the leadership has ended and there is no read point. */
 typedef void (*consensus_read_cb)(void *context, enum qo_error status, uint64_t index);
 
 /*
@@ -314,10 +330,9 @@ enum qo_error consensus_read_point(struct consensus *consensus, consensus_read_c
 typedef void (*consensus_transfer_cb)(void *context, uint32_t leader_id, const char *why);
 
 /*
- * Transfers the leadership to voter `id`, or if that is 0 to the voter that misses the fewest
- * entries. Waits up to QO_TRANSFER_FOLLOW_MS until the target has caught up. After that nothing can
- * be proposed until the target leads. If it does not lead after QO_TRANSFER_HOLD_MS, this node
- * continues to lead.
+ * Transfers the leadership to voter `id`, or to the most up-to-date voter if `id` is 0. Waits up to
+ * QO_TRANSFER_FOLLOW_MS until the target has caught up. After that nothing can be proposed until
+ * the target leads. If it does not lead after QO_TRANSFER_HOLD_MS, this node continues to lead.
  * Returns:
  *   QO_OK           the callback follows.
  *   QO_OVERLOADED   another transfer is in progress.
@@ -340,10 +355,10 @@ bool consensus_should_yield(const struct consensus *consensus);
 bool consensus_is_transferring(const struct consensus *consensus);
 
 /* Starts to remove from this node's disk all entries that its log has now, because the client has
- * erased data that they contain. This takes some time: first a few more entries must be appended.
- * The next entry that is committed after them starts a checkpoint. The old entries stay in memory,
- * so other members can still receive them. consensus_is_clean() returns whether the removal is
- * complete. */
+ * erased data that they contain. This takes some time: a few more entries must be appended first,
+ * and the next entry that is committed after them starts the checkpoint that allows the old entries
+ * to be removed. The old entries stay in memory, so other members can still receive them.
+ * consensus_is_clean() returns whether the removal is complete. */
 void consensus_clean(struct consensus *consensus);
 bool consensus_is_clean(const struct consensus *consensus);
 
@@ -357,14 +372,14 @@ void consensus_executed(struct consensus *consensus, uint64_t index, const struc
  * Does nothing before consensus_start() and inside a callback. */
 void consensus_resume(struct consensus *consensus);
 
-/* Returns whether this node was elected but does not lead yet, because it must still execute
- * entries of former terms. */
+/* Returns whether this node was elected but is not ready yet, because it must still execute entries
+ * of former terms. */
 bool consensus_prepares_to_lead(const struct consensus *consensus);
 
 /* Returns the index of the last delivered entry. */
 uint64_t consensus_delivered(const struct consensus *consensus);
-/* Returns a delivered entry, valid until the end of this loop iteration, or false if the log does
- * not have it any more or it is not delivered yet. */
+/* Reads a delivered entry. Its bytes are valid until the end of this loop iteration. Returns false
+ * if the log does not have it any more or it is not delivered yet. */
 bool consensus_read_entry(const struct consensus *consensus, uint64_t index, uint64_t *term_out,
                           struct bytes *entry_out);
 
@@ -383,9 +398,10 @@ bool consensus_read_entry(const struct consensus *consensus, uint64_t index, uin
 bool consensus_describe_start(const struct consensus *consensus, uint64_t index, uint64_t term,
                               struct bytes manifest, struct buf *out);
 
-/* Makes this member abstain: it grants no votes, starts no elections and confirms no leader,
- * because its next log may miss entries that it has acknowledged. The abstention ends when the
- * member has another state and has caught up (abstention.h). Returns false if this node leads. */
+/* Makes this member abstain: it grants no votes, starts no elections and does not confirm the
+ * leader for reads. This is needed before its log is discarded, because the new log may be missing
+ * entries that the member has acknowledged. The abstention ends when the member has another state
+ * and has caught up (abstention.h). Returns false if this node leads. */
 bool consensus_abstain(struct consensus *consensus);
 /* Returns whether this member abstains: a candidate that needs its vote cannot be elected. */
 bool consensus_abstains(const struct consensus *consensus);
@@ -393,18 +409,18 @@ bool consensus_abstains(const struct consensus *consensus);
 /*
  * Sets the damaged store of a stopped member aside, so that the next start fetches the state of
  * another member. The old store is kept as `store.damaged` until the new state is installed.
- * Returns false with a sentence for the operator. Ends the process in the same cases as
- * consensus_open(). Thread: main; blocks on disk.
+ * On failure, returns false and writes a message to `text_out`. Ends the process in the same cases
+ * as consensus_open(). Thread: main; blocks on disk.
  */
 bool consensus_discard_state(const char *directory, char *text_out);
 
-/* Returns the path for fetched files. The state belongs into the directory `store` at this path.
- * Thread: any. */
+/* Returns the path for fetched files. The state must be put into the directory `store` at this
+ * path. Thread: any. */
 void consensus_incoming_path(const char *directory, char path_out[QO_PATH_MAX + 1]);
 
 /* Call this when the fetched state is complete, checked and durable. The next start then installs
- * it. `start` is from consensus_describe_start(). Returns false with errno. Thread: any that may
- * block on disk. */
+ * it. `start` is from consensus_describe_start(). On failure, returns false and sets errno. Thread:
+ * any that may block on disk. */
 bool consensus_prepare_install(const char *directory, struct bytes start);
 
 /* -- Parcels -------------------------------------------------------------------------------------
@@ -416,7 +432,8 @@ struct consensus_post {
     void *context;
     /* A parcel has arrived. `body` is valid until return. */
     void (*parcel)(void *context, uint32_t from, uint8_t kind, struct bytes body);
-    /* The link to a member is up, or is lost with all parcels in flight. */
+    /* If `up`, a connection to the member has been established. Otherwise it was lost, together
+     * with all parcels in flight. */
     void (*linked)(void *context, uint32_t member, bool up);
 };
 
@@ -431,8 +448,8 @@ bool consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t kin
 
 /* -- Changing members -------------------------------------------------------------------------- */
 
-/* A voter takes part in decisions. A standby receives entries but has no vote. A spare does not
- * receive entries either. */
+/* A voter takes part in decisions. A standby receives entries but has no vote. A spare has no vote
+ * and receives no entries. */
 enum consensus_role { CONSENSUS_VOTER, CONSENSUS_STANDBY, CONSENSUS_SPARE };
 
 /*
@@ -440,14 +457,14 @@ enum consensus_role { CONSENSUS_VOTER, CONSENSUS_STANDBY, CONSENSUS_SPARE };
  *   QO_OK           the change is committed.
  *   QO_UNAVAILABLE  nothing was changed: the member that was to get a vote did not catch up.
  *   QO_NOT_LEADER   the leadership has ended, and the outcome is unknown. The next leader's status
- *                   shows it.
+ *                   shows whether the change was made.
  */
 typedef void (*consensus_change_cb)(void *context, enum qo_error status);
 
 /*
  * The next functions change one member. Only a leader can do that, one change at a time. They do
  * not check whether a majority of the new voters is reachable: the caller must. After QO_OK the
- * callback comes exactly once. After any other result it does not come:
+ * callback comes exactly once. After any of these errors, it does not come:
  *
  *   QO_NOT_LEADER
  *   QO_UNAVAILABLE     this node is not ready, or transfers its leadership
@@ -479,12 +496,12 @@ enum qo_error consensus_remove(struct consensus *consensus, uint32_t id,
     __attribute__((warn_unused_result));
 
 /* If a new voter is still catching up, ends its promotion: the callback soon gets QO_UNAVAILABLE.
- * Once the change is in the log, it cannot be ended. */
+ * Once the change is in the log, it cannot be cancelled. */
 void consensus_end_promotion(struct consensus *consensus);
 
-/* Passes on facts about members that are in the client's state but not in the log's configuration:
- * the highest id that was ever used, and the addresses of members that have moved. May be called at
- * any time, also before consensus_start(). Copied. */
+/* Gives this module the facts about members that are in the client's state but not in the log's
+ * configuration: the highest id that was ever used, and the addresses of members that have moved.
+ * May be called at any time, even before consensus_start(). `moved` is copied. */
 void consensus_set_members(struct consensus *consensus, uint32_t last_id,
                            const struct consensus_member *moved, uint32_t count);
 
@@ -522,13 +539,13 @@ struct consensus_member_status {
     uint32_t id;
     char address[QO_ADDRESS_MAX + 1];
     enum consensus_role role;
-    /* The next three fields are known. This is so for this node itself, and on a leader for all
-     * members. */
+    /* Whether the next three fields are valid. They are always valid for this node itself; a leader
+     * also knows them for all other members. */
     bool known;
     uint64_t match_index; /* The last entry that is certainly on its disk. */
     bool reachable;       /* It has sent something within two election timeouts. */
     bool needs_rebuild;   /* The leader's log no longer has the entries that it needs. */
-    /* Difference between its wall clock and the median of all members' clocks. Every member knows
+    /* Difference between its wall clock and the median of the voters' clocks. Every member knows
      * this, not only the leader. */
     bool clock_known;
     int64_t clock_off_ms;
@@ -540,11 +557,11 @@ struct consensus_status {
     uint64_t term;
     uint32_t leader_id; /* 0 if unknown. */
     char leader_address[QO_ADDRESS_MAX + 1];
-    uint64_t last_index;      /* Of the log in memory. */
-    uint64_t stored_index;    /* On this node's disk. */
+    uint64_t last_index;      /* The last entry of the log in memory. */
+    uint64_t stored_index;    /* The last entry on this node's disk. */
     uint64_t committed_index; /* As far as this node knows. Never goes back. */
-    /* The highest index that a leader has reported as committed. This node may still miss some of
-     * these entries. */
+    /* The highest index that a leader has reported as committed. This node may not have all of
+     * these entries yet. */
     uint64_t leader_committed_index;
     bool term_begun; /* This node knows that an entry of the current term is committed. */
     uint64_t delivered_index;
@@ -552,7 +569,8 @@ struct consensus_status {
     uint64_t log_bytes; /* Size of the entries delivered since that snapshot. */
     bool needs_rebuild; /* This node needs entries that the leader's log no longer has. */
     bool disk_slow;     /* This node's appends take ten times as long as the others'. */
-    /* The newest configuration is not committed yet. `members` are from it. */
+    /* The newest configuration is not committed yet. `members` lists the members of that
+     * configuration. */
     bool uncommitted_change;
     uint32_t changing_id; /* The member that this leader is changing, or 0. */
     uint32_t members_count;

@@ -10,17 +10,17 @@
 
 #include "common/bytes.h"
 
-enum { CHECKED_BYTES_MAX = 8192 }; /* Of the whole file. */
+enum { CHECKED_BYTES_MAX = 8192 }; /* The maximum size of a whole file. */
 
 /* Creates or replaces DIRECTORY/NAME durably. On failure returns false and sets errno; then either
  * the old or the new file exists. */
 bool checked_write(const char *directory, const char *name, uint32_t magic, struct bytes content);
 
-/* The same, but a failure ends the process (FATAL_STORAGE). */
+/* Like checked_write(), but a failure ends the process (FATAL_STORAGE). */
 void checked_keep(const char *directory, const char *name, uint32_t magic, struct bytes content);
 
-/* Reads DIRECTORY/NAME into `file`; `content_out` points into `file`. Returns false and sets errno,
- * to EBADMSG if the file is damaged. */
+/* Reads DIRECTORY/NAME into `file`; `content_out` points into `file`. On failure, returns false and
+ * sets errno. EBADMSG means that the file is damaged. */
 bool checked_read(const char *directory, const char *name, uint32_t magic,
                   uint8_t file[CHECKED_BYTES_MAX], struct bytes *content_out);
 

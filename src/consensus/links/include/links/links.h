@@ -4,79 +4,84 @@
  *
  * Connection: a TCP connection between two members, from its first byte on.
  *
- * Opening: the exchange before a connection may carry anything. It shows who the two sides are,
- * that they belong to the same cluster, and that both know the cluster's secret if there is one.
+ * Opening: the handshake that must succeed before a connection may carry anything. It shows who the
+ * two sides are, that they belong to the same cluster, and that both know the cluster's secret if
+ * there is one.
  *
  * Link: a connection whose opening succeeded. Two members have at most one.
  *
- * Decider: the one of two members that has the lower id.
+ * Decider: of two members, the one with the lower id. It decides which connection becomes their
+ * link.
  *
- * Process: a random number that a process chooses at its start. It shows whether a member has
- * restarted.
+ * Process: each process identifies itself by a random number that it chooses at its start. The
+ * number shows whether a member has restarted.
  *
  * Note: a small message of consensus that may be lost (consensus/notes.h).
  *
  * Parcel: data of other modules, such as pieces of a checkpoint and forwarded requests.
  *
- * Lane: one of three queues. The first has votes, acks and notes; the second AppendEntries and
- * TimeoutNow, in order; the third parcels.
+ * Lane: one of a link's three send queues. The first lane, which has the highest priority, carries
+ * votes, acks and notes. The second carries AppendEntries and TimeoutNow. The third carries
+ * parcels.
  *
  * Part: a piece of a message or parcel that is larger than QO_LINK_PART_BYTES.
  *
  * Protocol. Sessions of clients and links both begin with a MessagePack-RPC request. The method
  * distinguishes them:
  *   94 00 01 a9 "peer.link" 91 c4 N   then N bytes: the hello of the side that dialled
- * From there on both sides send frames (frame.h): checksum, length, type, payload. D dialled, A
- * accepted:
+ * From there on both sides send frames (frame.h): checksum, length, type, payload. D is the side
+ * that dialled, and A is the side that accepted:
  *   D  hello     version, ids, cluster id, origin, incarnation, process, a nonce   (link_hello.h)
  *   A  hello     the same about itself, immediately
  *   D  proof     HMAC-SHA-256 over both hellos, keyed with the secret
- *   A  proof     likewise, with another label, after it has checked D's place (below)
+ *   A  proof     the same HMAC with another label, after A has checked D's place (below)
  *   the decider: open, with a number that rises with each of its links
- * A side that does not accept the other one sends a refusal, with a reason and a sentence that both
- * sides log, and closes.
+ * A side that does not accept the other one sends a refusal, with a reason code and an explanation
+ * that both sides log, and closes the connection.
  *
  * Place. Data directories can be copied, and a process on the copy knows everything that its member
  * knows. But the other members do not reach it at the address of that member. So A accepts D only
  * if D is the process that answered when A last dialled D's address. Otherwise, A dials D's address
  * immediately, and D waits for the result. This costs one more hello for the first link of each
  * process. Every hello is answered immediately, so two members that check each other at the same
- * time both succeed.
+ * time both succeed. The check can fail in two ways:
  *   - Another process answers at the address, and proves that it knows the secret: D runs on a
- *     copy. A refuses it with `copy`, after sending its own proof, and D's node ends (transport.h):
- *     only a member can cause that.
+ *     copy. A sends its own proof and then refuses D with the reason `copy`, which ends D's node
+ *     (transport.h). The proof ensures that only a real member can end a node in this way.
  *   - No process answers at the address as that member: D is refused with `place` and continues to
- *     dial. It may be the member itself after a move.
- * Only a dial that started after D had connected counts against D: an older one may have reached
- * the process that D's member had before its restart. A removed member is refused in the same way,
- * with `removed`.
+ *     dial. D may be the real member, which has moved to a new address.
+ * D is refused only because of a dial that started after D had connected. An older dial may have
+ * reached the previous process of D's member, before a restart. A member that was removed from the
+ * cluster is refused like a copy, but with the reason `removed`.
  *
- * Own address. Each member also dials its own address, and logs a warning if that does not lead to
- * itself: clients receive this address when the member leads.
+ * Own address. Each member also dials its own address, and logs a warning if that does not reach
+ * the member itself. The address must work, because clients are redirected to it when the member is
+ * the leader.
  *
  * Which connection remains. Both members dial: when they learn of each other, and immediately after
  * a link is lost. Only the decider turns a connection into a link, with `open`. A link with a
- * higher number, or of another process, replaces the previous link at both ends.
+ * higher number, or with a new process at the other end, replaces the previous link at both ends.
  *   - If the other side dialled, the decider opens the connection immediately, and gives up its own
  *     dial. The other side dials only while it has no link, so if the decider still has one, that
  *     link is dead at the other end. This way a restarted member is not locked out by the link of
  *     its former process.
  *   - If the decider dialled, it opens the connection only if it has no link to that process.
- *   - The other side gives up its own dial only before it has sent its proof. Later the decider may
- *     already use that connection.
- * So two members are never without a link for longer than a dial takes: the decider closes a
- * connection as redundant only after it has opened a newer one, and the other side only after it
- * has read the `open` of a newer one.
+ *   - The other side gives up its own dial only before it has sent its proof. After that, the
+ *     decider may already be using that connection.
+ * The decider closes a connection as redundant only after it has opened a newer one. The other side
+ * does so only after it has read the `open` of a newer one. So these rules never leave two members
+ * without a link for longer than a dial takes.
  *
  * Broken links. An end that has not noticed that its link is broken learns it when it sends: the
  * data is rejected, or not acknowledged for QO_LINK_SILENCE_MS. Both ends may have such a broken
  * link at the same time, each a different one.
  *
- * Order: each lane is in order. Between the parts of a large message, data of the lanes before its
- * own may be sent. AppendEntries never overtake each other: a heartbeat that refers to entries
+ * Order: each lane is in order. Between two parts of a large message, data from lanes of higher
+ * priority may be sent. AppendEntries never overtake each other: a heartbeat that refers to entries
  * which have not arrived yet would be rejected, and the leader would send all of them again. So
- * while AppendEntries wait, each heartbeat is sent twice: once in its place, and once immediately
- * without a reference (prev_log_index 0, leader_commit 0), as a sign that the leader is alive.
+ * while AppendEntries wait, each heartbeat is sent twice. One copy waits behind them. The other
+ * copy is sent immediately, to show that the leader is alive, and refers to no entry
+ * (prev_log_index 0, leader_commit 0).
  *
  * Failures: send() always succeeds. Its callback reports RAFT_NOCONNECTION (no link, or it broke
  * before everything was written), RAFT_BUSY (QO_LINK_QUEUE_BYTES_MAX or QO_LINK_MESSAGES_MAX
@@ -85,21 +90,22 @@
  * frames in the wrong state, close the connection.
  *
  * Gone: if the other side closes or resets a link, and refuses a new connection within
- * QO_LINK_GONE_MS, its process has ended: `gone`, once per lost link. If the member's address is a
- * name, all of its IP addresses that this host can dial must refuse.
+ * QO_LINK_GONE_MS, its process has ended. The callback `gone` (transport.h) reports this, once per
+ * lost link. If the member's address is a name, all of its IP addresses that this host can dial
+ * must refuse.
  *
- * Secret: the opening proves that the other side knows it. While it is being replaced, members know
- * two. The side that accepts the connection accepts a proof with either secret, and uses the same
- * secret for its own proof. After a refusal, the side that dialled uses its other secret for the
- * next dial.
+ * Secret: the opening proves that the other side knows the cluster's secret. While the secret is
+ * being replaced, members know both the old and the new one. The side that accepts the connection
+ * accepts a proof with either secret, and uses the same secret for its own proof. After a refusal,
+ * the side that dialled uses its other secret for the next dial.
  *
  * TLS: frames have checksums, not MACs, so the secret alone keeps out stray and foreign nodes, but
  * not an attacker who can change packets. A member with a certificate dials with TLS. Certificates
- * are not checked, because an expired one must not cost the majority. Instead, the proofs cover a
- * secret of the TLS connection (link_stream_binding()). A relay would have a TLS connection to each
- * side, with different secrets, so the proofs would not match. If the other side answers without
- * TLS, it has no certificate or an older release. Then it is dialled without TLS, unless TLS is
- * required.
+ * are not checked, because the cluster must not lose its majority when certificates expire.
+ * Instead, the proofs cover a secret of the TLS connection (link_stream_binding()). A man in the
+ * middle would have a TLS connection to each side, with different secrets, so the proofs would not
+ * match. If the other side answers without TLS, it has no certificate or an older release. Then it
+ * is dialled without TLS, unless TLS is required.
  *
  * Thread: the loop. No function calls back from inside itself.
  *
@@ -126,23 +132,25 @@ struct tls_stream;
 struct uv_loop_s;
 
 struct links_options {
-    struct uv_loop_s *loop;            /* Borrowed until links_close() is done. */
-    uint32_t id;                       /* Of this member, at least 1. */
-    const char *cluster_id;            /* Copied. */
-    uint64_t origin;                   /* Equal for all members that may connect to each other
-                                          (consensus_origin()). */
-    uint64_t incarnation;              /* Of this member's directory. */
-    struct incarnations *incarnations; /* The known directories of the other members. Borrowed.
-                                          NULL: any directory is accepted. */
-    struct bytes secret;               /* Of the cluster, at most QO_LINK_SECRET_MAX bytes, or
-                                          BYTES_NONE. Copied. */
-    bool has_old_secret;               /* Other members may also use `old_secret`. */
-    struct bytes old_secret;           /* Like `secret`. */
-    bool tls;                          /* Dial with TLS. */
-    bool tls_required;                 /* Neither dial nor accept without it. */
-    uint32_t peer_timeout_ms; /* A link is lost if the member acknowledges nothing for this time.
-                                 0: QO_LINK_SILENCE_MS. */
-    uint32_t opening_ms;      /* For a whole opening. 0: QO_LINK_OPENING_MS. */
+    struct uv_loop_s *loop; /* Borrowed until links_close() is done. */
+    uint32_t id;            /* This member's id, at least 1. */
+    const char *cluster_id; /* Copied. */
+    /* Identifies the cluster's creation (consensus_origin()). Members connect only if their origins
+     * are equal. */
+    uint64_t origin;
+    uint64_t incarnation; /* Identifies this member's data directory. */
+    /* The known directories of the other members. Borrowed. If NULL, any directory is accepted. */
+    struct incarnations *incarnations;
+    /* The cluster's secret, at most QO_LINK_SECRET_MAX bytes, or BYTES_NONE. Copied. */
+    struct bytes secret;
+    bool has_old_secret;     /* Other members may also use `old_secret`. */
+    struct bytes old_secret; /* Like `secret`. */
+    bool tls;                /* Dial with TLS. */
+    bool tls_required;       /* Neither dial nor accept without TLS. */
+    /* A link is lost if the member acknowledges nothing for this time. 0 means
+     * QO_LINK_SILENCE_MS. */
+    uint32_t peer_timeout_ms;
+    uint32_t opening_ms; /* Timeout for a whole opening. 0 means QO_LINK_OPENING_MS. */
 };
 
 /* Creates the links. They carry nothing before transport.start(). */
@@ -169,7 +177,7 @@ bool links_may_be_opening(struct bytes first);
  *   tls           the TLS stream of the connection, also taken over, or NULL.
  *   already_read  all data that was read from it, decrypted, including the prefix. Copied.
  *
- * If there are QO_LINK_OPENINGS_MAX openings, the oldest one ends.
+ * If QO_LINK_OPENINGS_MAX accepted connections are still in their opening, the oldest is closed.
  */
 void links_accept(struct links *links, int fd, struct tls_stream *tls, struct bytes already_read);
 
@@ -180,7 +188,7 @@ struct links_status {
     bool up;               /* There is a link. */
     uint64_t queued_bytes; /* Not yet written to the socket. */
     uint32_t queued_messages;
-    uint64_t opened;   /* Links since the start. */
+    uint64_t opened;   /* Links that were established since the start. */
     uint64_t gone;     /* Calls of `gone`. */
     uint64_t attempts; /* Connections dialled since the start. */
 };
@@ -188,7 +196,8 @@ struct links_status {
 bool links_status(struct links *links, uint32_t member, struct links_status *status_out);
 
 /* Closes all connections, completes waiting sends with RAFT_CANCELED, frees the links, and then
- * calls `closed` (may be NULL) on the loop. A node ends without this, by _exit(). */
+ * calls `closed` (may be NULL) on the loop. A real node never calls this function: it ends with
+ * _exit(). */
 void links_close(struct links *links, void (*closed)(void *context), void *context);
 
 #endif

@@ -3,8 +3,8 @@
  * simulation. It may lose and delay messages. Messages on one connection keep their order, but
  * those on a new connection may overtake those on the previous one. Each delivered message is
  * complete, and its sender is verified. Besides the messages of libraft there are notes, which are
- * small and may be lost (notes.h), and parcels, which arrive in order as long as the link is up
- * (consensus/parcels.h).
+ * small and may be lost (notes.h), and parcels, which are larger and arrive in order as long as the
+ * link (the connection to the member) is up (consensus/parcels.h).
  *
  * Thread: the loop. No function calls back from inside itself.
  */
@@ -23,7 +23,7 @@ struct transport_member {
     char address[QO_ADDRESS_MAX + 1]; /* host:port, for members and clients. */
 };
 
-/* Callbacks. */
+/* The callbacks through which the transport notifies its user. */
 struct transport_client {
     void *context;
     /* A message for libraft has arrived. If it has entries, the callback owns two blocks of memory
@@ -34,8 +34,8 @@ struct transport_client {
     void (*note)(void *context, uint32_t from, uint8_t kind, struct bytes body);
     /* A parcel has arrived. `body` is borrowed until return. */
     void (*parcel)(void *context, uint32_t from, uint8_t kind, struct bytes body);
-    /* There is a link to this member now (`up`), or it is lost, with all parcels that had not
-     * arrived. */
+    /* If `up`, a link to this member has been established. Otherwise the link was lost, together
+     * with all parcels that had not arrived yet. */
     void (*linked)(void *context, uint32_t member, bool up);
     /* The process of this member has ended: its connection was reset or closed, and it immediately
      * refused a new one. Called once for each process that has ended. A wrong report only causes an

@@ -1,35 +1,40 @@
 /*
- * log: stores entries, term and vote, and the manifest of the newest snapshot of this node.
+ * log: stores this node's Raft log entries, its term and vote, and the manifest of its newest
+ * snapshot. The manifest is the caller's description of the snapshot; this module does not
+ * interpret it.
  *
- * It does not know libraft: an entry consists of bytes with a term and a type, and its index is
- * that of the entry before it plus 1. All disk operations go through struct log_disk (log_disk.h),
- * so that the same code runs on a simulated disk.
+ * The module does not depend on libraft: an entry consists of bytes with a term and a type, and its
+ * index is that of the entry before it plus 1. All disk operations go through struct log_disk
+ * (log_disk.h), so that the same code runs on a simulated disk.
  *
  * Record: an entry in one of the log's files, which are called segments. Records have their own
  * rising numbers, `sequence`, because an index is used again after a truncation.
  *
- * Write: the records of all waiting entries, written in one piece. It starts on a block of 4 KiB
- * and fills its last block with zeros, so that a block with durable data is never written again.
- * One write is in progress at a time.
+ * Write: the records of all waiting entries, written in one piece. It starts at a block boundary
+ * (blocks have 4 KiB) and fills its last block with zeros, so that a block with durable data is
+ * never written again. One write is in progress at a time.
  *
  * Segment: a file of fixed size, filled with zeros before it is used, so that a durable write
- * changes no metadata. The serial numbers of the segments on the disk are contiguous. A segment
- * whose entries are in a snapshot is recycled: it gets the next serial number, which makes its old
- * records invalid, because checksums are seeded with it.
+ * changes no metadata. The serial numbers of the segments on the disk are contiguous. Once a
+ * snapshot includes all entries of a segment, the segment is recycled: it gets the next serial
+ * number. The checksums of records are seeded with the serial number, so the old records become
+ * invalid.
  *
  * Torn tail: the records of a write that was interrupted by a crash. Any part of the write may be
  * on the disk. None of these records was acknowledged.
  *
- * Mark: a sequence up to which records were acknowledged. log_tick() updates it.
+ * Mark: a sequence up to which records were acknowledged. log_tick() stores it from time to time,
+ * so that a later log_open() can detect that the end of the log was lost.
  *
  * Files                        content                              written
  *   segment-0000 ...           header, records                      see log_segment.h, log_record.h
  *   vote                       two copies: term, vote               both, one after the other
  *   manifest                   two copies: snapshot, log's start    both, one after the other
  *   mark                       two copies: sequence                 alternately
- * Each copy has a checksum and a version (log_meta.h). If both are written one after the other, one
- * of them is always valid, and damage to one never restores an older state: a node never votes
- * twice in a term.
+ * Each copy has a checksum and a version (log_meta.h). The two copies are never written at the same
+ * time, so a crash leaves at least one of them valid. Both copies of the vote and of the manifest
+ * get each new version, so damage to one copy never brings back an older version. This is why a
+ * node never votes twice in a term.
  *
  * Truncation: if the index of a record is not above that of the record before it, the record
  * replaces the entry with this index and removes all later ones. So a crash leaves either the old
@@ -39,9 +44,9 @@
  * checksum of the record before it are right. Each record contains `durable`: the last sequence
  * that was durable when the record was written. A bad record k is a torn tail if no good later
  * record has durable >= k. Then the log ends before k, and the next record overwrites k. Otherwise
- * the log is damaged and log_open() fails, as it does if the log ends before the mark or the
- * snapshot. A good record after a bad one proves nothing by itself: the blocks of one write reach
- * the disk in any order.
+ * record k was once durable, so the log is damaged and log_open() fails. It also fails if the log
+ * ends before the mark or the snapshot. A good record after a bad one proves nothing by itself: the
+ * blocks of one write reach the disk in any order.
  *
  * Order: callbacks run in the order of the appends. Each runs after the entries of its append and
  * of all earlier appends are durable, and never inside the call that started the request.
@@ -55,7 +60,7 @@
  * (raft/shim.h) ends a node whose append has waited for QO_APPEND_STALL_MS_MAX, for any reason: a
  * leader that cannot store anything blocks all writes of the cluster.
  *
- * Limits: QO_LOG_* in common/limits.h. The caller limits the requests that wait.
+ * Limits: QO_LOG_* in common/limits.h. The caller must limit the number of waiting requests.
  */
 #ifndef CONSENSUS_LOG_H
 #define CONSENSUS_LOG_H
@@ -90,16 +95,18 @@ struct log_failure {
 struct log_base {
     uint64_t term;              /* At least `index_term`. */
     uint64_t vote;              /* The member that got the vote in `term`, or 0. */
-    uint64_t index, index_term; /* Of the last entry in the snapshot. */
+    uint64_t index, index_term; /* Index and term of the last entry in the snapshot. */
     struct bytes manifest;
 };
 
 /* Properties that never change. */
 struct log_shape {
     uint64_t salt; /* A random number, so that no client can write data that looks like records. */
-    uint32_t segment_bytes;      /* A multiple of 4096. 0: QO_LOG_SEGMENT_BYTES. */
-    uint32_t manifest_bytes_max; /* 0: QO_LOG_MANIFEST_BYTES_MAX. */
-    const struct log_base *base; /* NULL: term 1, no vote, no snapshot. Borrowed until return. */
+    uint32_t segment_bytes;      /* A multiple of 4096. 0 means QO_LOG_SEGMENT_BYTES. */
+    uint32_t manifest_bytes_max; /* 0 means QO_LOG_MANIFEST_BYTES_MAX. */
+    /* Borrowed until log_create() returns. If it is NULL, the log starts in term 1, without a vote
+     * or a snapshot. */
+    const struct log_base *base;
 };
 
 /* Creates the files of a log without entries in an empty directory. Blocks. A crash may leave only
@@ -111,21 +118,22 @@ bool log_create(const struct log_disk *disk, const struct log_shape *shape,
 bool log_read_vote(const struct log_disk *disk, uint64_t *term_out, uint64_t *vote_out,
                    struct log_failure *failure_out);
 
-/* Rules that a test can turn off, to show that it detects the resulting fault. The comments
- * describe the log without the rule, and the fault. */
+/* Rules that a test can turn off, to show that it detects the resulting fault. Each comment
+ * describes how the log behaves without the rule and, after the colon, the fault that follows. */
 enum log_without {
     /* Every bad record is a torn tail: a flipped bit removes acknowledged entries. */
     LOG_WITHOUT_DURABLE = 1,
     /* Every good record after a bad one means damage: a node that crashed cannot start. */
     LOG_WITHOUT_TEARING = 2,
-    /* The checksum of the record before is not compared: the rest of an old tail is read as part of
-     * the new one, and a segment from a backup is accepted. */
+    /* The checksum of the record before is not compared: leftover records of an old tail are read
+     * as part of the new tail, and an outdated copy of a segment is accepted. */
     LOG_WITHOUT_CHAIN = 4,
     /* Checksums have no seed: an entry whose data contains records of a log is read as records. */
     LOG_WITHOUT_SEED = 8,
     /* The log may end before the mark: a flipped bit removes the last write. */
     LOG_WITHOUT_MARK = 16,
-    /* A truncation keeps the entries above the new ones: those of a former leader come back. */
+    /* A truncation keeps the old entries whose indexes are above those of the new entries: entries
+     * of a former leader come back. */
     LOG_WITHOUT_DROPPING = 32,
     /* Vote and manifest are written to one copy, alternately: a flipped bit brings an older vote
      * back. */
@@ -137,16 +145,16 @@ struct log_options {
     /* Segments that could be recycled are kept while the log is not larger than this. */
     uint64_t keep_bytes;
     unsigned without; /* enum log_without; 0 outside tests. */
-    /* Called once, instead of qo_fatal(), when the node must end. If it returns, the log writes
-     * nothing and calls nothing any more. NULL: qo_fatal(). */
+    /* Called once, instead of qo_fatal(), when the node must end. If it returns, the log performs
+     * no more writes and runs no more callbacks. If the callback is NULL, qo_fatal() is called. */
     void (*stop)(void *context, enum fatal_reason reason, const char *text);
     void *stop_context;
 };
 
 /* Reads and checks all files, then repairs what a crash has left incomplete: a copy of the vote,
  * the manifest or a segment's header, or a segment without any header. Blocks. Returns NULL and
- * fills `failure_out` if anything is damaged or if the disk fails. In the first case, the files are
- * unchanged. In the second case, some repairs may be done. */
+ * fills `failure_out` if anything is damaged or if the disk fails. If something is damaged, the
+ * files are left unchanged. If the disk fails, some repairs may have been done. */
 struct log *log_open(const struct log_options *options, struct log_failure *failure_out);
 
 /* The content of the log when it was opened. Valid until log_forget_loaded(). */
@@ -155,7 +163,7 @@ struct log_loaded {
     uint64_t term, vote;
     uint64_t snapshot_index, snapshot_term; /* 0 if there is no snapshot. */
     struct bytes manifest;
-    uint64_t first_index; /* Of `entries`; at most snapshot_index + 1. */
+    uint64_t first_index; /* The index of entries[0]; at most snapshot_index + 1. */
     const struct log_entry *entries;
     size_t count;
 };
@@ -174,7 +182,7 @@ struct log_append {
     const struct log_entry *entries;
     size_t count, written; /* `written`: entries in a write that is finished or in progress. */
     uint64_t first_index;
-    uint64_t number; /* Of this request: 1, 2, ... */
+    uint64_t number; /* Requests are numbered from 1. */
     void (*done)(struct log_append *request);
     struct log_append *next;
 };
@@ -185,8 +193,8 @@ void log_append(struct log *log, struct log_append *request, const struct log_en
                 size_t count, void (*done)(struct log_append *request));
 
 /* Appends one entry, which is durable on return. Allowed only before the first log_append(): for
- * the first configuration, or one that an operator forces. Returns false if the disk fails or is
- * full. */
+ * the first configuration of members, or for one that an operator forces on a node. Returns false
+ * if the disk fails or is full. */
 bool log_append_now(struct log *log, const struct log_entry *entry);
 
 /* Removes all entries from `index` on, so the next entry gets that index. `index` is above the
@@ -218,15 +226,16 @@ void log_publish(struct log *log, struct log_publish *request, uint64_t index, u
                  void (*done)(struct log_publish *request));
 
 /*
- * Starts to remove from the disk all entries that are on it now, also old ones in segments that are
- * prepared for later writes. This ends after one more append and a snapshot that includes the new
- * entry. Until then, each new snapshot removes all entries before it. log_is_clean() returns
- * whether the removal is complete. Another call starts again, and includes the entries that were
- * written meanwhile.
+ * Starts to erase from the disk all entries that it has now. This includes the old records in
+ * recycled segments that have not been overwritten yet. To finish, the log needs one more append,
+ * and then a snapshot that includes the appended entry. Until then, each new snapshot allows all
+ * entries before it to be removed, regardless of `removable_index`. log_is_clean() returns whether
+ * the erasure is complete. Calling log_clean() again restarts the erasure, which then also covers
+ * the entries that were written in the meantime.
  */
 void log_clean(struct log *log);
 bool log_is_clean(const struct log *log);
-/* Returns whether log_clean() only needs a snapshot to continue. */
+/* Returns whether the erasure that log_clean() has started is waiting for a snapshot. */
 bool log_needs_snapshot(const struct log *log);
 
 /* Called once per heartbeat: updates the mark, and tries again to prepare segments. */
@@ -234,12 +243,13 @@ void log_tick(struct log *log);
 
 struct log_status {
     uint64_t snapshot_index, next_index;
-    uint64_t sequence;        /* Of the last record that was written or is being written. */
-    uint64_t durable;         /* Of the last durable record. */
-    uint64_t mark;            /* The one on the disk. */
-    uint64_t writes;          /* Finished since the log was opened. */
-    uint64_t live_bytes;      /* Of the segments that contain the log. */
-    uint32_t segments, ahead; /* All segment files; those prepared for later writes. */
+    uint64_t sequence;   /* The last record that was written or is being written. */
+    uint64_t durable;    /* The sequence of the last durable record. */
+    uint64_t mark;       /* The mark that is stored on the disk. */
+    uint64_t writes;     /* Writes that have finished since the log was opened. */
+    uint64_t live_bytes; /* The size of the segments that contain the log. */
+    /* The number of segment files, and how many of them are prepared for later writes. */
+    uint32_t segments, ahead;
     bool writing;
 };
 void log_status(const struct log *log, struct log_status *status_out);

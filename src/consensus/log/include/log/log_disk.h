@@ -6,14 +6,16 @@
  * errno.
  *
  * Durability: when write(), create() and remove() return, their effect is durable, both content and
- * name. A crash before that may leave any part of it, block by block. Data that names() and open()
- * find is durable too: they sync it first, because a killed process may have left it in a cache.
+ * name. If a crash comes earlier, any subset of the blocks may be on the disk. Data that names()
+ * and open() find is durable too: they sync it first, because a killed process may have left it in
+ * a cache.
  *
- * Thread: the loop. Only submit() does not block. It starts an append by asynchronous I/O if that
- * does not block either (log_aio.h). Two threads do the other appends and all other requests, and
- * wake the loop with a uv_async_t. Each thread has a queue of requests, its lane: one lane is for
- * appends, the other one for the rest. The lanes use different files, so no lock is needed;
- * requests and results go through rings.
+ * Thread: the loop. All operations block, except submit(). It starts an append with asynchronous
+ * I/O if the kernel can do so without blocking (log_aio.h). Two threads execute the remaining
+ * appends and all other requests, and wake the loop with a uv_async_t. Each thread has a queue of
+ * requests, called a lane: one lane is for appends, the other one for everything else. No lock is
+ * needed, because the lanes use different files, and requests and results go through lock-free
+ * rings (common/ring.h).
  */
 #ifndef CONSENSUS_LOG_DISK_H
 #define CONSENSUS_LOG_DISK_H
@@ -73,8 +75,8 @@ struct log_disk_real;
  * with an errno if the directory cannot be opened. */
 struct log_disk_real *log_disk_open(const char *directory, struct uv_loop_s *loop);
 const struct log_disk *log_disk_table(const struct log_disk_real *real);
-/* Returns the duration of appends, in microseconds. The histogram is valid until log_disk_close().
- */
+/* Returns a histogram of the durations of appends, in microseconds. It is valid until
+ * log_disk_close(). */
 const struct histogram *log_disk_appends(const struct log_disk_real *real);
 
 /* Waits for all requests that have started, without calling `done`; an append that has not started

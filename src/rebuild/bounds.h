@@ -2,7 +2,7 @@
  * bounds: sizes and timeouts of a rebuild; common/limits.h explains them.
  *
  * The simulator (tests/simulation) compiles this module with small values (QO_SMALL_BOUNDS). The
- * state of a simulated member has only some ten thousand bytes, and copying it should still take
+ * state of a simulated member has only a few tens of kilobytes, and copying it should still take
  * many steps.
  */
 #ifndef REBUILD_BOUNDS_H

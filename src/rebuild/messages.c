@@ -12,7 +12,7 @@ message_send(struct consensus *consensus, uint32_t to, struct buf *message)
     return sent;
 }
 
-/* The receiver creates files by these names: none may lead out of its directory. */
+/* The receiver creates files with these names, so a name must not lead out of its directory. */
 static bool
 is_file_name(struct bytes name)
 {

@@ -1,14 +1,15 @@
 /*
  * messages: the messages between the sender of a state and its receiver. Members of different
  * releases exchange them, so they never change. Each begins with kind:u8 session:le64. A session is
- * the transfer of one state; the receiver chooses its number.
+ * the transfer of one state; the receiver chooses its number. The listing is the list of the
+ * state's files.
  *
  *   ASK      least:le64                          the state must include this entry of the log
  *   OFFER    index:le64 digest:16 listing:le32 start:bytes16
  *            the last entry in the state; the state's digest; the size of the listing; how the log
  *            continues after the state (consensus_describe_start())
  *   REFUSE   reason:u8                           also the answer to a READ of an unknown session
- *   READ     file:le32 offset:le64               file 0: the listing; file n: the n-th in it
+ *   READ     file:le32 offset:le64               file 0 is the listing; n is the n-th file in it
  *   PIECE    file:le32 offset:le64 and the bytes
  *   DONE                                         the receiver has all files
  *   AGAIN                                        an operator wants the receiver to rebuild itself
@@ -71,7 +72,7 @@ void listing_put(struct buf *listing, const struct store_file *file);
 /* Returns false if the rest of the listing is invalid. */
 bool listing_next(struct cursor *listing, struct store_file *file_out);
 
-/* The size of the piece that begins at `offset`. */
+/* Returns the size of the piece that begins at `offset`. */
 static inline uint64_t
 piece_size(uint64_t file_size, uint64_t offset)
 {

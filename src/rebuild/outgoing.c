@@ -30,14 +30,14 @@ outgoing_has_pieces(const struct outgoing *outgoing)
     return any;
 }
 
-/* The invariants between two events. */
+/* Asserts the invariants that hold between two events. */
 static void
 check_outgoing(const struct outgoing *outgoing)
 {
     bool exists = outgoing->state == OUTGOING_MADE || outgoing->state == OUTGOING_REMOVING;
     QO_ASSERT(QO_IMPLIES(outgoing->requested, outgoing->released));
     QO_ASSERT(QO_IMPLIES(outgoing_has_pieces(outgoing), outgoing->state == OUTGOING_MADE));
-    if (outgoing->state != OUTGOING_MAKING) { /* Else run_making() owns the files. */
+    if (outgoing->state != OUTGOING_MAKING) { /* Otherwise run_making() is using `files`. */
         QO_ASSERT((outgoing->files != NULL) == exists && (outgoing->files_count > 0) == exists);
     }
     /* continue_outgoing() has started every step that is possible, so none is left to do. */

@@ -1,4 +1,5 @@
-/* See receiver.h. Thread: the loop; run_*() on other threads (consensus/host.h). */
+/* Fetches the state of another member. rebuild/rebuild.h explains the terms: session, listing,
+ * piece and round. Thread: the loop; run_*() on other threads (consensus/host.h). */
 #include "receiver.h"
 
 #include <errno.h>
@@ -37,7 +38,7 @@ receiver_has_pieces(const struct receiver *receiver, enum piece_state state)
     return any;
 }
 
-/* The invariants between two events. */
+/* Asserts the invariants that hold between two events. */
 static void
 check_receiver(const struct receiver *receiver)
 {
@@ -49,8 +50,8 @@ check_receiver(const struct receiver *receiver)
     QO_ASSERT(QO_IMPLIES(state == RECEIVER_LISTING, receiver->number == 0));
     QO_ASSERT(
         QO_IMPLIES(has_file, receiver->number >= 1 && receiver->number <= receiver->files_count));
-    /* No piece is requested between two transfers. Otherwise its answer could count for the next
-     * one. */
+    /* No piece is requested between two transfers. Otherwise its answer could be mistaken for a
+     * piece of the next transfer. */
     QO_ASSERT(QO_IMPLIES(receiver_has_pieces(receiver, PIECE_REQUESTED), transfers));
     QO_ASSERT(receiver->working == (state == RECEIVER_FINISHING || state == RECEIVER_CHECKING) ||
               state == RECEIVER_COMPARING);
@@ -59,8 +60,8 @@ check_receiver(const struct receiver *receiver)
 
 /* -- Senders ----------------------------------------------------------------------------------- */
 
-/* Returns another member, each in turn, or 0 if there is none. The leader comes last, because it
- * has the most other work. */
+/* Returns the next member to ask, in round-robin order, or 0 if there is no other member. The
+ * leader comes last, because it has the most other work. */
 static uint32_t
 choose_sender(struct receiver *receiver)
 {
@@ -100,8 +101,8 @@ ask_sender(struct receiver *receiver, uint32_t from)
     }
 }
 
-/* Ignores the answers to all requested pieces. Otherwise a piece that is requested again would
- * count twice, and an incomplete file would pass for complete. */
+/* Cancels all requested pieces, so that late answers are ignored. Otherwise a piece that is
+ * requested again would count twice, and an incomplete file would pass for complete. */
 static void
 cancel_pieces(struct receiver *receiver)
 {
@@ -196,7 +197,7 @@ request_piece(struct receiver *receiver, struct receiver_piece *piece)
     (void)message_send(receiver->options.consensus, receiver->from, &message);
 }
 
-/* Requests a late piece again, or else the next one. */
+/* If a requested piece is overdue, requests it again. Otherwise requests the next piece. */
 static void
 request_next_piece(struct receiver *receiver)
 {
@@ -450,7 +451,7 @@ file_finished(struct host_work *work)
     fetch_next_file(receiver);
 }
 
-/* All bytes of the listing or of the file have arrived. */
+/* Called when all bytes of the listing or of a file have arrived. */
 static void
 finish_transfer(struct receiver *receiver)
 {
@@ -458,7 +459,8 @@ finish_transfer(struct receiver *receiver)
     if (receiver->number > 0) {
         start_receiver_work(receiver, RECEIVER_FINISHING, run_finishing, file_finished);
     } else {
-        receiver->state = RECEIVER_COMPARING; /* receiver_tick() waits for the last write. */
+        /* receiver_tick() starts the comparison once no write is in progress. */
+        receiver->state = RECEIVER_COMPARING;
     }
 }
 
@@ -500,10 +502,9 @@ state_checked(struct host_work *work)
     receiver->options.ready(receiver->options.context);
 }
 
-/* Fetches the next file that is not complete. If all files are complete, checks the state, or first
- * starts another round: if this one took longer than ROUND_MS, the sender's log may no longer
- * contain the entries after the state. At most QO_REBUILD_ROUNDS_MAX rounds follow the first
- * one. */
+/* Fetches the next file that is not complete. If all files are complete, checks the state. But if
+ * this round took longer than ROUND_MS, the log may no longer contain the entries after the state,
+ * so another round starts instead. At most QO_REBUILD_ROUNDS_MAX rounds follow the first one. */
 static void
 fetch_next_file(struct receiver *receiver)
 {

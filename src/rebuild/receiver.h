@@ -1,4 +1,5 @@
-/* receiver: fetches the state of another member; see rebuild/rebuild.h. Thread: the loop. */
+/* receiver: fetches the state of another member. rebuild/rebuild.h explains the terms: session,
+ * listing, piece and round. Thread: the loop. */
 #ifndef REBUILD_RECEIVER_H
 #define REBUILD_RECEIVER_H
 
@@ -37,19 +38,20 @@ struct receiver {
     const struct host *host;
     uint32_t self;
     enum receiver_state state;
-    /* DIRECTORY/incoming (consensus/start/fetched_state.h), the database in it, and the name of the
-     * database while it is opened for the first time. */
+    /* Three paths: DIRECTORY/incoming (consensus/start/fetched_state.h), the database in it, and
+     * the temporary name that the database has while it is being checked. */
     char incoming[QO_PATH_MAX + 1], database[QO_PATH_MAX + 1], checked[QO_PATH_MAX + 1];
     uint64_t least; /* The state must include this entry of the log. */
     uint32_t from;  /* The sender. */
     uint32_t turn;  /* Counts the senders that were asked. */
     uint64_t session;
-    uint64_t answered_ms; /* Last progress; 0: ask the next sender at once. */
-    uint64_t retry_ms;    /* No sender is asked before this time. */
+    /* When the last progress was made. 0 means: ask the next sender at once. */
+    uint64_t answered_ms;
+    uint64_t retry_ms; /* No sender is asked before this time. */
     uint32_t round;
     uint64_t round_ms; /* When the round began. */
     /* From the sender's offer. */
-    uint64_t index; /* Of the last log entry in the state. */
+    uint64_t index; /* The index of the last log entry in the state. */
     struct digest digest;
     struct buf start; /* From consensus_describe_start(): how the log continues after the state. */
     struct buf listing;
@@ -61,7 +63,7 @@ struct receiver {
     /* For rebuild_progress(). `bytes` of the `bytes_total` bytes in the listing are on this disk.
      * `fetched` bytes have arrived in all rounds. */
     uint64_t bytes, bytes_total, fetched, began_ms;
-    /* The transfer in progress: the listing (0) or the n-th file. */
+    /* The transfer in progress. `number` is 0 for the listing, and n for the n-th file. */
     uint32_t number;
     uint64_t size, requested, done; /* In bytes; done <= requested <= size. */
     struct receiver_piece pieces[QO_REBUILD_PIECES];
@@ -75,7 +77,7 @@ struct receiver {
 void receiver_open(struct receiver *receiver, const struct rebuild_options *options);
 void receiver_begin(struct receiver *receiver, uint64_t first_index);
 
-/* Handle REBUILD_OFFER, REBUILD_REFUSE and REBUILD_PIECE from a sender. */
+/* These three functions handle REBUILD_OFFER, REBUILD_REFUSE and REBUILD_PIECE from a sender. */
 void receiver_offered(struct receiver *receiver, uint32_t from, uint64_t session,
                       struct cursor *rest);
 void receiver_refused(struct receiver *receiver, uint32_t from, uint64_t session,

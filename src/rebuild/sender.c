@@ -1,4 +1,5 @@
-/* See sender.h. Thread: the loop. */
+/* See sender.h. rebuild/rebuild.h explains the terms: session, listing and piece. Thread: the
+ * loop. */
 #include "sender.h"
 
 #include <inttypes.h>
@@ -30,7 +31,7 @@ is_receiver(const struct sender *sender, uint32_t from, uint64_t session)
     return outgoing_is_ready(&sender->outgoing) && sender->to == from && sender->session == session;
 }
 
-/* The listing exists as long as the checkpoint that it describes. */
+/* Asserts that the listing exists exactly as long as the checkpoint that it describes is ready. */
 static void
 check_sender(const struct sender *sender)
 {
@@ -176,7 +177,7 @@ sender_read(struct sender *sender, uint32_t from, uint64_t session, struct curso
     } else if (number >= 1 && number <= outgoing->files_count &&
                offset < outgoing->files[number - 1].size) {
         struct outgoing_piece *piece = outgoing_free_piece(outgoing);
-        if (piece != NULL) { /* Else the receiver asks again. */
+        if (piece != NULL) { /* If no piece is free, the receiver will ask again. */
             begin_piece(sender, number, offset, &piece->message);
             outgoing_read(outgoing, piece, number - 1, offset,
                           (size_t)piece_size(outgoing->files[number - 1].size, offset));

@@ -11,7 +11,7 @@
 struct sender {
     struct consensus *consensus;
     struct outgoing outgoing;
-    /* The receiver, while outgoing_is_used(). */
+    /* The receiver and its session. Valid while outgoing_is_used(). */
     uint32_t to;
     uint64_t session;
     uint64_t least; /* The state must include this entry of the log. */
@@ -21,7 +21,7 @@ struct sender {
 
 void sender_open(struct sender *sender, struct consensus *consensus, struct store *store);
 
-/* Handle REBUILD_ASK, REBUILD_READ and REBUILD_DONE from a member. */
+/* These three functions handle REBUILD_ASK, REBUILD_READ and REBUILD_DONE from a member. */
 void sender_asked(struct sender *sender, uint32_t from, uint64_t session, struct cursor *rest);
 void sender_read(struct sender *sender, uint32_t from, uint64_t session, struct cursor *rest);
 void sender_done(struct sender *sender, uint32_t from, uint64_t session);

@@ -2,13 +2,13 @@
  * outgoing: a checkpoint of this node's store that one receiver fetches in pieces.
  *
  * Other members fetch a checkpoint to rebuild themselves (sender.h), and clients fetch one to
- * create a backup (server/backup/backups.h). Each of these two modules has its own `struct
- * outgoing`, chooses the receiver, and puts the pieces into its own messages.
+ * create a backup (server/backup/backups.h). Each of the two modules that serve them has its own
+ * `struct outgoing`, chooses the receiver, and puts the pieces into its own messages.
  *
- * The files are hard links: as long as they exist, the disk keeps files that the store has replaced
- * since. So a checkpoint is always removed again: when it is released, when another one is
- * requested, or when the receiver has asked for nothing for `idle_ms`. The store removes the
- * checkpoints of a crashed process when it opens.
+ * The files of a checkpoint are hard links. As long as they exist, files that the store has deleted
+ * in the meantime still take up disk space. So a checkpoint is always removed again: when it is
+ * released, when another one is requested, or when the receiver has asked for nothing for
+ * `idle_ms`. The store removes the checkpoints of a crashed process when it opens.
  *
  * Limits    One checkpoint at a time, and OUTGOING_PIECES pieces in memory.
  * Failures  The process ends if the disk fails (FATAL_STORAGE).
@@ -51,14 +51,16 @@ struct outgoing_options {
     struct store *store;
     enum store_receiver directory; /* Where the store puts the checkpoint. */
     uint64_t idle_ms;
-    uint64_t piece_ms; /* The average time between two reads, which leaves the disk to the node's
-                        * own work. 0 if the receiver limits its rate itself. */
+    /* The average time between two reads. The pauses leave disk bandwidth for the node's own work.
+     * 0 if the receiver limits its rate itself. */
+    uint64_t piece_ms;
     void *owner;
-    /* The checkpoint can be read. */
+    /* Called when the checkpoint has been made and can be read. */
     void (*made)(void *owner);
-    /* `piece->message` is complete. The piece is free again when this returns. */
+    /* Called when `piece->message` is complete. The piece is free again when this returns. */
     void (*piece_read)(void *owner, struct outgoing_piece *piece);
-    /* The receiver has asked for nothing for `idle_ms`: the checkpoint is released. */
+    /* Called when the receiver has asked for nothing for `idle_ms`. The checkpoint is then
+     * released. */
     void (*expired)(void *owner);
 };
 
@@ -73,8 +75,10 @@ enum outgoing_state {
 struct outgoing {
     struct outgoing_options options;
     enum outgoing_state state;
-    bool requested; /* Another checkpoint is made once this one is removed. */
-    bool released;  /* This one is removed once it is made and all requested pieces are read. */
+    bool requested; /* A new checkpoint is made once the current one is removed. */
+    /* The current checkpoint is no longer needed. It is removed as soon as it is complete and all
+     * requested pieces have been read. */
+    bool released;
     uint64_t touched_ms, read_ms, turns;
     struct outgoing_piece pieces[OUTGOING_PIECES];
     struct host_work work;
@@ -95,7 +99,8 @@ void outgoing_release(struct outgoing *outgoing);
 bool outgoing_is_ready(const struct outgoing *outgoing);
 /* Returns whether a checkpoint was requested and not yet released. */
 bool outgoing_is_used(const struct outgoing *outgoing);
-/* Starts `idle_ms` again, since the receiver still uses the checkpoint. */
+/* Restarts the timeout `idle_ms`. Call this when the receiver shows that it still uses the
+ * checkpoint. */
 void outgoing_touch(struct outgoing *outgoing);
 
 /* Returns a piece with an empty message for outgoing_read(), or NULL if all are in use. */

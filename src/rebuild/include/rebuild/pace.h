@@ -7,8 +7,8 @@
 
 #include "common/limits.h"
 
-/* Returns the time for each piece at this rate. Returns 0 for the rate 0: then the caller uses a
- * default. */
+/* Returns the interval between two pieces at this rate. If the rate is 0, returns 0, and the caller
+ * uses its default rate. */
 static inline uint64_t
 pace_piece_ms(uint64_t bytes_per_s)
 {
@@ -16,8 +16,8 @@ pace_piece_ms(uint64_t bytes_per_s)
 }
 
 /* Reports whether another piece is due. `*last_ms` is the time at which the last piece was due. If
- * the function returns true, it advances this time. If several pieces have become due since the
- * last tick (QO_TICK_MS), each call allows one. After a pause, only the pieces of one tick are
+ * the function returns true, it advances this time. Several pieces may become due within one tick
+ * (QO_TICK_MS); each call allows one of them. After a pause, only the pieces of one tick are
  * allowed, not all that were due during the pause. */
 static inline bool
 pace_allows(uint64_t *last_ms, uint64_t piece_ms, uint64_t now_ms)

@@ -4,24 +4,25 @@
  * A member needs this if it is new, or if it has been down for longer than the others keep their
  * logs. It fetches the state from another member, file by file, into a separate directory. Once the
  * state is complete and checked, the process restarts and installs it (consensus.h, "Rebuilding a
- * member"). Until then the member keeps its old state and answers what it can. It also votes,
- * unless the new log may miss entries that it has acknowledged: then it abstains
- * (consensus_abstains()).
+ * member"). Until then the member keeps its old state and answers requests as far as it can. It
+ * also votes, unless its new log may be missing entries that it has acknowledged. In that case it
+ * abstains (consensus_abstains()).
  *
  * Words
  *   sender, receiver  the member that has the state, and the member that fetches it
  *   session           the transfer of one state from one sender to one receiver
  *   listing           name, size and checksum of each file of the state (store/files.h)
  *   piece             QO_REBUILD_PIECE_BYTES of a file
- *   round             one listing and its files. The logs of other members provide the later
- *                     entries. If the round took so long that the logs may no longer have these
- *                     entries, another round fetches the files that are new since then.
+ *   round             the transfer of one listing and its files. The member gets the entries after
+ *                     that state from the leader's log. If the round took so long that the log may
+ *                     no longer have these entries, another round fetches the files that are new
+ *                     since then.
  *
  * Limits    The receiver limits the bandwidth: by default it requests one piece per tick
  *           (QO_TICK_MS). It has at most QO_REBUILD_PIECES in flight, which limits the memory of
  *           both members.
  * Failures  A message may be lost: the receiver repeats its request, and after a while asks another
- *           sender. Complete files stay on the disk, also when a process ends, and are used if they
+ *           sender. Complete files stay on the disk, even across a restart, and are reused if they
  *           are in the next listing.
  * Thread    The loop. Files are read and written on other threads (consensus/host.h).
  */
@@ -37,10 +38,10 @@
 struct rebuild;
 
 struct rebuild_options {
-    const char *directory; /* The node directory. Copied. */
+    const char *directory; /* The node directory. Must stay valid until the process ends. */
     struct consensus *consensus;
     struct store *store;
-    uint64_t bytes_per_s; /* 0: one piece per tick. */
+    uint64_t bytes_per_s; /* The transfer rate. 0 means one piece per tick. */
     /* Called when the state is complete. The process must then restart to install it. */
     void (*ready)(void *context);
     void *context;
@@ -53,7 +54,8 @@ struct rebuild *rebuild_open(const struct rebuild_options *options);
  * begins there. Does nothing if a rebuild is in progress. */
 void rebuild_begin(struct rebuild *rebuild, uint64_t first_index);
 
-/* Sends an operator's request for a rebuild to `member`. Returns false if it cannot be sent now. */
+/* Tells `member` to rebuild itself, at an operator's request. Returns false if the message cannot
+ * be sent now. */
 bool rebuild_tell(struct rebuild *rebuild, uint32_t member);
 
 /* Handles a message of another member's rebuild module (messages.h). It has arrived as a parcel,

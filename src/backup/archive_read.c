@@ -19,7 +19,7 @@ struct reader {
     uint64_t at;
     enum archive_pass pass;
     const struct archive_sink *sink;
-    struct tar_file file; /* The current one. */
+    struct tar_file file; /* The file that is being read. */
     struct buf piece, text;
     struct buf found; /* The files so far, as struct manifest_file. */
     char *why;

@@ -125,7 +125,7 @@ read_manifest_number(struct lines *lines, uint64_t max)
     return number;
 }
 
-/* Reads the next word. The last word of a line may contain spaces. */
+/* Reads the next word. If `last`, reads the rest of the line, which may contain spaces. */
 static void
 read_manifest_word(struct lines *lines, bool last, char *out, size_t room)
 {
@@ -207,8 +207,8 @@ read_lists(struct lines *lines, struct manifest *manifest)
     }
 }
 
-/* Only one text is valid for each manifest: the function also writes the manifest that it has read,
- * and compares the result with `text`. */
+/* Only one text is valid for each manifest: this function formats the parsed manifest again, and
+ * compares the result with `text`. That comparison also verifies the checksum. */
 bool
 manifest_read(struct bytes text, struct manifest *manifest, const char **why_out)
 {

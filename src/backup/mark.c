@@ -1,4 +1,4 @@
-/* See mark.h. Thread: any. */
+/* The mark is a file that names the last durable log entry of a backup; see mark.h. Thread: any. */
 #include "mark.h"
 
 #include <errno.h>
@@ -82,7 +82,8 @@ mark_write(const struct segment *segment, int64_t time)
     if (fd >= 0) {
         (void)close(fd);
     }
-    /* If the directory were not synced, a crash could bring back an older mark. Damage to the log
-     * after that mark would not be noticed. */
+    /* If the directory were not synced, a crash could bring back an older mark. Entries after the
+     * mark are allowed to be missing, so damage to the entries after the older mark would not be
+     * noticed. */
     return written && rename(part, path) == 0 && sync_directory(segment->directory);
 }

@@ -1,4 +1,6 @@
-/* See backup/series.h: writes the growing segment. Thread: any; blocks on the disk. */
+/* Writes the growing segment, the file to which a backup's newest log entries are appended. The
+ * mark is a separate file that names the last durable entry. See backup/series.h. Thread: any;
+ * blocks on the disk. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -22,7 +24,7 @@ segment_path(const struct segment *segment, bool ended, char out[SERIES_PATH_MAX
     QO_POST(size > 0 && (size_t)size < SERIES_PATH_MAX);
 }
 
-/* The invariants between two calls. */
+/* Asserts the invariants that hold between two calls. */
 static void
 check_segment(const struct segment *segment)
 {

@@ -1,4 +1,5 @@
-/* See backup/series.h: finds and reads states and segments. Thread: any. */
+/* Finds and reads the saved states and the segments (files of log entries) in a backup directory.
+ * See backup/series.h. Thread: any. */
 #include "backup/series.h"
 
 #include <dirent.h>
@@ -178,7 +179,7 @@ series_close(struct series *series)
 
 /* -- Reading ----------------------------------------------------------------------------------- */
 
-/* `opened_fd`: the file if it is open already, or -1. */
+/* Reads a whole file into `out`. `opened_fd` is its descriptor if it is open already, or -1. */
 static bool
 read_series_file(const char *path, int opened_fd, struct buf *out, char *why_out)
 {
@@ -210,8 +211,8 @@ last_required(const struct series *series, const struct series_segment *segment)
     return segment->last != 0 ? segment->last : segment->epoch == series->epoch ? series->index : 0;
 }
 
-/* Calls `each` for the entries of the segment from index `*next_in_out` on, and moves that index
- * behind them. Sets `*ends_out` if `each` returns false. */
+/* Calls `each` for the entries of the segment from index `*next_in_out` on, and advances that index
+ * past them. Sets `*ends_out` if `each` returns false. */
 static bool
 walk_series_segment(const struct series *series, const struct series_segment *segment,
                     uint64_t *next_in_out, series_fn each, void *context, bool *ends_out,
@@ -245,8 +246,9 @@ walk_series_segment(const struct series *series, const struct series_segment *se
     return right;
 }
 
-/* Called when entry `next` was not found. Returns false if the entry must exist: none may be
- * missing up to the mark (series.h), or before a later segment. */
+/* Called when entry `next` was not found. Returns false if the entry must exist: an entry must not
+ * be missing if a later segment exists, or if the mark (series.h) shows that the entry was
+ * durable. */
 static bool
 check_series_end(const struct series *series, uint64_t epoch, uint64_t next, char *why_out)
 {

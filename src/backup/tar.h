@@ -11,7 +11,7 @@
 #include "backup/manifest.h"
 
 enum { TAR_BLOCK = 512, TAR_END_BLOCKS = 2 };
-/* Files must be smaller, because their size has eleven octal digits. */
+/* Files must be smaller than this, because a header has eleven octal digits for the size. */
 #define TAR_SIZE_MAX (UINT64_C(1) << 33)
 
 struct tar_file {

@@ -1,13 +1,13 @@
 /*
- * archive: one state of a cluster as one file, a plain tar.
+ * archive: stores one state of a cluster (a checkpoint of its store) in one plain tar file.
  *
  *   store/...   the files of a checkpoint (store/files.h)
  *   manifest    describes the state and has the checksum of each file. It is the last file, because
  *               the checksums are known only then.
  *
- * Each byte is either determined by the manifest or covered by one of its checksums, so that all
- * damage is detected: headers and padding have only one valid form (tar.h), and nothing may follow
- * the end.
+ * Each byte is either determined by the manifest or covered by one of its checksums, so all damage
+ * is detected. In particular, headers and padding have only one valid form (tar.h), and no data may
+ * follow the end of the archive.
  *
  * Thread: any; blocks on the disk.
  */
@@ -64,8 +64,8 @@ enum archive_pass {
 #define ARCHIVE_WHY_MAX 1024u
 
 /* Reads an archive. `sink` may be NULL. If the archive is damaged or cannot be read, or the sink
- * fails, returns false and writes the reason and the place to `why_out` (ARCHIVE_WHY_MAX bytes). On
- * success the caller frees the manifest. */
+ * fails, returns false and writes the reason and the position in the file to `why_out`
+ * (ARCHIVE_WHY_MAX bytes). On success the caller frees the manifest. */
 bool archive_read(const char *path, enum archive_pass pass, const struct archive_sink *sink,
                   struct manifest *manifest_out, char *why_out);
 

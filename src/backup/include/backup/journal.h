@@ -2,8 +2,9 @@
  * journal: log entries in a backup. If they are executed after the state that the backup contains,
  * they produce the later states of the cluster.
  *
- *   entry    index:le64 term:le64 size:le32, CRC-32C of everything else:le32, then its bytes.
- *            Raft's own entries (barriers, configurations) have no bytes.
+ *   entry    index:le64 term:le64 size:le32 crc:le32, then the entry's bytes. The CRC-32C covers
+ *            all other fields and the bytes. Raft's own entries (barriers, configurations) have no
+ *            bytes.
  *   segment  a file of consecutive entries. It only grows.
  *
  * Thread: any. Memory: a decoded entry points into the bytes from which it was read.

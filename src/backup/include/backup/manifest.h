@@ -44,6 +44,7 @@ struct manifest {
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
     uint32_t shards;
     uint64_t index, term, seq;
+    /* The line `time`, in microseconds since the Unix epoch. */
     int64_t at;
     uint32_t epoch;
     uint32_t level;
@@ -60,13 +61,13 @@ manifest_files(const struct manifest *manifest, uint32_t *count_out)
     return (const struct manifest_file *)(const void *)manifest->files.data;
 }
 
-/* Returns false if `hex` is not a digest. */
+/* Sets the digest from its hexadecimal form. Returns false if `hex` is invalid. */
 bool manifest_set_digest(struct manifest *manifest, const char *hex);
 
 /* Appends the manifest as text. */
 void manifest_write(const struct manifest *manifest, struct buf *out);
 
-/* Returns false if the text is damaged or of a later version, and sets `why_out` to the reason,
+/* Returns false if the text is damaged or has a newer format, and sets `why_out` to the reason,
  * such as "it is damaged". On success the caller frees the manifest. */
 bool manifest_read(struct bytes text, struct manifest *manifest_out, const char **why_out);
 void manifest_free(struct manifest *manifest);

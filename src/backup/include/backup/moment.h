@@ -1,4 +1,5 @@
-/* moment: times in the files of a backup, such as 2026-01-31T18:00:00.000000Z. Thread: any. */
+/* moment: formats and parses the times in the files of a backup, such as
+ * 2026-01-31T18:00:00.000000Z. Thread: any. */
 #ifndef BACKUP_MOMENT_H
 #define BACKUP_MOMENT_H
 

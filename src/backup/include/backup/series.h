@@ -1,5 +1,6 @@
 /*
- * series: the directory that `quorderctl backup follow` writes, and any other backups in it.
+ * series: a directory with the backups of one cluster: saved states, and the log entries that
+ * `quorderctl backup follow` copies as they are committed. A file of entries is called a segment.
  *
  *   *.tar                              saved states of the store (archive.h)
  *   CLUSTER.EPOCH.FIRST-LAST.log       entries of the log, by first and last index (journal.h)
@@ -12,7 +13,7 @@
  * may leave an incomplete entry.
  *
  * Thread: any; blocks on the disk. On failure, functions with a `why_out` (ARCHIVE_WHY_MAX bytes)
- * return false and write a sentence there.
+ * return false and write the reason there.
  */
 #ifndef BACKUP_SERIES_H
 #define BACKUP_SERIES_H
@@ -31,9 +32,10 @@ struct series_segment {
     char name[SERIES_NAME_MAX + 1];
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
     uint64_t epoch, first;
-    uint64_t last; /* 0 if the segment grows. */
-    int fd;        /* Opened early if the segment grows, since it may be renamed before it is read.
-                    * Else -1. */
+    uint64_t last; /* 0 if the segment is still growing. */
+    /* A growing segment is opened by series_open(), because it may be renamed before it is read.
+     * For other segments, `fd` is -1. */
+    int fd;
 };
 
 struct series {
@@ -43,7 +45,7 @@ struct series {
     struct series_state *states;
     struct series_segment *segments;
     uint32_t states_count, segments_count;
-    /* The mark, or zeros. */
+    /* The contents of the mark, or zeros if there is no mark. */
     uint64_t epoch, index;
     int64_t time;
 };
@@ -52,11 +54,11 @@ struct series {
  * caller closes the series. */
 bool series_open(const char *directory, struct series *series_out, char *why_out);
 void series_close(struct series *series);
-/* Writes DIRECTORY/NAME. */
+/* series_path() writes the path DIRECTORY/NAME to `out`. */
 #define SERIES_PATH_MAX (QO_PATH_MAX + SERIES_NAME_MAX + 2u)
 void series_path(const struct series *series, const char *name, char out[SERIES_PATH_MAX]);
 
-/* Returns false to end series_walk(). */
+/* The callback of series_walk(). It returns false to end the walk. */
 typedef bool (*series_fn)(void *context, const struct journal_entry *entry);
 /* Calls `each` for the entries of an epoch, starting at `index`. Returns false if an entry is
  * missing or damaged. */
@@ -87,14 +89,15 @@ void segment_place(struct segment *segment, const char *directory, const char *c
  * where to continue: if a sync has failed, `next` is lower than before, and the entries from `next`
  * on must be appended again. */
 
-/* Creates the file. Needed if `fd` is -1. */
+/* Creates the file. Must be called before appending if `fd` is -1. */
 bool segment_begin(struct segment *segment);
-/* Opens the last segment of the series, if it can grow, and finds its end. */
+/* Continues after the last entry of the series. If the last segment is still growing, opens it and
+ * finds its end. */
 bool segment_resume(struct segment *segment, const struct series *series);
 /* Appends complete entries. The last one has the index `last`. */
 bool segment_append(struct segment *segment, struct bytes entries, uint64_t last);
-/* Makes all entries durable, then moves the mark to their end. They must include everything that
- * the cluster had acknowledged at `time`. */
+/* Makes all entries durable, then moves the mark to their end. The entries must include everything
+ * that the cluster had acknowledged at `time`. */
 bool segment_mark(struct segment *segment, int64_t time);
 /* Gives the file its final name, with its last index. The next segment begins after that. */
 bool segment_end(struct segment *segment);

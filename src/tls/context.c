@@ -24,8 +24,8 @@ return_no_passphrase(char *out, int size, int writing, void *context)
     return 0;
 }
 
-/* Returns the reason if an editor has saved the file in a form that OpenSSL cannot read, or NULL.
- */
+/* Checks whether an editor has saved the file in an encoding that OpenSSL cannot read. Returns a
+ * description of the problem, or NULL. */
 static const char *
 find_wrong_form(const char *path)
 {
@@ -43,7 +43,8 @@ find_wrong_form(const char *path)
                       : NULL;
 }
 
-/* Describes why a file cannot be used. OpenSSL's first error is the cause of the later ones. */
+/* Describes why a file cannot be used. Uses the first error in OpenSSL's queue, which is the cause
+ * of the later ones. */
 static void
 explain_file(const char *path, const char *contents, char *why_out)
 {

@@ -213,7 +213,7 @@ shake_hands(struct tls_stream *stream)
 
 /* -- Data -------------------------------------------------------------------------------------- */
 
-/* Decrypts until more bytes are needed, so that nothing of `received` remains. */
+/* Decrypts until OpenSSL needs more input, so that all of `received` is consumed. */
 static enum tls_result
 read_data(struct tls_stream *stream, struct buf *plain)
 {

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TLS_WHY_MAX 512u /* Bytes of a `why_out`, which receives the reason for a failure. */
+#define TLS_WHY_MAX 512u /* The size of a `why_out`, which receives the reason for a failure. */
 
 enum { TLS_NAME_MAX = 64 }; /* Bytes of a common name: the limit of X.509. */
 
@@ -25,24 +25,24 @@ struct tls_files {
     const char *ca;   /* The authorities (CAs) that may sign the other side's certificate. */
 };
 
-/* For the side that accepts connections. `cert` and `key` are required. With `ca`, certificates of
- * clients are verified: a client with an invalid certificate is rejected, a client without one is
- * accepted. Returns NULL on failure. An expired `cert` is not a failure. */
+/* Creates a context for the side that accepts connections. `cert` and `key` are required. With
+ * `ca`, certificates of clients are verified: a client with an invalid certificate is rejected, a
+ * client without one is accepted. Returns NULL on failure. An expired `cert` is not a failure. */
 struct tls_context *tls_context_for_server(const struct tls_files *files, char *why_out);
 
-/* For a client that verifies the server. `ca` is required; `cert` and `key` are optional, but only
- * together. Returns NULL on failure. */
+/* Creates a context for a client that verifies the server. `ca` is required; `cert` and `key` are
+ * optional, but only together. Returns NULL on failure. */
 struct tls_context *tls_context_for_client(const struct tls_files *files, char *why_out);
 
-/* For a client that authenticates the server by other means: it accepts any certificate and sends
- * none. */
+/* Creates a context for a client that authenticates the server by other means. The client accepts
+ * any certificate and sends none. */
 struct tls_context *tls_context_unverified(void);
 
 /* NULL is ignored. */
 void tls_context_free(struct tls_context *context);
 
-/* Returns when the certificate in `cert` expires, in seconds since the Unix epoch, or 0 without
- * one. */
+/* Returns when the certificate in `cert` expires, in seconds since the Unix epoch, or 0 if the
+ * context has no certificate. */
 int64_t tls_context_expiry_s(const struct tls_context *context);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * issue: creates a certificate authority (CA) and certificates that it signs, for companies that
- * have no CA.
+ * issue: creates a certificate authority (CA) and certificates that it signs, for users who have no
+ * CA of their own.
  *
- * Keys are ECDSA with the curve P-256: a signature takes 30 us, fifty times less than with an RSA
+ * Keys are ECDSA with the curve P-256: a signature takes 30 us, a fiftieth of the time with an RSA
  * key of the same strength. Certificates are valid from one day before their creation, because
  * clocks may differ, until TLS_VALID_DAYS after their creation.
  *

@@ -40,11 +40,12 @@ void tls_free(struct tls_stream *stream);
 
 enum tls_result {
     TLS_CONTINUES,
-    TLS_ENDED,  /* The other side has ended its direction. Sending is still possible. */
+    TLS_ENDED,  /* The other side has finished sending. This side can still send. */
     TLS_FAILED, /* tls_why() has the reason. `out` may have an alert for the other side. */
 };
 
-/* Processes all received bytes. Appends data to `plain`, and bytes to send to `out`. */
+/* Processes all received bytes. Appends the decrypted data to `plain`. Appends any bytes that the
+ * caller must send, such as handshake messages, to `out`. */
 enum tls_result tls_receive(struct tls_stream *stream, struct bytes received, struct buf *plain,
                             struct buf *out);
 
@@ -54,8 +55,8 @@ bool tls_is_open(const struct tls_stream *stream);
 /* Encrypts `plain` and appends it to `out`. The stream must be open. */
 void tls_send(struct tls_stream *stream, struct bytes plain, struct buf *out);
 
-/* Ends this side's direction: appends the message that distinguishes the end of the data from a
- * connection that was cut. */
+/* Finishes sending: appends close_notify to `out`. This lets the other side distinguish the end of
+ * the data from a connection that was cut. */
 void tls_finish(struct tls_stream *stream, struct buf *out);
 
 /* Returns why the stream has failed, as a part of a sentence: "the certificate was rejected: ...".
@@ -65,14 +66,15 @@ const char *tls_why(const struct tls_stream *stream);
  * because no certificate can contain the `host` of tls_dial(). */
 bool tls_rejected_certificate(const struct tls_stream *stream);
 
-/* The common name of the other side's verified certificate; "" if there was no certificate, or its
- * name is unusual: longer than TLS_NAME_MAX, or with a NUL. Valid until tls_free(). */
+/* Returns the common name in the other side's verified certificate. Returns "" if there was no
+ * certificate, or if the name is longer than TLS_NAME_MAX or contains a NUL. Valid until
+ * tls_free(). */
 const char *tls_peer_name(const struct tls_stream *stream);
 
-/* Returns a secret that only the two ends of an open stream know. Members prove to each other that
- * they know the cluster's secret. If such a proof also depends on the secret of the stream, it is
- * invalid on any other connection. So an attacker who relays between two TLS connections cannot
- * reuse the proof. */
+/* Writes a secret that only the two ends of an open stream know to `out` (channel binding). Members
+ * prove to each other that they know the cluster's secret. If such a proof also depends on the
+ * secret of the stream, it is invalid on any other connection. So an attacker who relays between
+ * two TLS connections cannot reuse the proof. */
 void tls_binding(const struct tls_stream *stream, uint8_t out[TLS_BINDING_BYTES]);
 
 #endif

@@ -51,18 +51,18 @@ simulation_test(first_seeds quorder_simulation --first 1 --seeds 600)
 simulation_test(new_seeds quorder_simulation --seconds 600)
 set_tests_properties(simulation/new_seeds PROPERTIES LABELS "simulation;long")
 # Seeds that once found a fault. The code has changed since then, so the same seeds are different runs
-# now. They are kept because they take almost no time.
+# now. The tests are kept because they take almost no time.
 foreach(seed 357 507 1060 100138 100816 700371 1795182994493869 1795210666036168
         5900000000000046569)
     simulation_test(past_find_${seed} quorder_simulation --first ${seed} --seeds 1)
 endforeach()
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
-# Tests that the simulator finds a fault within `seeds` seeds if `rules` are turned off. The comment
-# after each call names the fault. LONG: the test takes more than a few seconds of processor time and
-# has the label `long` too.
+# Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is
+# a safeguard of consensus against one fault (run.h). The comment after each call names the fault. The
+# option LONG adds the label `long`, for tests that take more than a few seconds of processor time.
 #
-# Some findings need a special situation:
+# Some faults appear only in a special situation:
 #   stale reads       An old leader receives a read after the new leader has committed a write. The old
 #                     leader counts a late answer from before the election, or the answers of members
 #                     that do not vote and know only the old leader.
@@ -73,7 +73,8 @@ simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quor
 #   skip_committed    A leader with a complete log, and a deposed leader with a short log and a
 #                     different end. For this, one member of some clusters keeps its whole log.
 #
-# Only unit tests in tests/unit/consensus show the faults without these rules:
+# The simulator does not find the faults that the following rules prevent. Only unit tests in
+# tests/unit/consensus show them:
 #   vote_once, end_transfers, transfer_stored  need an election during a transfer of leadership
 #   change_in_own_term   needs two leaders that change members directly after each other
 #   settled_snapshots, reuse_slots             too rare; need more members
@@ -124,8 +125,9 @@ simulation_finds_without(windows 2000 LONG) # a message that is too large
 simulation_finds_without(skip_committed 3000 LONG) # libraft turns itself off
 simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behind
 
-# Compiles some source files again with a deliberate mistake (`#if defined(QO_MUTANT_...)`), which is
-# found within this number of seeds. Only the target simulation_tests builds these executables.
+# Compiles some source files again with a deliberate mistake (`#if defined(QO_MUTANT_...)`), and adds a
+# test that the simulator finds the mistake within `seeds` seeds. The remaining arguments are the source
+# files. Only the target simulation_tests builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
     list(TRANSFORM ARGN PREPEND "${src}/" OUTPUT_VARIABLE sources)
@@ -152,8 +154,8 @@ simulation_finds_mistake(FEED_ONE_OFF 20 feed/feed.c)
 simulation_finds_mistake(SWEEP_TRUSTS_OLD_BLOCK 20 store/lists/sweep.c)
 simulation_finds_mistake(DROPPED_BEFORE_DURABLE 200 store/removal.c)
 
-# Compares media.c with RocksDB. The executable contains both, so media_names.h renames the functions
-# of media.c. Does not use qo_simulation, in which media.c replaces RocksDB.
+# Compares media.c with RocksDB. The executable contains both, so media_names.h renames the functions of
+# media.c. The test cannot link qo_simulation, because media.c replaces RocksDB in that library.
 add_library(qo_media_face OBJECT media/media.c media/media_face.c media/media_files.c)
 target_compile_options(qo_media_face PRIVATE
     -include "${CMAKE_CURRENT_SOURCE_DIR}/media/media_names.h")

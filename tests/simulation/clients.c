@@ -1,4 +1,5 @@
-/* See clients.h. Thread: the simulator has only one. */
+/* The simulated clients, and the consumers that read the feed. See clients.h. Thread: the simulator
+ * has only one. */
 #include "clients.h"
 
 #include <string.h>
@@ -25,11 +26,13 @@ struct client {
     unsigned number;
     bool busy;
     struct request request;
-    uint32_t attempt;       /* The number of the last copy that was sent. */
+    /* A client sends a request again if it gets no answer, and numbers all the copies that it
+     * sends. This is the number of the last copy. */
+    uint32_t attempt;
     uint32_t first_attempt; /* The number of the first copy of this request. */
     unsigned target;
     int64_t asked_us;
-    uint64_t turn;     /* The number of the valid alarm. Earlier alarms are ignored. */
+    uint64_t turn;     /* The number of the newest alarm (timer). Earlier alarms are ignored. */
     bool reads_at_one; /* Sends only reads, and only to one member, see clients_part(). */
     struct request before[REMEMBERED];
     uint32_t before_count;
@@ -49,8 +52,9 @@ struct parcel {
 
 struct consumer {
     uint64_t next_seq;
-    uint64_t checked_seq; /* Events before it were delivered, or do not match the filter. */
-    bool some;            /* It reads only `some_shards`. */
+    /* All events before this seq were delivered, or do not match the filter. */
+    uint64_t checked_seq;
+    bool some; /* The consumer reads only the shards in `some_shards`. */
     unsigned member;
 };
 
@@ -100,7 +104,7 @@ some_wish(void)
 {
     struct wish wish = {.order = some_order(), .note = 1 + (uint32_t)chance_below(100)};
     const struct model_version *now = model_order_at(wish.order, UINT64_MAX);
-    /* Mostly valid requests, because rejected ones change nothing. */
+    /* Most requests are valid, because rejected ones change nothing. */
     wish.create = now == NULL ? chance_permille(900) : chance_permille(50);
     if (wish.create) {
         wish.key =
@@ -118,7 +122,8 @@ some_wish(void)
     return wish;
 }
 
-/* Uses an old request id for another operation on the same order. */
+/* Sometimes fills `request` with an old request id and another operation on the same order. Returns
+ * whether it did. */
 static bool
 reuse_request_id(const struct client *client, struct request *request)
 {
@@ -147,12 +152,13 @@ some_write(struct client *client, struct request *request)
         request->wishes[i] = some_wish();
         if (i > 0 && request->wishes[i].create && request->wishes[0].create &&
             chance_permille(500)) {
-            request->wishes[i].key =
-                request->wishes[0].key; /* Tests that keys are unique within an entry too. */
+            /* Two creations with the same key test that keys are unique within an entry too. */
+            request->wishes[i].key = request->wishes[0].key;
         }
         for (uint32_t before = 0; before < i; before++) {
             if (request->wishes[before].order == request->wishes[i].order) {
-                /* Each order at most once: the model finds the events of a request by order. */
+                /* A request may name each order only once, because the model looks up the events of
+                 * a request by their order. */
                 request->count = i;
             }
         }
@@ -240,7 +246,8 @@ begin_request(struct client *client)
     if (client->reads_at_one) {
         client->target = parted.member;
     } else if (chance_permille(150)) {
-        try_elsewhere(client); /* Perhaps to a deposed leader that still believes it leads. */
+        /* The new target may be a deposed leader that still believes it leads. */
+        try_elsewhere(client);
     }
     if (client->number == 0 && !defined) {
         defined = true;
@@ -278,8 +285,9 @@ alarm_due(void *context)
         return;
     }
     if (client->reads_at_one) {
-        /* The next read is a new request. A repeat could not reveal a stale read, because it may
-         * return any state since the first copy was sent. */
+        /* The client gives up this read, and sends a new request instead of a repeat. A repeat
+         * could not reveal a stale read, because it may correctly return any state since the first
+         * copy was sent. */
         client->busy = false;
         client->reads_at_one = parted.until_us > events_now_us();
     }
@@ -345,7 +353,8 @@ matches_filter(const struct consumer *consumer, uint32_t order)
     return wanted;
 }
 
-/* Returns the seq of the next event that the consumer must receive, or `end`. */
+/* Returns the seq of the next event that the consumer must receive, or `end` if there is none
+ * before `end`. */
 static uint64_t
 next_wanted(const struct consumer *consumer, uint64_t end)
 {

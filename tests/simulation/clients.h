@@ -1,7 +1,8 @@
 /*
  * clients: the clients and consumers of the cluster. A client sends one request at a time and
- * repeats it with the same request id until the state machine has decided. Sometimes a copy of a
- * request arrives much later. Consumers read the feed from any member, each from its last position.
+ * repeats it with the same request id until the state machine has accepted or rejected it.
+ * Sometimes a copy of a request arrives much later. Consumers read the feed from any member, each
+ * from its last position.
  * Thread: the simulator has only one.
  */
 #ifndef SIMULATION_CLIENTS_H
@@ -13,22 +14,23 @@
 #include "server.h"
 
 enum { CLIENTS_MAX = 12, CONSUMERS = 2 };
-/* Numbers from here on belong to other senders of requests: the writes of stream.h and the workers
- * of workers.h. */
+/* Client numbers from CLIENT_STREAM upwards belong to other senders of requests: the writes of
+ * stream.h and the workers of workers.h. */
 enum { CLIENT_STREAM = 1000 };
 
-/* `think_us`: the longest pause between two requests of a client. */
+/* Starts `count` clients and the consumers. `think_us` is the longest pause between two requests of
+ * a client. */
 void clients_start(unsigned count, int64_t think_us);
-/* Clients send no new requests, but repeat those without an answer. */
+/* From now on, clients send no new requests, but still repeat those without an answer. */
 void clients_stop(void);
 /* From now on, some requests of clients are order.forget. */
 void clients_forget(void);
-/* Clients also change access control (model_guards()). */
+/* From now on, some requests of clients change access control (model_guards()). */
 void clients_guard(void);
 bool clients_idle(void);
-/* How long the oldest unanswered request has waited. */
+/* Returns how long the oldest unanswered request has waited. */
 int64_t clients_waiting_us(void);
-/* Adds a line about each waiting client to the story (story.h). */
+/* Adds a line about each waiting client to the story, the log of the simulation (story.h). */
 void clients_describe(void);
 /* Returns whether every consumer has received all events. */
 bool consumers_done(void);
@@ -36,16 +38,17 @@ bool consumers_done(void);
 /* Sets how often requests and answers between clients and members are lost. */
 void clients_set_loss(uint32_t permille);
 
-/* For `for_us`, some clients send only reads, only to `member` and with short timeouts, until it
- * reports that it does not lead. The others use the other members. */
+/* Splits the clients for the next `for_us`, to provoke stale reads. Some clients send only reads,
+ * only to `member` and with short timeouts, until `member` reports that it does not lead. The
+ * remaining clients use the other members. */
 void clients_part(unsigned member, int64_t for_us);
 
-/* For stream.h: clients_send() sends a copy of a request, and clients_fill_write() fills in a write
- * of one order. */
+/* clients_send() delivers a copy of a request to `member` after `delay_us`. clients_fill_write()
+ * fills `request` with a random write of one order. stream.c uses both. */
 void clients_send(unsigned member, const struct request *request, int64_t delay_us);
 void clients_fill_write(struct request *request);
 
-/* Called by the server of member `id`: sends the answer to the sender of the request. */
+/* Sends the answer to the sender of the request. Called by the server of member `id`. */
 void clients_answer(unsigned id, const struct request *request, const struct answer *answer);
 
 #endif

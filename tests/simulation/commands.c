@@ -1,4 +1,5 @@
-/* See commands.h. Thread: the simulator has only one. */
+/* Converts the requests of simulated clients to commands of the log. See commands.h. Thread: the
+ * simulator has only one. */
 #include "commands.h"
 
 #include <stdio.h>
@@ -50,7 +51,8 @@ seal(struct command *command)
     buf_clear(&buf);
 }
 
-/* The machine of the run, which a client defines. */
+/* The source and the compiled form of the machine that a client defines at the start of the
+ * simulation. */
 static const char *source;
 static struct buf compiled;
 
@@ -91,9 +93,9 @@ operation_of(const struct wish *wish)
     return operation;
 }
 
-/* Returns a value for the parameter `trace`, which the log stores with the command. It begins with
- * the number of the copy. It is long, so that the entries that wait for a disk often need more than
- * one block. */
+/* Returns a value for the parameter `trace`, which the log stores with the command. The value
+ * begins with `copy`, the number of this copy of the request. It is padded, so that the entries of
+ * one disk write often need more than one block. */
 static struct bytes
 trace_of(const struct request *request, uint32_t copy)
 {

@@ -6,18 +6,20 @@
 #include "apply/entry.h"
 #include "server.h"
 
-/* Called first: chooses the machine of the run from its seed. */
+/* Chooses the machine of this simulation from the seed. Call it before the other functions. */
 void commands_start(uint64_t seed);
 
-/* Returns the command of a write. Its pointers are valid until the next call. `copy` is the number
- * of this copy of the request, which commands_copy() returns. */
+/* Returns the command of a write. Its pointers are valid until the next call. A client may send a
+ * request several times, and `copy` is the number of this copy. commands_copy() reads that number
+ * from the command. */
 struct command commands_of(const struct request *request, uint32_t copy);
 
-/* Returns the principal that sends all creations and transitions from LEVEL_5 on. */
+/* Returns the principal (user) that sends all creations and transitions once the cluster has
+ * reached LEVEL_5. */
 const struct caller *commands_caller(void);
 
 /* Returns the number of the copy that a command was made from, or 0 if commands_of() did not make
- * it. */
+ * the command. */
 uint32_t commands_copy(const struct command *command);
 
 #endif

@@ -1,4 +1,5 @@
-/* See events.h. Thread: the simulator has only one. */
+/* The event queue and the random numbers of the simulator. See events.h. Thread: the simulator has
+ * only one. */
 #include "events.h"
 
 #include "common/assert.h"
@@ -11,12 +12,13 @@ struct event {
     int64_t at_us;
     uint64_t order; /* Sorts events that are due at the same time. */
     unsigned owner;
-    uint64_t life; /* The owner's life, from start to crash, to which the event belongs. */
+    /* The owner's member_life() when the event was planned. It changes with each crash. */
+    uint64_t life;
     event_fn run;
     void *context;
 };
 
-/* A binary heap, the next event first. */
+/* A binary min-heap, with the earliest event at index 0. */
 static struct event *heap;
 static size_t heap_count, heap_capacity;
 static uint64_t planned, chance;

@@ -1,7 +1,8 @@
 /*
  * Implements common/assert.h for the simulator. A failure that would end the process of a node ends
- * only the simulated member. A bug is reported with finding() and ends the run. Linked instead of
- * src/common/assert.c. Thread: the simulator has only one.
+ * only the simulated member. A failed assertion is reported with finding() (story.h), which ends
+ * the simulation of this seed. This file is linked instead of src/common/assert.c. Thread: the
+ * simulator has only one.
  */
 #include "common/assert.h"
 

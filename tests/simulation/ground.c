@@ -1,4 +1,5 @@
-/* See ground.h. Thread: the simulator has only one. */
+/* The environment of a simulated member's consensus module. See ground.h. Thread: the simulator has
+ * only one. */
 #include "ground.h"
 
 #include <string.h>
@@ -12,7 +13,8 @@
 
 enum { SALT = 4711, MANIFEST_BYTES_MAX = 16 * 1024 };
 
-/* The host (consensus/host.h) of one life of a member (member.h). */
+/* The host (consensus/host.h) of one life of a member, which lasts from a start to the next
+ * crash. */
 struct ground {
     unsigned id;
     struct host host;
@@ -21,7 +23,7 @@ struct ground {
     void *tick_owner;
 };
 
-/* Work in the thread pool. */
+/* A job for the simulated thread pool. */
 struct work {
     struct ground *ground;
     struct host_work *work;

@@ -1,5 +1,6 @@
 /*
- * simulation: runs each seed in a separate process and prints the failed ones. See README.md.
+ * simulation: simulates a cluster for each seed, and prints the seeds that fail. Each such run is a
+ * separate process. See README.md.
  * Thread: main.
  */
 #include <errno.h>
@@ -22,20 +23,23 @@
 #include "story.h"
 
 enum {
-    SEED_SECONDS_MAX = 300, /* Of real time. A longer run is in an endless loop. */
-    STORY_SHOWN = 60,       /* Lines of the story that are printed without --replay. */
+    /* The limit for one run, in real time. A run that takes longer is in an endless loop. */
+    SEED_SECONDS_MAX = 300,
+    /* How many of the last lines of the story (story.h) are printed without --replay. */
+    STORY_SHOWN = 60,
     PROGRESS_US = 10000000,
-    HEAP_BYTES = 512 << 20, /* Reserved. Only the pages that a run touches need memory. */
+    /* The heap is only reserved. Only the pages that a run touches need memory. */
+    HEAP_BYTES = 512 << 20,
     HUGE_PAGE_BYTES = 2 << 20,
 };
 
 struct campaign {
-    uint64_t first, seeds; /* `seeds` 0: no limit. */
-    int64_t time_us;       /* 0: no limit. */
+    uint64_t first, seeds; /* The first seed, and the number of seeds or 0 for no limit. */
+    int64_t time_us;       /* The time limit, or 0 for no limit. */
     bool replay, expect_finding, quiet;
     struct world_rules rules;
-    const char *without; /* NULL if all rules are on. */
-    uint64_t members;    /* 0: drawn from the seed. */
+    const char *without; /* The argument of --without, or NULL if all rules (run.h) are on. */
+    uint64_t members;    /* The number of members, or 0 if each seed determines it. */
     enum run_changes changes;
     char directory[64];
     /* The results so far. */
@@ -46,8 +50,9 @@ struct campaign {
 
 static const char *program;
 
-/* Each run is a new process. On some machines its first accesses to small pages cost more than the
- * run itself. So its heap uses huge pages and keeps freed memory. */
+/* Each run is a new process. On some machines, the page faults of a new process with small pages
+ * cost more time than the run itself. So the heap uses huge pages, and never returns freed memory
+ * to the kernel. */
 static void
 reserve_heap(void)
 {
@@ -88,7 +93,8 @@ run_in_child(const struct campaign *campaign, uint64_t seed)
     _exit(0);
 }
 
-/* Returns true if nothing was found. Otherwise the reason is in story->finding. */
+/* Runs one seed. Returns true if no fault was found. Otherwise story->finding describes the
+ * fault. */
 static bool
 run_one(const struct campaign *campaign, uint64_t seed)
 {
@@ -168,7 +174,8 @@ show_failure(const struct campaign *campaign, uint64_t seed)
     (void)printf(" --replay %" PRIu64 "\n", seed);
 }
 
-/* Counts processor time, which depends little on the load of the machine. */
+/* Prints the speed per second of processor time, because that time depends little on the load of
+ * the machine. */
 static void
 show_speed(const struct story_counts *counts)
 {

@@ -1,4 +1,5 @@
-/* See member.h. Thread: the simulator has only one. */
+/* Starts, runs and crashes the simulated members. A life of a member lasts from a start to the next
+ * crash. See member.h. Thread: the simulator has only one. */
 #include "member.h"
 
 #include <inttypes.h>
@@ -28,7 +29,7 @@
 struct shadow {
     bool known;
     uint64_t first, last;
-    uint64_t *terms; /* [index - first] */
+    uint64_t *terms; /* The term of each entry, beginning with the entry `first`. */
 };
 
 struct member {
@@ -36,7 +37,8 @@ struct member {
     bool up, end_expected, flipped, abstains, lost, removed;
     uint64_t life;
     int64_t stopped_until_us;
-    /* Clocks: their values at the simulated time `since_us`, and their rate since then. */
+    /* The member's clocks: their values at the simulated time `since_us`. From then on they drift
+     * by `drift_ppm`. */
     int64_t since_us, monotonic_us, wall_ahead_us;
     /* The value of `wall_ahead_us` before the clock was set back, and the simulated time until
      * which member_reached_us() uses it. */
@@ -44,15 +46,16 @@ struct member {
     int32_t drift_ppm;
     struct disk disk;
     struct shadow shadow;
-    /* The contents of its file `reported`: members that it has heard about from other members
-     * (consensus/members/news.c). */
+    /* Simulates the member's file `reported`, which lists the members that it has learned of from
+     * other members (consensus/members/news.c). */
     struct member_list reported;
-    /* New in each life, from a start to the next crash. */
+    /* The following fields are set again at each start. */
     struct consensus *consensus;
     struct store *store;
     struct server *server;
     struct consensus_client engine; /* The engine's callbacks. */
-    uint64_t checked_index;         /* Committed entries up to here were compared. */
+    /* Committed entries up to this index were reported to truth.h. */
+    uint64_t checked_index;
 };
 
 static struct member members[MEMBERS_MAX + 1];
@@ -106,7 +109,7 @@ member_removed(unsigned id)
 
 /* -- Clocks ------------------------------------------------------------------------------------ */
 
-/* A day, so that no clock shows 0. */
+/* The monotonic clock of member n starts at n days, so that no clock shows 0. */
 static const int64_t monotonic_start_us = INT64_C(86400000000);
 static const int64_t wall_start_us = INT64_C(1800000000000000);
 
@@ -142,7 +145,8 @@ member_reached_us(unsigned id)
 void
 member_jump_wall(unsigned id, int64_t by_us)
 {
-    const int64_t told_us = 3 * QO_CLOCK_TRIP_MS_MAX * INT64_C(1000); /* As in clocks.c. */
+    /* For this long, other members keep using a clock reading of this member (clocks.c). */
+    const int64_t told_us = 3 * QO_CLOCK_TRIP_MS_MAX * INT64_C(1000);
     struct member *member = &members[id];
     member->reached_ahead_us = member->wall_ahead_us + member_reached_us(id) - member_wall_us(id);
     member->wall_ahead_us += by_us;
@@ -173,7 +177,7 @@ member_stopped_until_us(unsigned id)
 /* -- Callbacks of consensus -------------------------------------------------------------------- */
 
 /* leadership() and checkpoint() check or count something, then call the engine. `context` is the
- * engine's. */
+ * engine's context, which they pass on. */
 
 static void
 leadership(void *context, bool ready, uint64_t term)
@@ -200,7 +204,8 @@ checkpoint(void *context, uint64_t index, struct buf *manifest_out, uint64_t *ap
     return made;
 }
 
-/* As in a real node, the process ends. */
+/* Called when the member learns that it was removed from the cluster. The member ends, as a real
+ * node would. */
 static void
 node_removed(void *context, uint32_t by)
 {
@@ -292,7 +297,7 @@ build_consensus(struct member *member, const struct consensus_options *given,
     member->consensus->shim.abstains = member->abstains && !options.rules->abstainer_votes;
 }
 
-/* Does the same as consensus_open() and the server's node_run(). */
+/* Starts a member, with the same steps as consensus_open() and the real server's node_run(). */
 static void
 begin_life(void *context)
 {
@@ -435,7 +440,8 @@ check_committed(struct member *member)
     }
 }
 
-/* Notices that the member no longer abstains. From then on, its disk may be damaged again. */
+/* Notices when a member that abstained because of a damaged log (member.h) votes again. From then
+ * on, the simulator may damage its disk again. */
 static void
 check_abstention(struct member *member)
 {
@@ -595,7 +601,7 @@ member_disk_holds(unsigned id, uint64_t index, uint64_t term)
 {
     struct disk copy;
     struct log *log = open_copy(&members[id], &copy);
-    bool holds = true; /* A damaged log proves nothing. */
+    bool holds = true; /* If the log is damaged, nothing shows that the entry is missing. */
     if (log != NULL) {
         const struct log_loaded *loaded = log_loaded(log);
         uint64_t end = loaded->first_index + loaded->count;
@@ -646,7 +652,7 @@ member_lost(unsigned id)
     return members[id].lost;
 }
 
-/* Writes the leader's view of the other members to the story. */
+/* Writes the leader's view of the other members to the story (story.h). */
 static void
 describe_progress(unsigned id, const struct raft *raft)
 {

@@ -1,4 +1,5 @@
-/* See member_install.h. Thread: the simulator has only one. */
+/* Installs the state that a simulated member has fetched from another one. See member_install.h.
+ * Thread: the simulator has only one. */
 #include "member_install.h"
 
 #include <stdio.h>
@@ -16,13 +17,16 @@
 #include "store/files.h"
 #include "story.h"
 
-/* The contents of a member's directory `reborn`, in which a fetched state waits to be installed,
- * except for the files of the store. */
+/* A fetched state waits in the member's directory `reborn` until the next start installs it. This
+ * struct simulates the contents of that directory, except for the files of the store, which are in
+ * media_files.c. */
 struct member_install {
     unsigned id;
     struct buf start;
     bool has_log;
-    struct disk log; /* Valid if `has_log`, and while it is created. */
+    /* The disk of the new log. It is valid while the log is being created, and while `has_log` is
+     * set. */
+    struct disk log;
 };
 
 static struct member_install installs[MEMBERS_MAX + 1];

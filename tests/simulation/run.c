@@ -1,8 +1,11 @@
 /*
- * See run.h. At the end of a run every request is answered, and all members have the same state.
- * All due timers have fired, unless wall clocks jumped. If too few members can vote, because logs
- * were damaged while other members lost their vote, the run counts as `stuck`, which is not a
- * finding. Thread: the simulator has only one.
+ * Simulates a cluster for one seed, which is called a run. See run.h. Thread: the simulator has
+ * only one.
+ *
+ * At the end of a run, every request must be answered, and all members must have the same state.
+ * All due timers must have fired, unless wall clocks jumped. There is one exception: if logs were
+ * damaged while other members were demoted or removed, too few members may be able to vote. Such a
+ * run is counted as `stuck`, and does not fail.
  */
 #include "run.h"
 
@@ -28,12 +31,12 @@
 
 enum {
     CALM_US = 2000000, /* Clients continue for this time after all faults are repaired. */
-    /* Time limits of the next steps, one after the other. */
-    ANSWERED_US = 30000000, /* Every request is answered. */
-    /* Workers process all events. This takes long for an order with a failed event, because its
-     * later events wait, and are then delivered one at a time. */
+    /* The time limits for the steps that follow, in their order. */
+    ANSWERED_US = 30000000, /* Every request must be answered. */
+    /* The workers (workers.h) must process all events. This takes a long time for an order with a
+     * failed event, because its later events wait, and are then delivered one at a time. */
     WORKED_US = 600000000,
-    LEVEL_US = 20000000, /* All members have the same state. */
+    LEVEL_US = 20000000, /* All members must reach the same state. */
 };
 
 static bool
@@ -111,8 +114,8 @@ takes_part(unsigned id)
     return !weather_stays_down(id) && member_follows(id);
 }
 
-/* Returns whether every member that takes part has executed all entries, consumers have received
- * all events, and timers have fired. */
+/* Returns whether every member that should be up and receives entries has executed all entries,
+ * consumers have received all events, and timers have fired. */
 static bool
 is_level(const struct climate *climate)
 {
@@ -151,8 +154,9 @@ is_majority(const struct raft_configuration *configuration)
     return well > configuration_voters(configuration) / 2;
 }
 
-/* Returns whether a leader can be elected. Without one, abstaining members cannot vote again. If
- * the newest configuration in a member's log is not committed, a majority of the voters in that
+/* Returns whether a leader can be elected. Members that abstain because of a damaged log (member.h)
+ * do not count, because they vote again only after a leader has brought them up to date. If the
+ * newest configuration in a member's log is not committed, a majority of the voters in that
  * configuration is needed too. */
 static bool
 majority_takes_part(void)
@@ -251,7 +255,7 @@ check_liveness(const struct climate *climate)
     check_states();
 }
 
-/* Mixes the bits, so that neighbouring seeds differ. */
+/* Mixes the bits, so that consecutive seeds give unrelated results. */
 static uint64_t
 hash_of(uint64_t seed)
 {

@@ -12,22 +12,25 @@
  * simulator then finds this fault. */
 struct world_rules {
     struct shim_rules shim;
-    bool abstainer_votes; /* A member with a damaged log votes and stands for election immediately.
-                           */
-    unsigned log_without; /* enum log_without */
-    unsigned rounds_without; /* enum rounds_without */
+    /* A member with a damaged log votes and stands for election at once, instead of abstaining. */
+    bool abstainer_votes;
+    unsigned log_without; /* The log's rules that are off: bits of enum log_without. */
+    /* The rules of linearizable reads that are off: bits of enum rounds_without. */
+    unsigned rounds_without;
 };
 
-/* Changes of members: in one run of three, in all runs, or in none. */
+/* Whether members are added, removed and change their roles: for one seed in three, for all seeds,
+ * or for none. */
 enum run_changes { RUN_CHANGES_DRAWN, RUN_CHANGES, RUN_NO_CHANGES };
 
 struct run_options {
     const struct world_rules *rules;
-    unsigned members_count; /* 0: drawn from the seed. */
+    unsigned members_count; /* 0 if the seed determines the number. */
     enum run_changes changes;
 };
 
-/* Returns if nothing was found. A finding ends the process (story.h). */
+/* Runs one seed. Returns only if no fault was found: a fault ends the process (finding() in
+ * story.h). */
 void run_seed(uint64_t seed, const struct run_options *options);
 
 /* Turns on all rules except those in `names`, which is comma-separated. A name is a field of struct

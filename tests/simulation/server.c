@@ -1,4 +1,5 @@
-/* See server.h. Thread: the simulator has only one. Called inside member_run(). */
+/* The simulated server of a member, which passes requests of clients to the real engine. See
+ * server.h. Thread: the simulator has only one. Called inside member_run(). */
 #include "server.h"
 
 #include <string.h>
@@ -25,19 +26,23 @@ struct server {
     struct engine *engine;
     struct store *store;
     struct rebuild *rebuild;
-    uint32_t to_execute; /* Delivered entries that the state thread has not executed. */
+    /* The number of committed entries that the simulated state thread has yet to execute. */
+    uint32_t to_execute;
     bool executing, waking;
-    bool elsewhere; /* The current event is not a turn of the loop. */
+    /* The current event simulates the state thread, not an iteration of the event loop. */
+    bool elsewhere;
 };
 
 /* A request in progress on this member. */
 struct asked {
-    struct engine_request core; /* First, because the engine returns a pointer to it. */
+    /* This field is first, so that the engine's pointer to it is also a pointer to this struct. */
+    struct engine_request core;
     struct engine_read read;
     struct server *server;
     struct request request;
     uint32_t copy;
-    struct answer chosen; /* REQUEST_CONSUMER: the events of the proposed lease. */
+    /* For REQUEST_CONSUMER, the events that the proposed lease would reserve for the worker. */
+    struct answer chosen;
 };
 
 /* A forwarded request, and its reply. */
@@ -215,8 +220,9 @@ decided(void *context, struct engine_request *core, const struct apply_results *
                                  .command = first};
     QO_ASSERT(count == 1);
     truth_answered(&about);
-    if (outcome->forget == FORGET_CONTINUES) { /* Not all events are erased yet. A real node
-                                                  proposes the command again. */
+    /* Not all events are erased yet. A real node would propose the command again. This server makes
+     * the client repeat it. */
+    if (outcome->forget == FORGET_CONTINUES) {
         answer(server, asked, &(struct answer){.error = QO_UNAVAILABLE});
         return;
     }
@@ -248,15 +254,15 @@ static void
 flush_answers(void *context)
 {
     const struct server *server = context;
-    member_may_die(
-        server->id); /* Answers were sent, but the store does not have their effects yet. */
+    /* The member may crash after it has sent answers, and before the store has their effects. */
+    member_may_die(server->id);
 }
 
 /* -- Reads ------------------------------------------------------------------------------------- */
 
 /* Returns whether order.forget still has to erase events of this order. Until then,
  * feed_verify_order() may fail: the hash of an event covers the earlier events of the order too,
- * and not all hashes are up to date. */
+ * and the hashes of events that are not erased yet are outdated. */
 static bool
 is_half_erased(struct store_view *view, struct bytes order)
 {
@@ -367,7 +373,8 @@ note_event(void *context, const struct event_record *event, const struct definit
     return true;
 }
 
-/* Writes a command of a consumer, or the lease that consumers_choose() proposes. */
+/* Proposes the consumer command that the request contains. If it contains none, a worker is asking
+ * for events: proposes the lease that consumers_choose() has chosen. */
 static void
 write_consumer(struct server *server, struct asked *asked)
 {
@@ -382,7 +389,8 @@ write_consumer(struct server *server, struct asked *asked)
                                                .now = engine_time(server->engine)};
         consumers_choose(view, &request, &arena, note_event, &asked->chosen, &choice);
         store_view_end(view);
-        if (choice.commands_count > 0) { /* The other commands only update the consumer's state. */
+        /* Only the first command can be a lease. The others only update the consumer's state. */
+        if (choice.commands_count > 0) {
             consumer_command_encode(&choice.commands[0], &encoded);
         }
     }
@@ -398,8 +406,9 @@ write_consumer(struct server *server, struct asked *asked)
     arena_free(&arena);
 }
 
-/* Reports whether the cluster's level permits the request, as Quorder's server does. Only requests
- * of consumers are permitted at every level here, so that each run has consumers. */
+/* Returns whether the cluster's feature level permits the request. Unlike the real server, this one
+ * permits requests of consumers at every level, so that consumers also work in a cluster that was
+ * not upgraded. */
 static bool
 is_permitted(const struct server *server, enum request_kind kind)
 {
@@ -440,7 +449,8 @@ server_ask(struct server *server, const struct request *request)
     asked->core.deadline_us = engine_now_us(server->engine) + request->timeout_us;
     if (engine_leads(server->engine, asked->core.write)) {
         execute_request(server, asked);
-    } else if (chance_permille(500)) { /* This client contacts the leader itself. */
+        /* Half of the requests are not forwarded, so the client must find the leader itself. */
+    } else if (chance_permille(500)) {
         reject_request(server, asked, &(struct engine_failure){.error = QO_NOT_LEADER});
     } else {
         const struct forwarded forwarded = {*request, asked->copy,
@@ -450,8 +460,9 @@ server_ask(struct server *server, const struct request *request)
     }
 }
 
-/* How much later than its deadline a forwarded request may be executed. Clocks differ in speed by a
- * thousandth at most, and were compared some seconds ago. */
+/* How much later than its deadline a forwarded request may be executed. Two members convert the
+ * deadline between their clocks. These differ in speed by up to a thousandth, and were last
+ * compared some seconds ago. */
 enum { LATE_US_MAX = 30000 };
 
 static bool
@@ -517,7 +528,8 @@ behind(void *context, uint64_t first_index)
     rebuild_begin(server->rebuild, first_index);
 }
 
-/* As in a real node, the process restarts. */
+/* Called when the member has fetched the state of another one. The member restarts to install it,
+ * as a real node does. */
 static void
 restart_with_state(void *context)
 {

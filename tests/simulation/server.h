@@ -1,10 +1,11 @@
 /*
- * server: the environment of a member's engine: requests and answers of clients, and the threads
- * that the engine uses, with random delays.
+ * server: the environment of a member's engine. It passes requests and answers between clients and
+ * the engine, and simulates the engine's threads with random delays.
  *
- * The engine is that of a real node. The state thread executes an entry some time after its
- * delivery, the results arrive some time later, and a read starts with a delay. A crash may happen
- * in between. Thread: the simulator has only one. Called inside member_run().
+ * The engine is the real one. The simulated state thread executes an entry some time after its
+ * commit, and the results reach the event loop some time after that. A read starts with a delay
+ * too. The member may crash during any of these delays. Thread: the simulator has only one. Called
+ * inside member_run().
  */
 #ifndef SIMULATION_SERVER_H
 #define SIMULATION_SERVER_H
@@ -26,7 +27,7 @@ struct wish {
     enum model_event_kind event;
     bool expects;
     uint64_t expect_version;
-    uint32_t key, note; /* 0: none. */
+    uint32_t key, note; /* The values of these two attributes, or 0 to omit one. */
 };
 
 enum request_kind {
@@ -35,46 +36,49 @@ enum request_kind {
     REQUEST_DEFINE,
     REQUEST_UPGRADE,
     REQUEST_FORGET,
-    REQUEST_ACCESS, /* The `note` of its wish is one of enum model_access. */
+    REQUEST_ACCESS, /* The `note` of its first wish holds an enum model_access. */
     REQUEST_CONSUMER,
 };
 
 #define SIMULATED_CONSUMER "workers"
 enum { TAKEN_MAX = 8 };
 
-/* One copy of a client's request. */
+/* A client's request. A client may send several copies of it, which differ in `attempt`. */
 struct request {
     enum request_kind kind;
     uint32_t client, attempt;
-    uint32_t number; /* The request id contains it. Not used by REQUEST_READ. */
+    uint32_t number; /* The number in the request id. Not used by REQUEST_READ. */
     uint32_t count;
     struct wish wishes[MODEL_GROUP_MAX]; /* REQUEST_READ uses only the order of the first one. */
     uint64_t floor; /* The highest log index of any answer before the request was first sent. */
     int64_t timeout_us;
-    /* REQUEST_CONSUMER: the output of consumer_command_encode(). If it is empty, a worker requests
-     * events. */
+    /* For REQUEST_CONSUMER, the output of consumer_command_encode(). An empty command means that a
+     * worker asks for events. */
     uint8_t command[512];
     uint32_t command_size;
 };
 
 struct answer {
     enum qo_error error;
-    bool decided;     /* By the state machine. Otherwise the error comes from this member. */
-    uint64_t version; /* Of the last order, if `error` is QO_OK. */
-    /* For a worker: its lease, which reserves events for it for a limited time, and their seqs. */
+    /* The state machine has decided the request. If false, `error` comes from the member, and the
+     * client must try again. */
+    bool decided;
+    uint64_t version; /* If `error` is QO_OK, the version of the last order in the request. */
+    /* For a worker, its lease and the seqs of the events that the lease reserves for a limited
+     * time. */
     char lease[CONSUMER_LEASE_MAX];
     uint64_t taken[TAKEN_MAX];
     uint32_t taken_count;
 };
 
 struct server *server_make(unsigned id);
-/* The callbacks for consensus. */
+/* Returns the engine's callbacks for the consensus module. */
 struct consensus_client server_consensus_client(struct server *server);
 void server_open(struct server *server, struct consensus *consensus, struct store *store);
 void server_start(struct server *server);
 
 void server_ask(struct server *server, const struct request *request);
-/* Does the work at the end of a turn of the loop. */
+/* Does the work at the end of an iteration of the member's event loop. */
 void server_turn(struct server *server);
 struct server *server_of(unsigned id);
 

@@ -1,4 +1,4 @@
-/* See story.h. Thread: the simulator has only one. */
+/* The log and the result of one simulation. See story.h. Thread: the simulator has only one. */
 #include "story.h"
 
 #include <inttypes.h>

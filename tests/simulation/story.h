@@ -1,9 +1,10 @@
 /*
- * story: the events of a run, and its result.
+ * story: the log of a run, which is the simulation of one seed, and the run's result. A fault that
+ * a check detects is called a finding.
  *
- * Each run is a separate process. Its story is in memory that it shares with its parent process, so
- * it survives a crash of the run. After STORY_LINES lines, new lines replace the oldest. Thread:
- * the simulator has only one.
+ * Each run is a separate process. The story is in memory that this process shares with its parent,
+ * so the story survives a crash of the run. After STORY_LINES lines, new lines replace the oldest.
+ * Thread: the simulator has only one.
  */
 #ifndef SIMULATION_STORY_H
 #define SIMULATION_STORY_H
@@ -19,17 +20,18 @@ struct story_counts {
     uint64_t removed; /* Ended orders that were removed after the period of `keep`. */
     uint64_t fed, fired, replayed, terms, crashes, torn, snapshots, storage_failures;
     uint64_t flips, lost, no_room, hints, stuck, transfers;
-    uint64_t changes; /* Of members. */
+    uint64_t changes; /* Successful membership changes. */
     uint64_t abstained, installs;
 };
 
 struct story {
     char finding[STORY_FINDING_BYTES]; /* Empty if nothing was found. */
-    uint64_t lines_count;              /* All lines so far, including replaced ones. */
+    uint64_t lines_count;              /* The number of lines so far, including replaced ones. */
     char lines[STORY_LINES][STORY_LINE_BYTES];
     struct story_counts counts;
-    uint64_t fingerprint; /* A hash of all events in their order. Two runs of a seed have the same
-                             one. */
+    /* A hash of all simulated events in their order. Two runs of the same seed have the same
+     * fingerprint. */
+    uint64_t fingerprint;
 };
 
 /* The story of this process, shared with its child processes. */

@@ -1,4 +1,5 @@
-/* See stream.h. Thread: the simulator has only one. */
+/* Sends writes at a fixed rate, without waiting for answers. See stream.h. Thread: the simulator
+ * has only one. */
 #include "stream.h"
 
 #include "checks/truth.h"
@@ -11,8 +12,9 @@
 
 enum {
     STREAM_MAX = QO_APPEND_ENTRIES_MAX + 200,
-    AGAIN_US = 20000,      /* Delay before a write that failed or found no leader is repeated. */
-    TIMEOUT_US = 10000000, /* Long enough for a full queue of the leader. */
+    AGAIN_US = 20000, /* Delay before a write that failed or found no leader is repeated. */
+    /* Long enough for a write to pass through the leader's queue when that is full. */
+    TIMEOUT_US = 10000000,
 };
 
 struct write {

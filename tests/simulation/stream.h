@@ -11,16 +11,16 @@
 
 #include "server.h"
 
-/* Sends `count` writes, one every `every_us`, but at most `open_max` without an answer. Called once
- * in a run.
- */
+/* Sends `count` writes, one every `every_us`, but pauses while `open_max` writes have no answer. It
+ * may be called only once for each seed. */
 void stream_start(unsigned count, int64_t every_us, unsigned open_max);
 /* Returns whether all writes are answered. */
 bool stream_done(void);
-/* How long the oldest unanswered write has waited. */
+/* Returns how long the oldest unanswered write has waited. */
 int64_t stream_waiting_us(void);
 
-/* For clients_answer(): a write of the stream was decided, or must be sent again. */
+/* Called by clients_answer() with the answer to a write of the stream. Sends the write again unless
+ * the state machine has decided it. */
 void stream_answered(const struct request *request, const struct answer *answer);
 
 #endif

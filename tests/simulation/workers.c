@@ -1,4 +1,5 @@
-/* See workers.h. Thread: the simulator has only one. */
+/* Simulated workers that share the events of a consumer. See workers.h. Thread: the simulator has
+ * only one. */
 #include "workers.h"
 
 #include <string.h>
@@ -15,7 +16,8 @@ enum {
     LEASE_MS = 1000,
     RETRY_MS = 50,
     PATIENCE_US = 500000, /* After this time without an answer, the worker forgets its lease. */
-    /* The same after workers_stop(). It is shorter, because members that stay down never answer. */
+    /* Replaces PATIENCE_US after workers_stop(). It is shorter, so that workers lose little time on
+     * members that stay down and never answer. */
     PATIENCE_END_US = 150000,
     PAUSE_US = 10000,
 };
@@ -23,8 +25,8 @@ enum {
 struct worker {
     unsigned number;
     uint32_t attempt;
-    uint64_t turn; /* The number of the newest alarm. Earlier alarms are ignored. */
-    bool again;    /* The next alarm sends `request` to another member. */
+    uint64_t turn; /* The number of the newest alarm (timer). Earlier alarms are ignored. */
+    bool again;    /* The next alarm sends `request` again, to a random member. */
     bool answered; /* `request` has its answer. */
     struct request request;
 };
@@ -37,7 +39,7 @@ struct alarm {
 static struct worker workers[WORKERS];
 static bool stopping;
 static bool started, created;
-static uint8_t *processed; /* [seq] */
+static uint8_t *processed; /* Whether each event was processed, indexed by its seq. */
 
 static void alarm_due(void *context);
 
@@ -105,7 +107,8 @@ begin_work(struct worker *worker)
     if (!created) {
         put_consumer(worker);
     } else if (worker->number == 0 && chance_permille(50) && !workers_done()) {
-        send_command(worker, &retry); /* Like an operator who retries dead letters. */
+        /* Acts as an operator who retries events that have failed too often (dead letters). */
+        send_command(worker, &retry);
     } else {
         send_command(worker, NULL);
     }
@@ -117,8 +120,8 @@ alarm_due(void *context)
     struct alarm alarm = *(struct alarm *)context;
     mem_free(context);
     struct worker *worker = alarm.worker;
-    /* The request may have been sent to a member that is down. After workers_stop() it is repeated,
-     * so that no lease is lost. */
+    /* The request may have been sent to a member that is down. After workers_stop() such a request
+     * is repeated, so that the results of a lease are not lost. */
     bool unanswered = stopping && worker->attempt == worker->request.attempt &&
                       worker->request.command_size > 0 && !worker->answered;
     if (alarm.turn == worker->turn && (worker->again || unanswered)) {
@@ -131,7 +134,7 @@ alarm_due(void *context)
 
 /* -- Events ------------------------------------------------------------------------------------ */
 
-/* Returns the seq of the order's event before this one, or 0. */
+/* Returns the seq of the last event of `order` before `seq`, or 0 if there is none. */
 static uint64_t
 earlier_event(uint64_t seq, uint32_t order)
 {
@@ -141,8 +144,8 @@ earlier_event(uint64_t seq, uint32_t order)
     return seq;
 }
 
-/* Processes the events of a lease, and reports some as failed. Skips the events after a failed one
- * of the same order; the cluster delivers them again. */
+/* Processes the events of a lease, and reports some as failed. After a failed event, skips the
+ * later events of the same order. The cluster delivers them again. */
 static void
 process_events(struct worker *worker, const struct answer *answer)
 {
@@ -172,8 +175,8 @@ process_events(struct worker *worker, const struct answer *answer)
                                           .lease = bytes_text(answer->lease),
                                           .failed = buf_bytes(&failed)};
     if (!stopping && chance_permille(50)) {
-        set_alarm(worker,
-                  chance_between(1, PAUSE_US)); /* Like a worker that dies: the lease expires. */
+        /* Acts as a worker that dies: it reports nothing, so its lease expires. */
+        set_alarm(worker, chance_between(1, PAUSE_US));
     } else {
         send_command(worker, &done);
     }

@@ -2,10 +2,10 @@
  * workers: clients that share the events of a consumer. A lease reserves some events for one worker
  * for a limited time. Workers fail to process some events, and let some leases expire.
  *
- * Checks that each event is processed after all earlier ones of its order, and that all events are
- * processed at the end. The state of the consumer (positions, leases, and orders that wait after a
- * failed event) is in the digests, which truth.h compares on all members. Thread: the simulator has
- * only one.
+ * This module checks that each event is processed after all earlier ones of its order, and that all
+ * events are processed at the end. The state of the consumer (positions, leases, and orders that
+ * wait after a failed event) is covered by the digests (state hashes), which truth.h compares on
+ * all members. Thread: the simulator has only one.
  */
 #ifndef SIMULATION_WORKERS_H
 #define SIMULATION_WORKERS_H
@@ -17,12 +17,12 @@
 enum { CLIENT_WORKER = 100000 }; /* Clients with this number or a higher one are workers. */
 
 void workers_start(void);
-/* Workers process every event that they get from now on. */
+/* Ends the workers' faults: from now on they process every event that they get, and report it. */
 void workers_stop(void);
 /* Returns whether all events are processed, or there are no workers. */
 bool workers_done(void);
 
-/* Adds the events that are not processed yet to the story (story.h). */
+/* Adds the events that are not processed yet to the story, the log of the simulation (story.h). */
 void workers_describe(void);
 
 /* Called by clients_answer() with the answer to a request of a worker. */

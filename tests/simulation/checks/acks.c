@@ -1,4 +1,4 @@
-/* See acks.h. Thread: the simulator has only one. */
+/* Checks that acknowledged entries are on disk. See acks.h. Thread: the simulator has only one. */
 #include "checks/acks.h"
 
 #include "media/disk.h"
@@ -6,7 +6,8 @@
 #include "story.h"
 
 static unsigned watched, looks_left;
-static uint64_t held; /* The last checked entry. Entries up to this index are not checked again. */
+/* The index of the last checked entry. Entries up to this index are not checked again. */
+static uint64_t held;
 
 void
 acks_watch(unsigned id, unsigned looks)
@@ -16,8 +17,9 @@ acks_watch(unsigned id, unsigned looks)
     held = 0;
 }
 
-/* Returns false if it finds that the entry is not on the member's disk. An idle disk has all
- * entries that are in memory, so it needs no check. */
+/* Returns false if a check shows that the entry is not on the member's disk. An idle disk has all
+ * entries that are in memory, so it needs no check. The check is also skipped if the entry was
+ * checked before, or if the number of checks given to acks_watch() is used up. */
 static bool
 is_stored(unsigned id, uint64_t index)
 {

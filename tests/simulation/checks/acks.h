@@ -1,6 +1,6 @@
 /*
  * acks: checks that the entries which a member acknowledges are on its disk. Each check opens a
- * copy of the disk, which is slow. So only one member is checked, and not often. Thread: the
+ * copy of the disk, which is slow. So only one member is checked, and only a few times. Thread: the
  * simulator has only one.
  */
 #ifndef SIMULATION_ACKS_H
@@ -8,8 +8,8 @@
 
 #include <raft.h>
 
-/* Checks the next `looks` acknowledgements that this member sends while its disk is busy. Replaces
- * the member that was checked before. */
+/* Checks the next `looks` acknowledgements that member `id` sends while its disk is busy. Only one
+ * member is watched at a time, so this ends the checks of the previous member. */
 void acks_watch(unsigned id, unsigned looks);
 
 /* Call it inside member_run() (member.h) for every message that member `from` sends. */

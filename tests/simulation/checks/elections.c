@@ -1,4 +1,5 @@
-/* See elections.h. Thread: the simulator has only one. */
+/* Checks requests for votes and their answers. elections.h describes the four checks: stored, once,
+ * sticky and forgets. Thread: the simulator has only one. */
 #include "checks/elections.h"
 
 #include "common/assert.h"
@@ -9,15 +10,16 @@
 #include "state.h" /* Of consensus. */
 #include "story.h"
 
-/* Less than an election timeout on any drifting clock. */
+/* This duration is shorter than an election timeout, even on a clock that drifts. */
 static const int64_t sticky_us = QO_ELECTION_MS_DEFAULT * 1000 * 98 / 100;
 
-/* More than an election timeout on any drifting clock. */
+/* This duration is longer than an election timeout, even on a clock that drifts. */
 static const int64_t silent_us = QO_ELECTION_MS_DEFAULT * 1000 * 102 / 100;
 
 enum { TERMS_MAX = 1 << 14 };
 
-static uint8_t votes[MEMBERS_MAX + 1][TERMS_MAX]; /* The candidate, or 0 if no vote is known. */
+/* The candidate for which each member voted in each term, or 0 if no vote is known. */
+static uint8_t votes[MEMBERS_MAX + 1][TERMS_MAX];
 
 /* The last message that each member received from a leader. `life` is the number of the receiver's
  * process, which changes with each restart (member_life()). */
@@ -42,7 +44,7 @@ void
 elections_heard(unsigned to, unsigned leader, uint64_t term)
 {
     if (term < member_consensus(to)->raft.current_term) {
-        return; /* From a former leader. */
+        return; /* The message is from a former leader. */
     }
     heard[to].leader = leader;
     heard[to].term = term;

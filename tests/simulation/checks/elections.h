@@ -18,10 +18,10 @@
 #include <raft.h>
 #include <stdint.h>
 
-/* Member `from` sends the message. */
+/* Checks a message that member `from` sends. */
 void elections_sent(unsigned from, const struct raft_message *message);
 
-/* Member `to` receives entries or a heartbeat from `leader` in `term`. */
+/* Records that member `to` has received entries or a heartbeat from `leader` in `term`. */
 void elections_heard(unsigned to, unsigned leader, uint64_t term);
 
 #endif

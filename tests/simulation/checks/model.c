@@ -1,4 +1,5 @@
-/* See model.h. Thread: the simulator has only one. */
+/* A simple model that computes the expected result of each committed entry. See model.h. Thread:
+ * the simulator has only one. */
 #include "checks/model.h"
 
 #include <stdio.h>
@@ -67,15 +68,16 @@ struct order {
     bool exists;
     enum model_state state;
     uint64_t version, seq, entered_version;
-    int64_t deadline; /* 0: none. */
+    int64_t deadline; /* 0 if the order has no deadline. */
     uint32_t key, note;
-    bool waits;            /* order.forget was accepted, but has not erased everything yet. */
-    uint64_t next_version; /* If `waits`: versions before this one are already erased. */
+    /* order.forget was accepted, but has not erased the personal data of all versions yet. */
+    bool waits;
+    uint64_t next_version; /* While `waits` is set, the first version that is not erased yet. */
 };
 
-/* The events that a request id has created. */
+/* The events that the command with a certain request id has created. */
 struct done {
-    uint64_t first_seq; /* 0: none. */
+    uint64_t first_seq; /* The seq (number) of the first event, or 0 if there are no events. */
     uint32_t count;
     struct content_digest content;
 };
@@ -89,17 +91,18 @@ static struct order orders[MODEL_ORDERS];
 static struct history histories[MODEL_ORDERS];
 static struct model_event *events; /* Event `seq` is at index seq - 1. */
 static size_t events_count, events_capacity;
-static struct done *done; /* Indexed by the number of the request. */
+static struct done *done; /* Indexed by the number in the request id. */
 static size_t done_capacity;
 static bool defined;
 static uint32_t epoch = 1;
 static uint8_t level = 1;
 static int64_t now;
 static uint64_t index_now;
-static uint32_t erased_now; /* Events that the current entry has erased. */
-static uint64_t first_kept; /* Seq of the oldest event that was not removed; 0: none was removed. */
+static uint32_t erased_now; /* The number of events that the current entry has erased. */
+/* The seq of the oldest event that is still kept, or 0 if no event was removed yet. */
+static uint64_t first_kept;
 
-/* -- Words ------------------------------------------------------------------------------------- */
+/* -- Names ------------------------------------------------------------------------------------- */
 
 const char *
 model_state_name(enum model_state state)
@@ -150,7 +153,8 @@ event_named(struct bytes name)
     return EVENT_CREATE;
 }
 
-/* The number that represents an attribute's value, or 0 if it is missing. */
+/* Returns the number in an attribute's value, such as 7 for "key-7", or 0 if the attribute is
+ * missing. */
 static uint32_t
 attribute_number(struct bytes attributes, const char *name)
 {
@@ -166,7 +170,7 @@ attribute_number(struct bytes attributes, const char *name)
 
 /* -- The machine ------------------------------------------------------------------------------- */
 
-/* Returns the state after `event` in `state`, or STATE_NONE if it is not allowed. */
+/* Returns the state after `event` in `state`, or STATE_NONE if the event is not allowed. */
 static enum model_state
 leads_to(enum model_state state, enum model_event_kind event)
 {
@@ -196,7 +200,7 @@ live(const struct order *order)
     return order->exists && (order->state == STATE_NEW || order->state == STATE_PAID);
 }
 
-/* Returns the live order with this `key`, or MODEL_ORDERS. */
+/* Returns the live order with this `key`, or MODEL_ORDERS if there is none. */
 static uint32_t
 key_holder(uint32_t key)
 {
@@ -231,7 +235,7 @@ event_add(struct model_event event)
     events[events_count++] = event;
 }
 
-/* Changes the order and returns the expected result. */
+/* Applies an event to the order with this number, and returns the expected result. */
 static struct model_outcome
 move(uint32_t number, enum model_event_kind event, enum model_state to, uint32_t request)
 {
@@ -323,7 +327,8 @@ done_of(uint32_t request)
     return &done[request];
 }
 
-/* Returns the seq of the event of `order` among the events of a request id, or 0. */
+/* Searches the events that a request id has created. Returns the seq of the event of `order`, or 0
+ * if there is none or it was removed. */
 static uint64_t
 seen(const struct done *before, uint32_t order)
 {
@@ -349,8 +354,9 @@ replayed(uint64_t seq)
                                   .replayed = true};
 }
 
-/* Returns whether the event's content was erased before this entry. Then a repeated request is
- * accepted with any content. */
+/* Returns whether order.forget has erased the event's content before the current entry. If so, the
+ * contents cannot be compared, and a request with the same id counts as a repeat whatever it
+ * contains. */
 static bool
 is_erased(uint64_t seq)
 {
@@ -358,8 +364,9 @@ is_erased(uint64_t seq)
     return at != 0 && at < index_now;
 }
 
-/* If an earlier command with the same request id has changed one of the command's orders, sets the
- * result without executing the command. Otherwise returns false, and it must be executed. */
+/* Handles a request id that was used before. If the earlier command has changed one of this
+ * command's orders, sets `result` and returns true. Otherwise returns false, and the caller must
+ * execute the command. */
 static bool
 settled_before(const struct command *command, const struct done *before,
                struct model_result *result)
@@ -492,8 +499,8 @@ remove_before(uint64_t end)
     first_kept = end;
 }
 
-/* Whether access control is on, and whether the principal exists that sends all creations and
- * transitions. */
+/* Whether access control is on, and whether the guest exists. The guest is the principal (user)
+ * that sends all creations and transitions. */
 static bool guarded, guest_exists;
 
 static bool
@@ -529,9 +536,9 @@ remember_versions(size_t events_before)
     }
 }
 
-/* Returns the seq before which `keep` removes events, but keeps all events of the current entry.
- * `before` is the seq of the last event before this entry. `other` is the result for an earlier
- * removal in the entry, or 0. */
+/* Returns the seq before which the command `keep` removes events. The events of the current entry
+ * are never removed. `before` is the seq of the last event before this entry. `other` is the value
+ * that this function has returned for an earlier command of the entry, or 0. */
 static uint64_t
 removal_end(const struct keep *keep, uint64_t before, uint64_t other)
 {
@@ -589,12 +596,12 @@ model_execute(uint64_t index, struct bytes entry)
                 result->count = 1;
                 result->outcomes[0].changed = change_access(command.access);
                 break;
-            case COMMAND_CONSUMER: /* It changes no order. truth.c compares the digests instead. */
+            case COMMAND_CONSUMER: /* It changes no order. truth.c compares state hashes instead. */
                 break;
             case COMMAND_FORGET:
                 forget(&command, events_before, result);
                 break;
-            case COMMAND_KEEP: /* Executed after the other commands. */
+            case COMMAND_KEEP: /* The removal happens after the other commands. */
                 result->count = 1;
                 removes_to = removal_end(command.keep, events_before, removes_to);
                 break;

@@ -3,8 +3,9 @@
  * order, and returns the expected result of each command, the state of each order at each index,
  * and the expected events.
  *
- * It shares only the decoder of entries with the code under test. The machine exists twice: as YAML
- * in model_source(), and as a switch statement. Thread: the simulator has only one.
+ * The model shares only the decoder of entries with the code under test. The state machine of the
+ * orders exists twice: as YAML for the cluster in model_source(), and as a switch statement for the
+ * model. Thread: the simulator has only one.
  */
 #ifndef SIMULATION_MODEL_H
 #define SIMULATION_MODEL_H
@@ -34,39 +35,42 @@ enum model_event_kind {
     EVENT_FORGET,
 };
 
-/* The machine of the run. In three runs of four it has an index on `note`. In one of these, `note`
- * is personal, and clients erase it with order.forget (model_forgets()). In another one, ended
+/* Returns the definition of the machine for a run, which is the simulation of one seed. There are
+ * four variants, and three of them have an index on `note`. In one of these three, `note` is
+ * personal data, which clients erase with order.forget (model_forgets()). In another one, ended
  * orders are removed after three seconds. */
 const char *model_source(uint64_t seed);
 bool model_forgets(uint64_t seed);
-/* In one run of four, clients turn access control on and off, and add and remove the principal that
- * sends all creations and transitions. */
+/* Returns true for one seed in four. In these runs, clients turn access control on and off. They
+ * also add and remove the principal (user) MODEL_GUEST, which sends all creations and
+ * transitions. */
 bool model_guards(uint64_t seed);
 enum model_access { ACCESS_ADD_GUEST = 1, ACCESS_REMOVE_GUEST, ACCESS_ON, ACCESS_OFF };
 #define MODEL_GUEST "guest"
-/* In one run of four, workers share the events of a consumer. */
+/* Returns true for one seed in four. In these runs, workers share the events of a consumer
+ * (workers.h). */
 bool model_consumes(uint64_t seed);
-extern const int64_t model_timeout_us; /* Of orders in the state NEW. */
+extern const int64_t model_timeout_us; /* The timeout of orders in the state NEW. */
 
 const char *model_state_name(enum model_state state);
 const char *model_event_name(enum model_event_kind event);
 
 struct model_version {
-    uint64_t index;        /* Of the entry that created this version. */
-    uint64_t version, seq; /* 0: the order was removed. */
+    uint64_t index;        /* The log index of the entry that created this version. */
+    uint64_t version, seq; /* Both are 0 if the order was removed. */
     enum model_state state;
     uint32_t note;
 };
 
 struct model_event {
     uint32_t order;
-    uint32_t request; /* 0: none. */
+    uint32_t request; /* The number in the request id, or 0 if there is none. */
     uint32_t note;    /* The order's note after the event. */
     enum model_event_kind event;
     enum model_state from, to;
     uint64_t version;
     int64_t at;
-    uint64_t erased_at; /* The index of the entry that has erased its content; 0: none. */
+    uint64_t erased_at; /* The index of the entry that has erased the event's content, or 0. */
 };
 
 /* The expected result of one operation. */
@@ -77,13 +81,13 @@ struct model_outcome {
     enum model_state from, to; /* After an error, `to` is the current state of the order. */
     int64_t at;
     bool replayed, changed;
-    uint32_t holder; /* QO_NOT_UNIQUE: the order that has the same key. */
+    uint32_t holder; /* For QO_NOT_UNIQUE, the order that has the same key. */
     enum forget_progress forget;
 };
 
 struct model_result {
     enum command_kind kind;
-    uint32_t request; /* 0: none. */
+    uint32_t request; /* The number in the request id, or 0 if there is none. */
     bool failed;
     uint32_t index, count;
     struct model_outcome outcomes[MODEL_GROUP_MAX];
@@ -91,29 +95,30 @@ struct model_result {
 
 struct model_entry {
     struct entry_header header;
-    struct model_result *results; /* header.count of them. */
-    uint64_t seq;                 /* Of the last event up to this entry. */
+    struct model_result *results; /* One for each of the header.count commands. */
+    uint64_t seq;                 /* The seq of the last event after this entry was executed. */
     int64_t time;
 };
 
 /* Executes the entry at `index` and returns its expected results, which are never freed. `entry` is
- * BYTES_NONE if it is an internal entry of the log.
- */
+ * BYTES_NONE for an internal entry of Raft, which has no commands. */
 struct model_entry model_execute(uint64_t index, struct bytes entry);
 
-/* The epoch of all events. It is assigned before the first event. */
+/* Returns the epoch, which identifies the feed of events. The cluster assigns it before the first
+ * event, so all events have the same epoch. */
 uint32_t model_epoch(void);
 uint64_t model_seq(void);
 const struct model_event *model_event_at(uint64_t seq);
-/* The order as of `index`, or NULL if it did not exist. */
+/* Returns the order as of log index `index`, or NULL if it did not exist then. */
 const struct model_version *model_order_at(uint32_t order, uint64_t index);
-/* The first event that was not removed. */
+/* Returns the seq of the first event that was not removed. */
 uint64_t model_first_kept(void);
-/* The number of NEW orders with a deadline at or before `time`, and of ended orders that wait to be
- * forgotten. */
+/* Returns the number of orders that the cluster still has to act on: NEW orders with a deadline at
+ * or before `time`, and ended orders that order.forget has not erased yet. */
 uint32_t model_overdue(int64_t time);
 
-/* Converts numbers to strings and back. `text` has room for 16 bytes. */
+/* Convert the number of an order or a request to its id, and an id back to its number. `text` must
+ * have room for 16 bytes. */
 void model_order_id(uint32_t order, char *text);
 void model_request_id(uint32_t request, char *text);
 uint32_t model_number_of(struct bytes text);

@@ -1,4 +1,4 @@
-/* See roles.h. Thread: the simulator has only one. */
+/* Tracks the committed role of each member. See roles.h. Thread: the simulator has only one. */
 #include "checks/roles.h"
 
 #include "member.h"
@@ -6,8 +6,8 @@
 #include "story.h"
 
 static enum role roles[MEMBERS_MAX + 1];
-static uint64_t since[MEMBERS_MAX + 1]
-                     [ROLE_VOTER + 1]; /* The index at which a member last got each role. */
+/* For each member and role, the log index at which the member last got the role. */
+static uint64_t since[MEMBERS_MAX + 1][ROLE_VOTER + 1];
 static bool was_member[MEMBERS_MAX + 1];
 static uint64_t newest_index = 1;
 

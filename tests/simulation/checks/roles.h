@@ -14,7 +14,7 @@ enum role { ROLE_NONE, ROLE_SPARE, ROLE_STANDBY, ROLE_VOTER };
 /* Sets the first configuration: members 1 to `count`, of which the first `voters` vote. */
 void roles_assign_first(unsigned count, unsigned voters);
 
-/* Records that this entry is committed. */
+/* Records that this entry is committed. Updates the roles if it is a new configuration. */
 void roles_committed(uint64_t index, const struct raft_entry *entry);
 
 enum role roles_of(unsigned id);

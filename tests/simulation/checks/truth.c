@@ -1,4 +1,5 @@
-/* See truth.h. Thread: the simulator has only one. */
+/* Checks each member against the state of the whole cluster and against the model (model.h).
+ * truth.h lists the checks. Thread: the simulator has only one. */
 #include "checks/truth.h"
 
 #include <stdio.h>
@@ -19,14 +20,17 @@ struct known {
     uint32_t crc;
     struct model_entry expected;
     bool executed;
-    struct digest digest, shards; /* After the first execution on any member. */
+    /* Hashes of the state and of its shards after this entry, from the first member that executed
+     * it. */
+    struct digest digest, shards;
 };
 
-static struct known *log_known; /* [index] */
+static struct known *log_known; /* The committed entries, by log index. */
 static uint64_t head, capacity;
-static unsigned leaders[TERMS_MAX]; /* By term. */
-static uint64_t
-    answered_in_term[TERMS_MAX]; /* The highest index of an answer, by the term of its entry. */
+static unsigned leaders[TERMS_MAX]; /* The leader of each term, or 0. */
+/* For each term, the highest index of an entry of that term that an answer to a client has
+ * reflected. */
+static uint64_t answered_in_term[TERMS_MAX];
 static uint64_t answered;
 
 #define U(value) ((unsigned long long)(value))
@@ -56,7 +60,7 @@ truth_floor(void)
 
 /* -- Contents of entries ----------------------------------------------------------------------- */
 
-/* Clients repeat requests. Each copy of a request has a number. */
+/* Clients repeat requests. Each copy of a request that reaches a member gets its own number. */
 enum copy_fate { COPY_OPEN, COPY_REFUSED, COPY_COMMITTED };
 static uint8_t *copies; /* enum copy_fate, by the number of the copy. */
 static uint32_t copies_capacity;
@@ -88,9 +92,9 @@ truth_refused(unsigned id, uint32_t copy)
     settle_copy(id, copy, COPY_REFUSED);
 }
 
-/* Checks that a leader has proposed the command of a timeout only once. A leader may repeat it if
- * the first entry was lost. But a lost entry is never committed, so only the second one is checked
- * here. */
+/* Checks that a leader has proposed the command of a timeout only once in its term. A leader may
+ * propose the command again if the first entry was lost. That causes no false alarm, because this
+ * function sees only committed entries, and a lost entry is never committed. */
 static void
 check_timer(unsigned id, uint64_t index, uint64_t term, const struct command *command)
 {
@@ -124,7 +128,8 @@ majority_time_of(const struct raft_configuration *configuration)
 }
 
 /* Returns the latest time that the clocks of a majority have reached. During a change of members,
- * each member may lead with its own configuration, so the majorities of all of them count. */
+ * each member may lead with its own configuration, so the result is the latest time of any of these
+ * configurations. */
 static int64_t
 majority_time_us(void)
 {
@@ -138,8 +143,9 @@ majority_time_us(void)
     return latest_us;
 }
 
-/* `high_us` is the time that a majority of clocks had reached at the simulated time `at_us`. It
- * never decreases: if clocks are set back, it continues from the time that they had reached. */
+/* `high_us` is the time that a majority of clocks had reached at the simulated time `at_us`.
+ * `high_us` never decreases: if clocks are set back, it keeps advancing from the time that they had
+ * reached. */
 static int64_t high_us, at_us;
 
 void
@@ -168,7 +174,8 @@ check_commands(unsigned id, uint64_t index, struct bytes entry)
     struct entry_header header;
     struct cursor cursor;
     if (entry.data == NULL || !entry_open(entry, &header, &cursor)) {
-        return; /* An internal entry, or an invalid one that the model reports. */
+        /* This is an internal entry of Raft, or an invalid entry, which the model reports. */
+        return;
     }
     check_time(id, index, header.time);
     for (uint32_t i = 0; i < header.count; i++) {
@@ -295,7 +302,7 @@ same_outcome(enum command_kind kind, const struct outcome *outcome,
         return false;
     }
     if (kind == COMMAND_KEEP) {
-        return true; /* Only the digest shows its effect. */
+        return true; /* The result has nothing to compare. The digests show the command's effect. */
     }
     if (expected->error == QO_OK) {
         return kind == COMMAND_FORGET ? outcome->forget == (uint8_t)expected->forget
@@ -312,7 +319,8 @@ same_outcome(enum command_kind kind, const struct outcome *outcome,
     if (expected->error == QO_NOT_FOUND || expected->error == QO_UNAUTHORIZED) {
         return true;
     }
-    /* already_exists, version_conflict and invalid_transition include the state of the order. */
+    /* The errors already_exists, version_conflict and invalid_transition include the state of the
+     * order. */
     return bytes_equal(outcome->state, bytes_text(model_state_name(expected->to))) &&
            (expected->error == QO_INVALID_TRANSITION || outcome->version == expected->version);
 }
@@ -355,8 +363,8 @@ shards_digest(const struct applied_point *applied)
                        bytes_make(applied->shards, QO_SHARDS_DEFAULT * sizeof applied->shards[0]));
 }
 
-/* Checks that the state after `applied->index` is the same as on the first member that reached it.
- */
+/* Checks that the state after `applied->index` is the same as on the first member that reached this
+ * index. */
 static void
 check_point(unsigned id, const struct applied_point *applied)
 {

@@ -1,19 +1,20 @@
 /*
- * truth: the state of the whole cluster, and the checks against it after every event. A violation
- * is a finding and ends the run.
+ * truth: records the state of the whole cluster, and checks the members against it after every
+ * simulated event. A violation ends the run, which is the simulation of one seed.
  *
  *   one log          all members have the same committed entry at an index, forever
  *   one leader       at most one member leads a term
  *   nothing lost     before a new leader accepts requests, its state machine has received every
  *                    entry that was acknowledged in the leader's own or an earlier term
- *   one state        every command has the result of the model, and digests are equal at equal
- *                    indexes, on every member, also when it executes an entry again after a crash
- *   no false refusal if a member answers that a copy of a request had no effect, that copy is never
- *                    executed
- *   no stale answer  the index of an answer is that of the last log entry that it reflects. A write
- *                    is executed at a higher index than those of all answers given before it was
- *                    sent. A linearizable read returns the model's order as of the highest of these
- *                    indexes, or a later one
+ *   one state        on every member, each command has the result that model.h computes, and the
+ *                    digests (state hashes) are equal at equal indexes. This also holds if a member
+ *                    executes an entry again after a crash
+ *   no false refusal a client may send several copies of a request. If a member answers that a copy
+ *                    had no effect, that copy is never executed
+ *   no stale answer  the index of an answer is the index of the last log entry that the answer
+ *                    reflects. The floor of a request is the highest index of any answer given
+ *                    before the request was sent. A write is executed above its floor. A
+ *                    linearizable read returns the model's order as of its floor or a later index
  *   one feed         every event arrives once, in order, with the model's content
  *
  * Thread: the simulator has only one.
@@ -29,39 +30,42 @@
 #include "feed/feed.h"
 #include "store/store.h"
 
-/* Member `id` knows that this entry is committed. `entry` is BYTES_NONE for an internal entry of
- * the log. */
+/* Reports that member `id` knows this entry to be committed. `entry` is BYTES_NONE for an internal
+ * entry of Raft, which has no commands. */
 void truth_committed(unsigned id, uint64_t index, uint64_t term, struct bytes entry);
-/* Member `id` is the leader of `term` in its own view. */
+/* Reports that member `id` considers itself the leader of `term`. */
 void truth_leads(unsigned id, uint64_t term);
-/* Called before wall clocks are set, to remember the time that they have reached. */
+/* Records the time that the wall clocks have reached. Call it before a clock jumps. */
 void truth_look_at_clocks(void);
 /* Returns the member that leads or led `term`, or 0. */
 unsigned truth_leader(uint64_t term);
-/* Member `id` accepts requests as the leader of `term` from now on. Its state machine has received
- * all entries up to `index`. */
+/* Reports that member `id` accepts requests as the leader of `term` from now on. Its state machine
+ * has received all entries up to `index`. */
 void truth_ready(unsigned id, uint64_t term, uint64_t index);
-/* Member `id` has executed an entry. `results` is NULL for an internal entry of the log. */
+/* Reports that member `id` has executed an entry. `results` is NULL for an internal entry of
+ * Raft. */
 void truth_executed(unsigned id, const struct apply_results *results,
                     const struct applied_point *applied);
-/* Member `id` starts with the state as of `applied`. */
+/* Reports that member `id` starts with the state as of `applied`. */
 void truth_started(unsigned id, const struct applied_point *applied);
 
-/* The highest index of any answer so far: where a write was executed, or as of which a read was
- * done. */
+/* Returns the highest index of any answer so far. This is the floor of a request that is sent
+ * now. */
 uint64_t truth_floor(void);
 
 struct truth_answer {
     unsigned member;
     uint64_t floor; /* truth_floor() when the client first sent the request. */
-    uint64_t index; /* Where the write was executed, or as of which the read was done. */
+    /* The log index at which the write was executed, or as of which the read was done. */
+    uint64_t index;
     uint32_t request;
-    uint32_t command; /* The place of the request's command in the entry. UINT32_MAX for a read. */
+    /* The position of the request's command in the entry, or UINT32_MAX for a read. */
+    uint32_t command;
 };
-/* The member sends the result of a command. */
+/* Checks the result of a command that a member sends to a client. */
 void truth_answered(const struct truth_answer *answer);
 
-/* The member answers that this copy of a request (commands.h) had no effect. */
+/* Reports that member `id` answers that this copy of a request (commands.h) had no effect. */
 void truth_refused(unsigned id, uint32_t copy);
 
 struct truth_read {
@@ -71,18 +75,19 @@ struct truth_read {
     struct bytes state;
     uint32_t note;
 };
-/* The member sends the result of a linearizable read. */
+/* Checks the result of a linearizable read that a member sends to a client. */
 void truth_read(const struct truth_answer *answer, const struct truth_read *read);
 
-/* Member `id` has sent this event to a consumer that expects the one with `seq`. */
+/* Checks an event that member `id` has sent to a consumer. The consumer expects the event number
+ * `seq`. */
 void truth_fed(unsigned id, uint64_t seq, const struct event_record *event,
                const struct definition *definition);
 
-/* The highest index that any member knows to be committed. */
+/* Returns the highest index that any member knows to be committed. */
 uint64_t truth_head(void);
 
-/* The last index at which the member's log has the committed entry. Later entries will be
- * truncated, or are not known to be committed. */
+/* Returns the last index at which the member's log matches the committed log. The member's later
+ * entries will be truncated, or are not known to be committed. */
 uint64_t truth_common(unsigned id);
 
 #endif

@@ -1,4 +1,5 @@
-/* See changes.h. Thread: the simulator has only one. */
+/* A simulated operator who adds, removes, promotes and demotes members. See changes.h. Thread: the
+ * simulator has only one. */
 #include "faults/changes.h"
 
 #include "checks/roles.h"
@@ -16,9 +17,10 @@ enum { GAP_US_MIN = 20000, VOTERS_MAX = 5 };
 struct wish {
     unsigned leader, id;
     enum role role;
-    uint64_t index; /* The newest committed configuration at the time of the request. */
+    /* The log index of the newest committed configuration at the time of the request. */
+    uint64_t index;
     enum qo_error status;
-    bool told; /* The operator has got the outcome. */
+    bool told; /* The operator has received the outcome. */
 };
 
 static int64_t gap_us;
@@ -26,9 +28,9 @@ static bool stopped;
 
 /* -- Outcomes ---------------------------------------------------------------------------------- */
 
-/* Compares the reported outcome of a change with the committed configuration. Runs as a separate
- * event, because the simulator looks for committed configurations only at the end of the event that
- * reports the outcome. No other change requests the same role in the meantime. */
+/* Compares the reported outcome of a change with the committed configuration. The simulator notices
+ * a committed configuration only at the end of the event that reports the outcome, so this check
+ * runs as a separate event after that one. No other change requests the same role in between. */
 static void
 check_outcome(void *context)
 {
@@ -62,7 +64,7 @@ is_well(unsigned id)
     return !member_lost(id) && !member_flipped(id) && !member_needs_rebuild(id);
 }
 
-/* Returns whether healthy voters are still a majority when `id` has this role. */
+/* Returns whether healthy voters would still be a majority if member `id` had this role. */
 static bool
 can_go_on(unsigned id, enum role role)
 {
@@ -130,7 +132,8 @@ change_some_member(void *context)
     enum role role = draw_role(id);
     if (member_leads(leader) && member_stopped_until_us(leader) <= events_now_us() &&
         !roles_was_removed(id) && can_go_on(id, role)) {
-        struct wish *wish = mem_zalloc(sizeof *wish); /* Freed with the process. */
+        /* It is never freed, because each seed runs in its own short process. */
+        struct wish *wish = mem_zalloc(sizeof *wish);
         *wish = (struct wish){.leader = leader, .id = id, .role = role, .index = roles_index()};
         member_run(leader, request_on_leader, wish);
     }

@@ -1,6 +1,7 @@
 /*
- * changes: an operator who changes the members while faults strike. Adds members as spares, assigns
- * roles and removes members, but always leaves a majority of healthy voters.
+ * changes: a simulated operator who changes the membership during the faults. The operator adds
+ * members as spares (which neither vote nor receive entries), assigns roles and removes members,
+ * but always leaves a majority of healthy voters.
  *
  * Checks the reported outcome of each change: a successful change is committed, a failed one never
  * is, and each outcome is reported once. Thread: the simulator has only one.

@@ -1,4 +1,4 @@
-/* See network.h. Thread: the simulator has only one. */
+/* The simulated network between members. See network.h. Thread: the simulator has only one. */
 #include "faults/network.h"
 
 #include <string.h>
@@ -17,18 +17,19 @@ struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 static bool votes_lost;
 /* The callbacks of each member, or zeros until the member starts its transport. */
 static struct transport_client clients[MEMBERS_MAX + 1];
-static uint32_t known[MEMBERS_MAX + 1]; /* Bits: the members that each member knows. */
+/* For each member, a bit mask of the members that it knows. */
+static uint32_t known[MEMBERS_MAX + 1];
 
-/* Something on its way to a member: a message of libraft, a note or a parcel (links/transport.h
- * explains both), or the news that a link was lost or a process has ended. It has no pointers to
- * memory of the sender. */
+/* Something that is in flight to a member. It is a message of libraft, one of Quorder's own
+ * messages (a note or a parcel, see links/transport.h), or news. News is a notification that a link
+ * was lost or that a process has ended. A letter has no pointers to memory of the sender. */
 struct letter {
     unsigned from, to;
-    uint8_t kind; /* Of a note or a parcel; 0 for a message. */
+    uint8_t kind; /* The kind of a note or a parcel, or 0 for a message of libraft. */
     bool is_parcel;
     uint8_t *blob; /* The encoded message, or the body of the note or parcel. */
     size_t blob_size;
-    event_fn news; /* For news: reports it on member `to`. Otherwise NULL. */
+    event_fn news; /* For news, the function that reports it on member `to`. Otherwise NULL. */
 };
 
 struct sent {
@@ -129,9 +130,10 @@ learn_of_removal(void *context)
     }
 }
 
-/* Called if the receiver of a letter does not know its sender as a member. Reports to a former
- * member that it was removed, as links do. Ids only rise, so the sender is a former member if its
- * id is not above the last one that the receiver knows. */
+/* Called if the receiver of a letter does not know its sender as a member. If the sender is a
+ * former member, notifies it that it was removed, as real links do. Each new member gets a higher
+ * id than all earlier ones. So the sender is a former member if its id is not above the highest id
+ * that the receiver knows to be assigned. */
 static void
 report_removal(struct letter *letter)
 {
@@ -216,8 +218,8 @@ set_members(void *context, const struct transport_member *members, uint32_t coun
     }
 }
 
-/* Checks the limit for the size of a message, which also holds for a member that was away for a
- * long time. */
+/* Checks that a message is within the size limits. They also apply if the receiver was down for a
+ * long time and needs many entries. */
 static void
 check_size(unsigned from, const struct raft_message *message)
 {
@@ -311,7 +313,7 @@ plan_news(unsigned to, unsigned from, event_fn news, int64_t us_max)
     event_plan(chance_between(100, us_max), 0, news_arrives, letter);
 }
 
-/* The link is lost and replaced by a new one. */
+/* Notifies member `to` that its link was lost and replaced by a new one. */
 static void
 break_link(void *context)
 {
@@ -323,8 +325,9 @@ break_link(void *context)
     }
 }
 
-/* Parcels are lost and repeated like messages. Real links do not do that, but the senders must
- * tolerate it. Sometimes the link breaks, independently of the parcel. */
+/* The simulated network loses and duplicates parcels like all other messages. A real link does
+ * neither while it is up, but the senders must tolerate both. Sometimes the link breaks,
+ * independently of the parcel. */
 static bool
 send_parcel(void *context, uint32_t to, uint8_t kind, struct bytes body)
 {

@@ -22,8 +22,8 @@ struct way {
 /* ways[from][to], by the ids of the sender and the receiver. */
 extern struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 
-/* While `lost`, requests for votes are lost, but requests for pre-votes arrive. So the term rises
- * although no leader is elected. */
+/* While `lost` is true, requests for votes are lost, but requests for pre-votes arrive. So the term
+ * rises although no leader is elected. */
 void network_lose_votes(bool lost);
 
 /* Returns the transport of member `id` (links/transport.h), which stays the same when the member
@@ -37,7 +37,7 @@ void network_begin(unsigned id);
 /* Call it when member `id` has ended. Calls network_hint() with a probability of 70 % for each
  * member whose connection to `id` is not cut. */
 void network_gone(unsigned id);
-/* Reports to member `to` that `id` has ended, which may be false. */
+/* Reports to member `to` that `id` has ended, whether or not that is true. */
 void network_hint(unsigned to, unsigned id);
 
 #endif

@@ -1,4 +1,5 @@
-/* See scenes.h. Thread: the simulator has only one. */
+/* Scenes are scripted faults at the end of a simulation. scenes.h describes each of them by name:
+ * stream, backlog, hang and so on. Thread: the simulator has only one. */
 #include "faults/scenes.h"
 
 #include "checks/acks.h"
@@ -16,39 +17,45 @@
 
 enum {
     LOOK_US = 50000,
-    /* stream: a round trip is longer than the interval between two writes, and shorter than an
-       election timeout. */
+    /* Scene `stream`: the delay of a message in one direction. A round trip is longer than the
+     * interval between two writes, and shorter than an election timeout. */
     WAY_US_MIN = 175000,
     WAY_US_MAX = 200000,
     WRITES = 60,
     WRITES_EVERY_US_MIN = 140000,
     WRITES_EVERY_US_MAX = 200000,
-    WRITE_US_MAX = 4000000, /* Ten round trips with one leader. */
-    /* The limit during and soon after elections, which take seconds over such links, because votes
-       may be split. */
+    /* The longest time that a write may wait while the leader stays the same: ten round trips. */
+    WRITE_US_MAX = 4000000,
+    /* The longest time that a write may wait during and soon after an election. Over such slow
+     * links an election can take seconds, because votes may be split. */
     UNSETTLED_WRITE_US_MAX = 20000000,
-    /* backlog: each write is a separate entry, because only a few are pending at a time. With more,
-       the server would put several into one entry. */
+    /* Scene `backlog`: each write must be a separate entry, so only BACKLOG_OPEN writes are pending
+     * at a time. With more, the server would put several writes into one entry. */
     BACKLOG = QO_APPEND_ENTRIES_MAX + 100,
     BACKLOG_EVERY_US = 1000,
     BACKLOG_OPEN = 32,
     BACKLOG_WRITE_US_MAX = 10000000,
-    /* hang: allows for drifting clocks and for the interval between ticks. */
+    /* Scene `hang`: the time within which the member must end itself. The two extra seconds allow
+     * for drifting clocks and for the interval between ticks. */
     HANG_US_MAX = (QO_APPEND_STALL_MS_MAX + 2000) * 1000,
-    HANG_SEEN_US_MAX = 10000000, /* Until the log writes something. */
+    /* How long the scene waits for the log to write to the hanging disk. */
+    HANG_SEEN_US_MAX = 10000000,
     UNHEARD_US_MAX = 10000000,
     RESTARTS = 6,
     RESTART_EVERY_US = 800000,
-    /* deposed: the old leader gets the first writes, as many as it accepts; the new one gets the
-       rest one by one. */
+    /* Scene `deposed`: the old leader gets the first writes, as many as it accepts. The new leader
+     * gets the rest one by one. */
     DEPOSED_WRITES = 250,
     DEPOSED_OPEN = 60,
-    DEPOSED_US_MAX = 1000000, /* Twenty heartbeats. */
-    /* turns: two elections fit into the slow write. */
+    /* The time within which the old leader must catch up: twenty heartbeats. */
+    DEPOSED_US_MAX = 1000000,
+    /* Scene `turns`: the slow write lasts long enough for two elections. */
     TURN_US_MAX = 6000000,
     SLOW_US_MIN = 10000000,
     SLOW_US_MAX = 16000000,
-    BUSY_US = 3000000, /* During this time a write is always pending. */
+    /* After the slow write, the member's disk stays so slow for this time that a write is always
+     * pending. */
+    BUSY_US = 3000000,
     BUSY_LOOKS = 20,
     BUSY_SYNC_US_MIN = 50000,
     BUSY_SYNC_US_MAX = 300000,
@@ -89,9 +96,9 @@ someone_but(unsigned but)
     return id == but || !is_well(id) ? 0 : id;
 }
 
-/* Returns whether the healthy voters are a majority without member `id`. Members that abstain
- * (member.h) store entries, but do not vote. So they do not count if `id` leads, because the others
- * must elect another leader. */
+/* Returns whether the healthy voters are a majority without member `id`. A member that abstains
+ * (member.h) stores entries, but does not vote. If `id` is the leader, the other members must hold
+ * an election, so an abstaining member does not count in that case. */
 static bool
 others_are_enough(unsigned id)
 {
@@ -206,7 +213,7 @@ play_hang(void)
 
 /* -- Terms ------------------------------------------------------------------------------------- */
 
-/* Returns the one of the two other voters with the lower term. */
+/* Returns the voter with the lowest term, not counting member `id`. */
 static unsigned
 less_ahead(unsigned id)
 {
@@ -289,7 +296,8 @@ play_unheard(void)
 
 /* -- Restarts ---------------------------------------------------------------------------------- */
 
-/* The new process starts soon, but receives messages from the leader only later. */
+/* Crashes member `id` and restarts it within milliseconds. The new process receives no messages
+ * from the leader for the first 100 to 400 ms. */
 static void
 restart_member(unsigned id, unsigned leader)
 {
@@ -343,7 +351,8 @@ term_of(unsigned id)
     return member_consensus(id)->raft.current_term;
 }
 
-/* Runs until a member leads a term above `term`, and returns it. Returns 0 after a time limit. */
+/* Runs the simulation until a member leads a term above `term`, and returns that member. Returns 0
+ * if this does not happen within TURN_US_MAX. */
 static unsigned
 leader_above(uint64_t term)
 {
@@ -358,8 +367,9 @@ leader_above(uint64_t term)
     return 0;
 }
 
-/* Runs while `leader` leads, until the log of `id` ends with an entry of the leader's term and is
- * longer than the logs of all members except the leader. Returns whether this has happened. */
+/* Runs the simulation until only member `id` has received the leader's newest entries. That is, its
+ * log ends with an entry of the leader's term, and is longer than all other logs except the
+ * leader's. Returns false if `leader` stops leading or TURN_US_MAX passes first. */
 static bool
 hears_alone(unsigned id, unsigned leader)
 {
@@ -375,7 +385,8 @@ hears_alone(unsigned id, unsigned leader)
     return alone;
 }
 
-/* Waits until the disk is idle. Then makes the next write take `us`, but not the later ones. */
+/* Waits until the disk is idle, then makes its next write take `us`. Later writes have the normal
+ * speed. Returns whether the slow write has begun. */
 static bool
 begin_slow_write(struct disk *disk, int64_t us)
 {
@@ -391,7 +402,8 @@ begin_slow_write(struct disk *disk, int64_t us)
     return disk->sim.counts[LOG_LANE_APPEND] > 0;
 }
 
-/* Changes leaders while the slow member still writes the entries of `first`. */
+/* Moves the leadership from `first` to another member and back, while member `slow` is still
+ * writing the entries of `first`. */
 static void
 take_turns(unsigned slow, unsigned first)
 {
@@ -404,7 +416,8 @@ take_turns(unsigned slow, unsigned first)
         if (second != 0) {
             story_add(second, "can reach only %u", slow);
             set_cut_but(second, slow, true);
-            (void)hears_alone(slow, second); /* Ends at the latest when `second` no longer leads. */
+            /* This returns at the latest when `second` no longer leads. */
+            (void)hears_alone(slow, second);
             term = term_of(second);
             set_cut(second, true);
             set_cut_but(first, second, false);

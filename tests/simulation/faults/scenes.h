@@ -1,28 +1,30 @@
 /*
- * scenes: some runs end with a scene, after all faults are repaired. A scene creates a situation
- * that random faults almost never create, and has a check of its own.
+ * scenes: scripted faults. Some runs (simulations of one seed) end with a scene, after all random
+ * faults are repaired. A scene creates a situation that random faults almost never create, and has
+ * a check of its own.
  *
  *   stream    Writes arrive without pause, over links so slow that a write is always pending. Each
  *             write is answered within a few round trips.
- *   backlog   A member is cut off until it misses more entries than one message may have. Then it
- *             gets them in messages of limited size (network.c).
- *   hang      A disk completes no operation any more. Its member ends itself within the time limit
+ *   backlog   A member is cut off until it misses more entries than fit in one message. Then it
+ *             must receive them in messages of limited size, which network.c checks.
+ *   hang      A disk stops completing operations. Its member must end itself within the time limit
  *             that the shim (raft/shim.h) sets for the disk.
  *   terms     The leader of three voters is cut off with entries that the two followers do not
  *             have. The elections of the followers fail until they are several terms ahead. Then
  *             one follower stays down, and the other one restarts and must elect a leader together
  *             with the old leader.
  *   unheard   A follower receives everything, but its answers are lost. Meanwhile the leader
- *             removes old entries from its log, also the one after the last entry that the follower
- *             has acknowledged. Then the follower misses a few entries. In the end it must have
- *             everything, like all others.
+ *             removes old entries from its log, including the one after the last entry that the
+ *             follower has acknowledged. Then the follower misses a few entries. In the end it must
+ *             have all entries, like the other members.
  *   restarts  One of three voters is cut off from the leader. The third one crashes and restarts
  *             immediately, several times. Checked by elections.h.
- *   turns     Only one of five voters receives the leader's last entries, and it needs long to
- *             write them. Another member becomes leader and can reach only that voter. Then the
+ *   turns     Only one of five voters receives the leader's last entries, and it takes a long time
+ *             to write them. Another member becomes leader and can reach only that voter. Then the
  *             first leader is elected again and sends the same entries. Checked by acks.h.
  *   deposed   A leader is cut off with as many pending entries as it may have, and the others
- *             continue. After it returns, it has their entries within some heartbeats.
+ *             continue. After the old leader is reconnected, it must have the new entries within a
+ *             few heartbeats.
  *
  * Thread: the simulator has only one.
  */
@@ -41,11 +43,12 @@ enum scene {
     SCENE_DEPOSED
 };
 
-/* Plays hang, terms, unheard or turns while clients send requests. Returns at the end of the scene.
- */
+/* Plays the scene if it is hang, terms, unheard or turns, which run while clients send requests.
+ * Returns at the end of the scene. */
 void scenes_play_busy(enum scene scene);
 
-/* Plays stream, backlog, restarts or deposed, without other requests. */
+/* Plays the scene if it is stream, backlog, restarts or deposed, which run after the clients have
+ * stopped. */
 void scenes_play_quiet(enum scene scene);
 
 #endif

@@ -1,4 +1,5 @@
-/* See weather.h. Thread: the simulator has only one. */
+/* Causes the random faults of a run, which is the simulation of one seed. The climate is the set of
+ * random parameters of the run. See weather.h. Thread: the simulator has only one. */
 #include "faults/weather.h"
 
 #include <limits.h>
@@ -17,8 +18,10 @@
 #include "story.h"
 
 enum {
-    LOOK_US = 20000,     /* Interval of restart_members() and look_for_one(). */
-    SMALL_LOG = 1 << 30, /* Only members with smaller logs take snapshots. */
+    LOOK_US = 20000, /* Interval of restart_members() and look_for_one(). */
+    /* A log with a limit below this size counts as small. Only members with small logs take
+     * snapshots. */
+    SMALL_LOG = 1 << 30,
 };
 
 static struct climate climate;
@@ -26,8 +29,8 @@ static bool mended;
 static unsigned left_down;
 static bool coming[MEMBERS_MAX + 1]; /* The member's next start is planned. */
 
-/* In some clusters with small logs, one member has a log without a limit, as an operator could
- * configure it. */
+/* Chooses the limit for pending entries. In some clusters with small logs, also chooses one member
+ * whose log has no limit (`hoarder`), because an operator could configure a member that way. */
 static void
 draw_limits(struct members_options *members)
 {
@@ -49,7 +52,8 @@ draw_scene(const struct members_options *members)
     const struct {
         enum scene scene;
         bool fits;
-        unsigned runs; /* How many of 1,000 runs have this scene. */
+        /* How many of 1,000 runs have this scene (scenes.h), if it fits the cluster. */
+        unsigned runs;
     } scenes[] = {
         {SCENE_HANG, true, 30},
         {SCENE_STREAM, true, 100},
@@ -70,7 +74,8 @@ draw_scene(const struct members_options *members)
     return SCENE_NONE;
 }
 
-/* Some logs are so small that a few writes drop entries that a follower still needs. */
+/* Chooses the size limit of the logs. Some logs are so small that after a few writes they drop
+ * entries that a follower still needs. */
 static uint64_t
 draw_log_bytes(void)
 {
@@ -108,8 +113,8 @@ weather_draw(unsigned members_count)
     bool small = members->log_bytes_max < SMALL_LOG;
     members->segment_bytes = UINT32_C(1)
                              << (small ? chance_between(17, 18) : chance_between(18, 19));
-    /* Each write uses at least a block. So small logs need larger segments to fit in SIM_FILES_MAX
-     * files. */
+    /* Each write uses at least a whole block, so a log takes much more disk space than its limit.
+     * The segments must be large enough for the log to fit in SIM_FILES_MAX files. */
     while (small && members->segment_bytes < members->log_bytes_max / 2) {
         members->segment_bytes *= 2;
     }
@@ -158,7 +163,7 @@ someone(void)
     return 1 + (unsigned)chance_below(members_count());
 }
 
-/* Returns a member that is leader in its own view, or any member. */
+/* Returns a member that considers itself the leader, or a random member if there is none. */
 static unsigned
 some_leader(void)
 {
@@ -244,18 +249,19 @@ delay_messages(unsigned id)
 }
 
 /*
- * A lingering leader: the others elect a new leader, and the old one does not notice. The old
- * leader can still reach only a few members, its friends, and these are cut off from all others.
- * The others may get a hint that the old leader has ended. Sometimes the old leader still receives
- * old answers from the others, because some links to it are slow. At other times it is deaf: it
- * receives nothing from the others until it is connected again, first to one of them and then to
- * all. In the meantime some clients read only from the old leader (clients_part()).
+ * The state of the fault "lingering leader": the other members elect a new leader, and the old one
+ * does not notice. The old leader can still reach only a few members, its friends, and these are
+ * cut off from all others. The others may get a hint that the old leader has ended. Sometimes the
+ * old leader still receives old answers from the others, because some links to it are slow. At
+ * other times it is deaf: it receives nothing from the others until it is connected again, first to
+ * one of them and then to all. In the meantime some clients read only from the old leader
+ * (clients_part()).
  */
 static struct {
-    bool planned; /* Planned or in progress. */
+    bool planned; /* The fault is planned or in progress. */
     unsigned id;
-    uint32_t friends; /* Bits of ids. */
-    bool deaf;        /* It does not receive messages from the others either. */
+    uint32_t friends; /* A bit mask of member ids. */
+    bool deaf;        /* The old leader receives no messages from members other than its friends. */
 } lingers;
 
 static bool
@@ -281,8 +287,9 @@ set_linger_cuts(bool apart)
 
 static void connect_to_all(void *context);
 
-/* Connects the old leader first to a follower of the new one. The follower may answer a question of
- * a read round (rounds.h) before the old leader learns of the new one. */
+/* Connects the old leader first to a follower of the new one. The old leader may be asking for the
+ * confirmations that a linearizable read needs (rounds.h). The follower can then answer before the
+ * old leader learns of the new one. */
 static void
 connect_to_one(void *context)
 {
@@ -314,8 +321,9 @@ static void
 cut_off_lingerer(void *context)
 {
     (void)context;
-    /* With a hint the others start an election immediately, otherwise after an election timeout.
-     * The old leader steps down after about two election timeouts. */
+    /* If the other members get a hint that the leader has ended, they start an election
+     * immediately. Otherwise they start it after an election timeout. The old leader steps down
+     * after about two election timeouts. */
     bool hint = chance_permille(750);
     int64_t us = hint ? chance_between(100000, lingers.deaf ? 600000 : 1000000)
                       : chance_between(800000, 1600000);
@@ -366,7 +374,7 @@ begin_to_linger(unsigned id, unsigned friends_max)
     mend_network(); /* The others must be able to elect a leader. */
     for (unsigned other = 1; other <= members_count(); other++) {
         if (other != id && !lingers.deaf && chance_permille(750)) {
-            /* Less than an election timeout, or the leader would step down. */
+            /* The delay must be less than an election timeout, or the leader would step down. */
             ways[other][id].delay_us_min = chance_between(100000, 450000);
             ways[other][id].delay_us_max = ways[other][id].delay_us_min + chance_between(0, 300000);
         }
@@ -445,7 +453,8 @@ jump_wall_clocks(unsigned id)
     if (climate.clocks_jump) {
         int64_t seconds =
             chance_permille(500) ? chance_between(-600, 600) : chance_between(-36000, 36000);
-        bool all = chance_permille(200); /* Like machines that were paused together. */
+        /* All clocks jump, as on machines that were paused together. */
+        bool all = chance_permille(200);
         truth_look_at_clocks();
         for (unsigned other = 1; other <= members_count(); other++) {
             if (all || other == id) {
@@ -480,7 +489,8 @@ crash_during_write(void *context)
     }
 }
 
-/* A crash while many entries are in one write. */
+/* Slows the disk down and crashes the member soon after, so that the crash is likely to hit a write
+ * of many entries. */
 static void
 crash_with_slow_disk(unsigned id)
 {
@@ -510,7 +520,8 @@ fill_disk(unsigned id)
     story_add(id, "its disk is full for %lld us", (long long)us);
 }
 
-/* Damages only a minority of the voters. */
+/* Crashes the member and flips a bit in its log, unless that would damage more than a minority of
+ * the voters. */
 static void
 flip_bit(unsigned id)
 {
@@ -518,9 +529,10 @@ flip_bit(unsigned id)
     for (unsigned other = 1; other <= members_count(); other++) {
         flipped += other != id && member_votes(other) && member_flipped(other);
     }
+    /* A member that waits to be added is spared, because without its log it would not know any
+     * other member. */
     if (flipped <= (count_voters() - 1) / 2 && !member_lost(id) && !member_removed(id) &&
-        member_follows(
-            id)) { /* Members that wait to be added would know no others without their log. */
+        member_follows(id)) {
         crash_if_up(id);
         (void)member_flip(id);
     }
@@ -551,7 +563,8 @@ lose_requests(unsigned id)
     clients_set_loss((uint32_t)chance_below(200));
 }
 
-/* Checks that the old leader reports the right new leader. */
+/* Called when a transfer of the leadership has ended. Checks that the old leader reports the right
+ * new leader. */
 static void
 transfer_finished(void *context, uint32_t leader_id, const char *why)
 {
@@ -712,7 +725,7 @@ weather_mend(void)
         server_slow_state(id, 0, 0);
         someone_lags = someone_lags || member_needs_rebuild(id) || member_flipped(id);
     }
-    /* One member may stay down only if all others can still catch up. */
+    /* A member may stay down only if no member needs a rebuild or has a damaged log. */
     if (members_count() >= 3 && climate.changes_us == 0 && !someone_lags && chance_permille(300)) {
         (void)weather_leave_down(someone());
     }

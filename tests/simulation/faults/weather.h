@@ -1,20 +1,23 @@
 /*
- * weather: the faults. The seed determines a climate: the size and speed of the cluster, and the
- * kinds and frequency of faults. Faults happen one after the other until weather_mend().
+ * weather: the random faults of a run, which is the simulation of one seed. The seed determines a
+ * climate: the size and speed of the cluster, and the kinds and frequency of faults. Faults happen
+ * one after the other until weather_mend().
  *
- *   network   Messages are cut in one direction, for one member, or between two groups; lost,
- *             repeated, delayed and reordered, also across restarts. Links break and lose parcels
- *             (links/transport.h). A deposed leader receives old answers late.
- *   members   One member, the leader or all crash, also while storing a vote, a checkpoint or a
- *             slow write. Members get true and false hints that a process has ended. Leadership is
- *             transferred, members pause, clocks drift, and wall clocks jump.
- *   disks     Slow, full, or failing a write. A crash loses everything that was not durable. Bits
- *             flip in the log of a minority of the voters while a member is down: either the log is
- *             rejected, or the flip has no effect. The very last write is spared, because there a
- *             flip looks like a torn write.
- *   load      Small queues and small logs, up to sixty pending entries, and requests that are lost,
- *             or arrive twice and 15 s late.
- *   rebuilds  The sender and the receiver of a state crash at every step.
+ *   network   The network is cut in one direction, around one member, or between two groups.
+ *             Messages are lost, duplicated, delayed and reordered, also across restarts. Links
+ *             break and lose parcels, Quorder's ordered messages (links/transport.h). A deposed
+ *             leader receives old answers late.
+ *   members   A random member, the leader or all members crash, sometimes in the middle of storing
+ *             a vote, creating a checkpoint, or a slow write. Members get true and false hints that
+ *             a process has ended. Leadership is transferred, members pause, clocks drift, and wall
+ *             clocks jump.
+ *   disks     Disks are slow or full, or a write fails. A crash loses everything that was not
+ *             durable. Bits flip in the log of a minority of the voters while a member is down.
+ *             Then the member must reject its log, unless the flip has no effect. The last write is
+ *             spared if a flip in it would look like a torn write (disk.h).
+ *   load      Queues and logs are small, and up to sixty entries are pending. Requests are lost, or
+ *             a second copy arrives up to 15 s late.
+ *   rebuilds  When a member fetches the state of another one, either of them can crash at any step.
  *
  * Thread: the simulator has only one.
  */
@@ -32,24 +35,26 @@ struct climate {
     int64_t changes_us; /* The longest time between two changes of members, or 0 for no changes. */
     unsigned clients_count;
     int64_t think_us;
-    int64_t faults_us; /* How long faults strike. */
+    int64_t faults_us; /* How long the phase with faults lasts. */
     int64_t gap_us;    /* The longest time between two faults. */
     int64_t delay_us;  /* The longest delay of a message without faults. */
     int64_t sync_us;   /* The longest duration of a disk operation. */
-    uint32_t kinds;    /* Bits of the possible faults. */
+    uint32_t kinds;    /* A bit mask of the kinds of faults that can happen. */
     uint32_t deaths_permille, flush_permille;
     bool clocks_jump;
-    enum scene scene; /* Played at the end of the run. */
+    enum scene scene; /* The scripted fault at the end of the run (scenes.h). */
 };
 
-/* Draws the climate. Called after events_start(). If `members_count` is 0, also draws the number of
- * members. */
+/* Chooses a random climate. Call it after events_start(). If `members_count` is 0, the number of
+ * members is random too. */
 struct climate weather_draw(unsigned members_count);
 
-/* Adds changes of members to a climate, and members that wait to be added. */
+/* Adds membership changes to a climate, and up to two members that wait to be added to the
+ * cluster. */
 void weather_draw_changes(struct climate *climate);
 
-/* Called after members_create(). Starts the faults. Members that crash are restarted. */
+/* Starts the members and the faults. Members that crash are restarted. Call it after
+ * members_create(). */
 void weather_start(const struct climate *climate);
 
 /* Ends all faults and repairs everything. In some clusters of three or five members, one stays

@@ -1,4 +1,4 @@
-/* See disk.h. Thread: the simulator has only one. */
+/* The simulated disk that holds a member's log. See disk.h. Thread: the simulator has only one. */
 #include "media/disk.h"
 
 #include <errno.h>
@@ -185,7 +185,7 @@ disk_flip(struct disk *disk, bool marked)
     struct sim_file *file = &disk->sim.files[place.file];
     uint64_t at = place.offset + chance_below(place.size);
     if (!marked || chance_permille(700)) {
-        /* Most of a disk is zeros, so this looks for a byte with data. */
+        /* Most of a disk is zeros, so look for a byte that is not zero. */
         for (unsigned tries = 0; tries < 1000 && file->data[at] == 0; tries++) {
             at = place.offset + chance_below(place.size);
         }

@@ -1,9 +1,10 @@
 /*
  * disk: the disk with a member's log (log/log_disk.h). It survives crashes of its member.
  *
- * The files, and the effects of a crash on pending writes, are those of
- * tests/unit/consensus/log/log_sim.h: each block of a torn write is old, new, or in the place of
- * another one. This module adds time, failed writes, full disks, and flipped bits in durable data.
+ * tests/unit/consensus/log/log_sim.h simulates the files, and the effects of a crash on pending
+ * writes: each block of a torn write has its old content, its new content, or the content of
+ * another block. This module adds time, failed writes, full disks, and flipped bits in durable
+ * data.
  * Thread: the simulator has only one.
  */
 #ifndef SIMULATION_DISK_H
@@ -17,16 +18,18 @@
 
 struct disk_place {
     int file;
-    uint64_t offset, size; /* 0: none. */
+    uint64_t offset, size; /* `size` is 0 if there is no such place. */
 };
 
 struct disk {
-    struct sim_disk sim;   /* First, so that a pointer to it is a pointer to the disk. */
+    /* This field is first, so that a pointer to it is also a pointer to the disk. */
+    struct sim_disk sim;
     struct log_disk table; /* The functions that the log calls. */
     unsigned id;
-    /* For each lane, which is a queue of operations: the end of the first one is planned. */
+    /* A lane is a queue of operations that run one after the other. For each lane, whether an event
+     * is scheduled that completes its first operation. */
     bool planned[LOG_LANES];
-    int64_t sync_us_min, sync_us_max; /* Of one operation. */
+    int64_t sync_us_min, sync_us_max; /* The range for the duration of one operation. */
     struct disk_place last, before; /* The last durable append to the log, and the previous one. */
     bool fails;                     /* The next operation fails, which ends the member. */
     bool full;                      /* No file can be created. */
@@ -40,22 +43,24 @@ void disk_init(struct disk *disk, unsigned id);
 /* Returns whether no operation is pending and the disk is not full. */
 bool disk_idle(const struct disk *disk);
 
-/* The member has crashed: tears all pending writes. */
+/* Tears all pending writes. Call it when the member has crashed. */
 void disk_crash(struct disk *disk);
 
-/* Deletes all files and moves those of another disk here. `by` may be NULL. */
+/* Deletes all files of `disk`. Then moves all files of `by` to `disk`, unless `by` is NULL. */
 void disk_replace(struct disk *disk, struct disk *by);
 
 /* Copies the durable data, for inspection. */
 void disk_copy(struct disk *copy, const struct disk *disk);
 void disk_free(struct disk *disk);
 
-/* Flips one bit of the durable data while the member is down, and logs its place in the story.
+/* Flips one bit of the durable data while the member is down, and logs its position in the story
+ * (story.h).
  *
- * The log notices damage only in records that it knows to have been durable. Each write contains
- * the number of the last durable record, and so does the log's file `mark` (log/log.h). `marked`
- * means that this file covers all records: then any data may be damaged. Otherwise only the last
- * write but one is damaged. Returns false if there is none. */
+ * The log notices damage only in records that it knows to have been durable. It knows this from two
+ * sources: each write contains the number of the last durable record, and so does the log's file
+ * `mark` (log/log.h). `marked` means that this file covers all records. In that case the flip can
+ * hit any data. Otherwise it hits the second-to-last write, which the last write covers. Returns
+ * false if the chosen write does not exist. */
 bool disk_flip(struct disk *disk, bool marked);
 
 #endif

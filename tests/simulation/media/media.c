@@ -1,12 +1,13 @@
 /*
- * See media.h. Thread: the simulator has only one.
+ * An in-memory replacement for RocksDB. See media.h. Thread: the simulator has only one.
  *
  * Writes are numbered. A row keeps a version for each write that changed it. So a snapshot, a
  * checkpoint and the state after a crash are all described by the number of a write. Versions that
  * none of them needs are dropped when a flush completes.
  *
  * While RocksDB compacts files, a filter of the store may change or drop rows of the family
- * `events` (rocks/rocks.h). Here the filter runs at random times. Each time is a numbered round.
+ * `events` (rocks/rocks.h). In this simulation the filter runs at random times. Each of these
+ * passes is called a round, and rounds are numbered.
  */
 #include "media/media.h"
 
@@ -23,27 +24,31 @@
 
 enum { CHECKPOINTS_MAX = 8, PATH_SIZE = 64, FILTER_PERMILLE = 5 };
 
-/* The value of a row from one write until the next newer version. */
+/* The value that a write has given to a row. It is valid until the write of the next newer
+ * version. */
 struct version {
     struct version *older;
     uint64_t write;
-    struct bytes value; /* Stored after this struct. `data` is NULL if the row is deleted. */
-    uint64_t filtered;  /* The round of the filter that has changed it; 0: none. */
-    struct bytes left;  /* The value after that round, in separately allocated memory. */
+    /* The bytes are stored after this struct. `data` is NULL if the row is deleted. */
+    struct bytes value;
+    /* The round of the filter that has changed this version, or 0 if none has. */
+    uint64_t filtered;
+    struct bytes left; /* The value after that round, in separately allocated memory. */
 };
 
 struct row {
     struct version *newest;
-    struct bytes key; /* Stored after this struct. */
+    struct bytes key; /* The bytes are stored after this struct. */
 };
 
 struct rows {
     struct row **sorted;
     uint32_t count, capacity;
-    uint64_t moves; /* How often rows have changed their places. */
+    uint64_t moves; /* Incremented whenever rows change their positions in `sorted`. */
 };
 
-/* A reader of the database as it was after a write. */
+/* A reader that sees the database as it was after a certain write. The versions that it sees are
+ * kept. */
 struct pin {
     uint64_t write;
     struct pin *next;
@@ -55,37 +60,39 @@ struct media {
     uint64_t written, flushed; /* The last write, and the last one that survives a crash. */
     uint64_t flushing;         /* The last write in the pending flush, or 0 without one. */
     uint64_t flushes;
-    uint64_t filters; /* Rounds of the filter of events. */
+    uint64_t filters; /* The number of rounds of the filter so far. */
     bool waits;       /* The pending flush is so slow that writes wait for it. */
     struct pin *pins;
     struct {
-        char path[PATH_SIZE]; /* Empty: none. */
+        char path[PATH_SIZE]; /* Empty if this slot is free. */
         uint64_t write, filters;
     } checkpoints[CHECKPOINTS_MAX];
 };
 
 struct rocks {
     struct media *media;
-    uint64_t as_of;   /* The write of a checkpoint, or UINT64_MAX for the live database. */
-    uint64_t filters; /* Its files show the changes of all rounds of the filter up to this one. */
-    bool from_files;  /* `media` is a private copy. */
+    uint64_t as_of; /* The write of a checkpoint, or UINT64_MAX for the live database. */
+    /* This instance sees the changes of the filter up to and including this round. */
+    uint64_t filters;
+    /* The instance was opened from received files, so `media` is a private copy. */
+    bool from_files;
     rocks_filter_fn filter;
     void *filter_context;
 };
 
 struct rocks_snapshot {
     struct pin pin;
-    uint32_t walks; /* The number of walks that use it. */
+    uint32_t walks; /* The number of walks (iterators) that use this snapshot. */
 };
 
 struct rocks_walk {
     struct rocks *rocks;
-    struct rocks_snapshot *snapshot; /* NULL: none. */
+    struct rocks_snapshot *snapshot; /* NULL if the walk uses no snapshot. */
     const struct rows *rows;
     struct pin pin;
     bool has_end;
     struct key end;
-    uint32_t at; /* The place of `row`, valid while `rows->moves` equals `moves`. */
+    uint32_t at; /* The position of `row`. It is valid while `rows->moves` equals `moves`. */
     uint64_t moves;
     const struct row *row;
 };
@@ -117,7 +124,7 @@ media_set_flushes(uint32_t permille)
 
 /* -- Rows -------------------------------------------------------------------------------------- */
 
-/* Returns the place of the first row at or after `key`. */
+/* Returns the position of the first row at or after `key`. */
 static uint32_t
 lower_bound(const struct rows *rows, struct bytes key)
 {
@@ -133,8 +140,8 @@ lower_bound(const struct rows *rows, struct bytes key)
     return from;
 }
 
-/* Returns the value of the row after write `write`, in files that were filtered up to round
- * `filters`. `data` is NULL if the row did not exist. */
+/* Returns the value that the row had after write `write`, including the changes of the filter up to
+ * round `filters`. `data` is NULL if the row did not exist. */
 static struct bytes
 value_in(const struct row *row, uint64_t write, uint64_t filters)
 {
@@ -310,7 +317,7 @@ media_crash(unsigned id)
     struct media *media = &medias[id];
     story_add(id, "its store returns from write %llu to %llu", (unsigned long long)media->written,
               (unsigned long long)media->flushed);
-    media->pins = NULL; /* They belonged to the process that has ended. */
+    media->pins = NULL; /* The readers belonged to the process that has crashed. */
     media->flushing = 0;
     media->waits = false;
     tidy_rows(media, drop_unflushed);
@@ -320,8 +327,8 @@ media_crash(unsigned id)
 
 /* -- Directories, which contain only checkpoints ----------------------------------------------- */
 
-/* Returns the slot of the checkpoint with this path, or CHECKPOINTS_MAX. The path "" finds a free
- * slot. */
+/* Returns the slot of the checkpoint with this path, or CHECKPOINTS_MAX if there is none. The path
+ * "" finds a free slot. */
 static uint32_t
 find_checkpoint(const struct media *media, const char *path)
 {
@@ -516,7 +523,7 @@ filter_version(const struct rocks *rocks, const struct row *row, struct version 
     }
 }
 
-/* Filters the flushed versions of the rows of events, from place `from` up to `end`. */
+/* Filters the flushed versions of the rows of events, from position `from` up to `end`. */
 static void
 filter_events(struct rocks *rocks, uint32_t from, uint32_t end)
 {
@@ -680,7 +687,8 @@ rocks_walk_end(struct rocks_walk *walk)
     mem_free(walk);
 }
 
-/* Moves the walk to place `at`. Returns whether the row at this place exists for the walk. */
+/* Moves the walk to position `at`. Returns whether the row at this position is visible to the
+ * walk. */
 static bool
 stand_at(struct rocks_walk *walk, uint32_t at)
 {
@@ -716,7 +724,8 @@ rocks_seek_back(struct rocks_walk *walk, const struct key *key)
 {
     struct bytes wanted = bytes_make(key->bytes, key->size);
     struct bytes end = bytes_make(walk->end.bytes, walk->end.size);
-    uint32_t before = lower_bound(walk->rows, wanted); /* The result is below this place. */
+    /* The result is at a position below `before`. */
+    uint32_t before = lower_bound(walk->rows, wanted);
     if (before < walk->rows->count && bytes_equal(walk->rows->sorted[before]->key, wanted)) {
         before++;
     }
@@ -755,8 +764,8 @@ rocks_checkpoint(struct rocks *rocks, const char *directory)
     char half_made[PATH_SIZE];
     struct media *media = rocks->media;
     uint32_t at = find_checkpoint(media, "");
-    (void)snprintf(half_made, sizeof half_made, "%s.tmp",
-                   directory); /* The name that RocksDB uses. */
+    /* RocksDB uses this name for a checkpoint that is not complete yet. */
+    (void)snprintf(half_made, sizeof half_made, "%s.tmp", directory);
     QO_PRE(find_checkpoint(media, directory) == CHECKPOINTS_MAX);
     QO_PRE(find_checkpoint(media, half_made) == CHECKPOINTS_MAX);
     member_may_die(media->id);

@@ -1,4 +1,5 @@
-/* See media.h. Thread: the simulator has only one. Called inside member_run(). */
+/* Runs the background maintenance of a member's store, and checks the store's lists, indexes and
+ * counts. See media.h. Thread: the simulator has only one. Called inside member_run(). */
 #include "media/media.h"
 
 #include "common/arena.h"
@@ -17,7 +18,7 @@ enum {
     SWEEP_ROWS_MAX = 200,
     LOOK_PERMILLE = 200,
     DUE_MAX = 4096,
-    STATES_MAX = 8, /* Enough for the machine of the runs. */
+    STATES_MAX = 8, /* Enough for the machine that the simulation uses (model.c). */
 };
 
 /* The numbers of orders and deadlines, counted in the records. */
@@ -70,7 +71,8 @@ look_for_order(struct store_view *view, const struct definition *definition, str
     }
 }
 
-/* Checks the indexes of a listed order. Returns the number of its state. */
+/* Checks the indexes of an order that a list has returned. Returns the number of the order's
+ * state. */
 static uint16_t
 look_at_order(struct store_view *view, struct bytes id, struct bytes bytes)
 {
@@ -83,7 +85,8 @@ look_at_order(struct store_view *view, struct bytes id, struct bytes bytes)
     return definition->state_numbers[record.state];
 }
 
-/* Compares the store's count of orders in each state with the listed orders. */
+/* Compares the store's count of orders in each state with `counted`, the number of orders that the
+ * lists have returned. */
 static void
 compare_counts(struct store *store, uint16_t machine, const int64_t counted[STATES_MAX])
 {
@@ -97,8 +100,9 @@ compare_counts(struct store *store, uint16_t machine, const int64_t counted[STAT
 
 /* -- The whole store --------------------------------------------------------------------------- */
 
-/* Returns the number of orders in all lists. A list shows only orders whose records have its state,
- * and each of them once. So the lists are complete if this is also the number of records. */
+/* Returns the number of orders in all lists. The list of a state returns only orders whose records
+ * have that state, and each of them once. So the lists are complete if the result equals the number
+ * of records. */
 static uint32_t
 count_listed(struct store *store)
 {

@@ -1,4 +1,5 @@
-/* See media_face.h. Thread: the test's. */
+/* Random operations on a database, with which media_test.c compares RocksDB and its simulation. See
+ * media_face.h. Thread: the test's. */
 #include "support/test.h"
 
 #include <stdio.h>
@@ -20,11 +21,11 @@ enum {
     ORDERS = 40,
     INDEX_LETTERS = 4, /* Number of different letters in keys of `index`. Keys have one to four
                           letters, so some are prefixes of others. */
-    ROWS_MAX = 12,     /* Of one write. */
+    ROWS_MAX = 12,     /* The most rows in one write. */
     WRITES_AT_ONCE = 5,
     SNAPSHOTS = 3,
     WALKS = 3,
-    NAMES = 3, /* Of checkpoints. */
+    NAMES = 3, /* The number of different names for checkpoints. */
     MEMTABLE_BYTES = 64 * 1024,
     PATH_SIZE = 320,
 };
@@ -158,7 +159,7 @@ show_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum family
     buf_free(&value);
 }
 
-/* Appends all rows as of a snapshot; NULL: the present rows. */
+/* Appends to `out` all rows as of `snapshot`, or the current rows if `snapshot` is NULL. */
 static void
 show_all(struct rocks *rocks, const struct rocks_snapshot *snapshot, struct buf *out)
 {
@@ -216,7 +217,8 @@ end_walk(struct face *face, uint64_t number)
     }
 }
 
-/* Takes a snapshot, reads one that may be many writes old, or ends it. */
+/* Takes a snapshot, or reads an existing one, which may be many writes old. Sometimes releases the
+ * snapshot afterwards. */
 static void
 act_on_snapshot(struct face *face, uint64_t *prng, struct buf *out)
 {
@@ -235,7 +237,8 @@ act_on_snapshot(struct face *face, uint64_t *prng, struct buf *out)
     }
 }
 
-/* Begins a walk, continues one that may be many writes old, or ends it. */
+/* Begins a walk (an iterator), or continues an existing one, which may be many writes old.
+ * Sometimes ends the walk afterwards. */
 static void
 act_on_walk(struct face *face, uint64_t *prng, struct buf *out)
 {
@@ -282,7 +285,7 @@ note_name(void *context, const char *name)
     there[name[0] - '0'] = true;
 }
 
-/* Makes a checkpoint, renames it to a name that may exist, and reads another one. */
+/* Makes a checkpoint, renames it to a name that may exist, and reads a random checkpoint. */
 static void
 act_on_checkpoint(struct face *face, uint64_t *prng, struct buf *out)
 {
@@ -356,7 +359,7 @@ face_open(const char *directory, uint64_t seed)
     face->seed = seed;
     path_of(face, "", path);
     directory_make(path);
-    for (uint32_t i = 0; i < NAMES; i++) { /* Left by an earlier process. */
+    for (uint32_t i = 0; i < NAMES; i++) { /* An earlier process may have left checkpoints. */
         path_of(face, (char[]){(char)('0' + i), '\0'}, path);
         directory_remove(path);
     }

@@ -18,14 +18,14 @@ struct face_table {
     struct face *(*open)(const char *directory, uint64_t seed);
     /* Closes the database and keeps all writes. */
     void (*close)(struct face *face);
-    /* Return the number of writes in the database, according to its rows, and the number of writes
-     * that are certain to survive a crash. */
+    /* written() returns the number of writes that the database contains, according to its rows.
+     * durable() returns the number of writes that are certain to survive a crash. */
     uint64_t (*written)(const struct face *face);
     uint64_t (*durable)(const struct face *face);
     void (*write)(struct face *face);
     /* Does one operation, chosen by `seed`, and appends its results to `out`. */
     void (*act)(struct face *face, uint64_t seed, struct buf *out);
-    /* Appends all rows. */
+    /* Appends all rows to `out`. */
     void (*show)(struct face *face, struct buf *out);
 };
 

@@ -1,8 +1,9 @@
 /*
- * See media.h and store/files.h. Thread: the simulator has only one. Called inside member_run().
+ * Simulates the files in which a member sends its state to another one. See media.h and
+ * store/files.h. Thread: the simulator has only one. Called inside member_run().
  *
- * files_list() converts a checkpoint of media.c to files. Each file has some rows of
- * one family. A crash may truncate files that are not finished, and keeps all others.
+ * files_list() converts a checkpoint of media.c to files. Each file has some rows of one column
+ * family. A crash may truncate files that are not finished, and keeps all others.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -26,7 +27,7 @@ struct file {
 };
 
 static struct file *files;
-static uint32_t files_count; /* Free slots included. */
+static uint32_t files_count; /* This count includes free slots. */
 
 static bool
 lies_in(const char *path, const char *directory)
@@ -127,7 +128,8 @@ media_files_crash(unsigned id)
 struct writing {
     const char *directory;
     unsigned family;
-    uint32_t rows, number; /* Rows of the family so far, and the number of its last file. */
+    /* The number of rows of this family so far, and the number of the family's last file. */
+    uint32_t rows, number;
     struct file *file;
 };
 

@@ -1,6 +1,6 @@
 /* Renames the functions of media.c and media_files.c, so that media_test.c can use them together
- * with the real ones. The compiler option -include in CMakeLists.txt includes this header in both
- * files, and in the build of media_face.c that uses them. */
+ * with the real ones. The compiler option -include in CMakeLists.txt adds this header to both
+ * files, and to the variant of media_face.c that calls them. */
 #ifndef SIMULATION_MEDIA_NAMES_H
 #define SIMULATION_MEDIA_NAMES_H
 

@@ -1,13 +1,13 @@
 /*
  * Goal: the simulated database behaves like RocksDB on a file system. Both return the same data
- * after the same writes. After a crash, each has the state after a whole write: the last durable
- * one or a later one.
+ * after the same writes. After a crash, neither contains a partial write. Each has the state after
+ * the last durable write, or after a later write.
  *
- * Method: seeded runs of several processes, one after the other. Each process opens the real
- * database as the last one left it, and repeats the same writes in a new simulated one. Then all
- * rows must be equal. The process does the same random operations on both, compares their output,
- * and closes both or is killed. Another test crashes only the simulated database, and compares it
- * with a simulated one that never crashes.
+ * Method: several processes, called lives, run one after the other. Each process opens the real
+ * database as the previous process left it, and repeats the writes that it contains in a new
+ * simulated database. Then all rows must be equal. The process does the same random operations on
+ * both, compares their output, and closes both or is killed. Another test crashes only the
+ * simulated database, and compares it with a simulated one that never crashes.
  */
 #include "support/test.h"
 
@@ -32,14 +32,15 @@
 
 enum {
     LIVES = 5,
-    STEPS = 400, /* Operations of one process. */
+    STEPS = 400, /* The number of operations of one process. */
     LIFE_SECONDS_MAX = 120,
 };
 
-/* Shared by all processes. */
+/* Counters in memory that all processes share. */
 struct met {
     _Atomic uint32_t compared, kills, lost, kept;
-    _Atomic uint64_t top, durable; /* The last process's last write, and its last durable one. */
+    /* The last write of the previous process, and its last durable write. */
+    _Atomic uint64_t top, durable;
 };
 static struct met *met;
 
@@ -67,7 +68,8 @@ chance_permille(uint32_t permille)
     return chance_below(1000) < permille;
 }
 
-/* media.c plans only the completion of a flush, one at a time. */
+/* The only event that media.c plans is the completion of a flush, and only one is pending at a
+ * time. */
 void
 event_plan(int64_t after_us, unsigned owner, event_fn run, void *context)
 {
@@ -116,7 +118,7 @@ media_care(unsigned id)
 
 /* -- Lives ------------------------------------------------------------------------------------- */
 
-/* Checks that both have the same rows. */
+/* Checks that both databases have the same rows. */
 static void
 compare_rows(const struct face_table *table, struct face *one, struct face *media)
 {
@@ -131,7 +133,8 @@ compare_rows(const struct face_table *table, struct face *one, struct face *medi
     buf_free(&there);
 }
 
-/* Checks that a process finds only complete writes, and all that were durable. */
+/* Checks that the reopened database `face` has only complete writes, including all that were
+ * durable. Repeats these writes in the empty simulated database `fresh`, and compares the two. */
 static void
 check_found(const struct face_table *table, struct face *face, struct face *fresh)
 {
@@ -180,8 +183,8 @@ static _Noreturn void
 live(const struct life *life)
 {
     uint64_t prng = life->seed ^ (UINT64_C(0x9e3779b9) * (life->number + 1));
-    (void)alarm(
-        LIFE_SECONDS_MAX); /* Ends an endless loop with a signal that the test does not expect. */
+    /* If the process loops forever, SIGALRM ends it, which fails the test. */
+    (void)alarm(LIFE_SECONDS_MAX);
     chance = prng;
     struct face *rocks = rocks_face.open(life->directory, life->seed);
     struct face *media = media_face.open(media_directory(1), life->seed);
@@ -198,7 +201,7 @@ live(const struct life *life)
     _exit(0);
 }
 
-/* Runs in a child process, which is killed or ends with status 0. */
+/* Runs one life in a child process, which must be killed by SIGKILL or exit with status 0. */
 static void
 live_in_child(const struct life *life)
 {
@@ -307,8 +310,9 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_crash_leaves_whole_writes),
-        cmocka_unit_test(
-            shows_what_rocksdb_shows), /* Last: a failed child process also runs all later tests. */
+        /* This test must be last, because a child process in which it fails would also run all
+         * later tests. */
+        cmocka_unit_test(shows_what_rocksdb_shows),
     };
     log_set_level(LOG_ERROR);
     met = mmap(NULL, sizeof *met, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

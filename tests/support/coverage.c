@@ -1,6 +1,7 @@
 /*
- * coverage: writes the coverage data before a node exits with _exit(), which would not write it.
- * Linked into the coverage build of quorderd with -Wl,--wrap=_exit. Thread: any.
+ * coverage: writes the coverage data before a node exits with _exit(), which skips the exit handler
+ * that normally writes the data. Linked into the coverage build of quorderd with -Wl,--wrap=_exit.
+ * Thread: any.
  */
 #include <unistd.h>
 

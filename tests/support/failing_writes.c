@@ -3,9 +3,9 @@
  * Thread: any.
  *
  * DIR is the argument after `--data` on the node's command line. While the file DIR.fails exists,
- * calls fail that write to a file in DIR, allocate space for it or sync it. The content of
- * DIR.fails determines the error: EIO for all these calls, ENOSPC for all except syncs, or
- * EIO-sync, which is EIO for syncs only. Reads work. For the kernel's asynchronous I/O, the result
+ * writing to a file in DIR, allocating space for it or syncing it fails. The content of DIR.fails
+ * selects the error. With "EIO", all these calls fail. With "ENOSPC", all except syncs fail. With
+ * "EIO-sync", only syncs fail, with EIO. Reads work. For the kernel's asynchronous I/O, the result
  * of each write is replaced by the error.
  */
 #include <errno.h>
@@ -67,7 +67,8 @@ failure(int fd, bool sync)
     return strcmp(how, "EIO") == 0 || (sync && strcmp(how, "EIO-sync") == 0) ? EIO : 0;
 }
 
-/* Fails if the test wants it, otherwise calls the function of the C library. */
+/* Returns -1 with errno from the calling function if the test has requested a failure. Otherwise
+ * returns the result of `call`, the real function of the C library. */
 #define OR_FAIL(fd, sync, call)                                                                    \
     int error = failure(fd, sync);                                                                 \
     if (error != 0) {                                                                              \

@@ -1,6 +1,7 @@
-/* flow_steps FILE: prints the flows of a definition, one JSON object for each step. Flows are test
- * cases in the comments (machines/flow.h). This program uses the parser of `quorderctl machine
- * test` and serves a test that runs the flows in a cluster. */
+/* flow_steps FILE: prints the flows of a machine definition, one JSON object for each step. Flows
+ * are test cases in the comments of the definition (machines/flow.h). This program uses the parser
+ * of `quorderctl machine test`. played_test.py reads the output, and runs the flows in a real
+ * cluster. */
 #include <stdio.h>
 
 #include "common/assert.h"

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* `path` ends with XXXXXX, which is replaced. */
+/* Creates the directory. `path` must end with XXXXXX, which is replaced by a unique suffix. */
 static inline void
 folder_make(char *path)
 {

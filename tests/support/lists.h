@@ -10,8 +10,9 @@
 
 #include "common/attributes.h"
 
-/* Encodes a value in canonical form: nil, true, an integer, a number with a decimal point, [] or {}
- * (empty list and map), or a short string. Returns its size. */
+/* Encodes `word` as a MessagePack value in `out`. `word` is nil, true, an integer, a number with a
+ * decimal point, [] or {} (empty list and map), or a short string. Returns the size of the
+ * encoding. */
 static inline size_t
 encode_value(const char *word, enum value_type *type_out, uint8_t *out)
 {

@@ -2,23 +2,25 @@
  * lost_writes: a preloaded library that makes a killed process lose its unsynced writes. Thread:
  * any; a lock protects the journal.
  *
- * SIGKILL does not test fsync, because the page cache survives. This library simulates that the
- * cache is lost.
- * The data directory is the argument after `--data` on the command line. Before each write to a
- * file in it, the library records the write and the bytes that it overwrites in a journal
- * (DIR.unsynced). fsync, fdatasync and O_DSYNC make writes durable. The journal survives the kill.
- * At the next start, before main(), all writes that are not durable are reverted: files shrink to
- * their synced length, and overwritten bytes are restored.
+ * SIGKILL does not test fsync, because the page cache survives. This library simulates the loss of
+ * the cache, as in a power cut. The data directory is the argument after `--data` on the command
+ * line. Before each write to a file in it, the library records the write and the bytes that it
+ * overwrites in a journal (DIR.unsynced). fsync, fdatasync and O_DSYNC make writes durable. The
+ * journal survives the kill. At the next start, before main(), all writes that are not durable are
+ * reverted: files shrink to their synced length, and overwritten bytes are restored.
  *
  * While the process runs, its files are the real ones, so reads, mmap and file sizes work as usual.
  * The process can be killed at any time.
  *
- * A power cut can do more than this library: lose the creation, renaming or removal of a file whose
- * directory was not synced; lose a truncation or an allocation; keep an unsynced write but lose an
- * earlier one (here, all unsynced writes are lost); and tear a write that is in progress. Writes to
- * a file opened with O_DSYNC, like the log, are durable when they return. The library rejects the
- * kernel's asynchronous I/O, as containers do, so threads write the log. It does not see writes
- * through stdio (fopen) and mmap, which nodes do not use.
+ * A power cut can do more damage than this library. It can undo the creation, renaming or removal
+ * of a file whose directory was not synced, and undo a truncation or an allocation. It can keep an
+ * unsynced write but lose an earlier one, whereas this library loses all unsynced writes. It can
+ * also tear a write that is in progress.
+ *
+ * Writes to a file opened with O_DSYNC, like the Raft log, are durable when they return. The
+ * library rejects the kernel's asynchronous I/O, as containers do, so a node falls back to writing
+ * its log from threads. The library does not see writes through stdio (fopen) and mmap, which nodes
+ * do not use.
  *
  * QO_LOST_DELAY_US is the maximum random delay before a write to an O_DSYNC file. The delay makes
  * it likely that a process is killed between the start of a write and its completion. Then the
@@ -58,10 +60,10 @@ static struct {
     char held[PATH_BYTES + 16]; /* The path of DIR.held. */
     _Atomic uint64_t chance;
     pthread_mutex_t lock;
-    /* For descriptors that can write to a file in the directory: its path in the directory. NULL
-     * for all other descriptors. */
+    /* For each descriptor that can write to a file in the data directory, the file's path relative
+     * to that directory. NULL for all other descriptors. */
     char *_Atomic paths[FD_MAX];
-    bool durable[FD_MAX]; /* O_DSYNC or O_SYNC. */
+    bool durable[FD_MAX]; /* Whether the descriptor was opened with O_DSYNC or O_SYNC. */
 } lost = {.lock = PTHREAD_MUTEX_INITIALIZER, .journal = -1};
 
 typedef int (*open_fn)(const char *, int, ...);
@@ -453,7 +455,8 @@ pwritev64(int fd, const struct iovec *parts, int count, off64_t offset)
 static int
 synced(int fd, fd_fn sync_file)
 {
-    uint64_t upto = lost.active ? last_number() : 0; /* The sync may not cover later writes. */
+    /* The sync is only certain to cover the writes that were recorded before it began. */
+    uint64_t upto = lost.active ? last_number() : 0;
     int status = sync_file(fd);
     int error = errno;
     char *path = path_of(fd);
@@ -503,7 +506,8 @@ size_now(int fd)
 }
 
 /* Records a change of the size, which is durable immediately. If the size stays the same, nothing
- * is recorded: the file may have this size only because of unsynced writes, which must be lost. */
+ * is recorded. A record would make the current size durable, although that size may be the result
+ * of unsynced writes, which must be lost. */
 #define CHANGE_SIZE(fd, call)                                                                      \
     off_t before = size_now(fd);                                                                   \
     int status = (call);                                                                           \
@@ -557,7 +561,8 @@ rename(const char *from, const char *to)
         entry.bytes = strlen(target) + 1;
         note(&entry, target);
         pthread_mutex_lock(&lost.lock);
-        for (int fd = 0; fd < FD_MAX; fd++) { /* Open descriptors refer to the renamed file. */
+        /* Descriptors that are already open now refer to the new name. */
+        for (int fd = 0; fd < FD_MAX; fd++) {
             char *path = atomic_load(&lost.paths[fd]);
             if (path != NULL && strcmp(path, inside) == 0) {
                 /* The old string is not freed, because another thread may be using it. */
@@ -613,7 +618,7 @@ syscall(long number, ...)
         a[i] = va_arg(list, long);
     }
     va_end(list);
-    if (number == SYS_close) { /* libuv closes files like this. */
+    if (number == SYS_close) { /* libuv closes files with syscall(), not with close(). */
         forget((int)a[0]);
     }
     return REAL(syscall_fn, syscall)(number, a[0], a[1], a[2], a[3], a[4], a[5]);

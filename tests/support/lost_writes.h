@@ -13,17 +13,17 @@ enum { PATH_BYTES = 1024 };
 /* The header of a journal entry. `bytes` bytes follow it: the overwritten data of a write, or the
  * new name of a file. */
 struct lost_entry {
-    char kind; /* See below. */
+    char kind; /* One of the letters in the enums below. */
     char path[255];
     uint64_t number; /* Counts from 1. */
-    uint64_t upto;   /* SYNCED: entries up to this number are covered. */
+    uint64_t upto;   /* For SYNCED, the sync covers the file's entries up to this number. */
     uint64_t offset, length, size_before;
     uint64_t bytes;
 };
 enum { WRITTEN = 'W', SYNCED = 'S', RENAMED = 'R', REMOVED = 'U', SIZED = 'T' };
 enum { DELAYED = 'D', BEGUN = 'B' }; /* A write to an O_DSYNC file, before and after its delay. */
 
-/* Aborts the process and prints errno. */
+/* Prints `what` and errno, and aborts the process. */
 _Noreturn void lost_die(const char *what);
 
 /* Reverts all writes in the journal that no sync has covered. `directory` is the data directory.

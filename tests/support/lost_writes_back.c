@@ -24,7 +24,7 @@ struct file {
 
 static struct file *files[FILES_MAX];
 static size_t files_count;
-static uint64_t delayed_bytes; /* Of writes that never began. */
+static uint64_t delayed_bytes; /* The total size of the delayed O_DSYNC writes that never began. */
 
 static struct file *
 file_of(const char *path)
@@ -72,8 +72,8 @@ process_entry(struct lost_entry *entry, const char *follows)
             file->durable_size = entry->size_before;
         }
         if (file->count == sizeof file->writes / sizeof file->writes[0]) {
-            /* Treats the older half as durable, because a kernel writes old data back after some
-             * time. */
+            /* The array is full. The older half of the writes is treated as durable, because a
+             * kernel writes old data back after some time. */
             cover(file, file->writes[file->count / 2]->number);
         }
         file->writes[file->count++] = entry;
@@ -156,7 +156,8 @@ lost_revert(int journal, const char *directory)
         uint64_t follow;
         memcpy(&follow, all + at + offsetof(struct lost_entry, bytes), sizeof follow);
         if (at + sizeof(struct lost_entry) + follow > size) {
-            break; /* Killed while writing this entry, so the write itself did not happen. */
+            /* The process was killed while it wrote this entry, so the write itself never began. */
+            break;
         }
         struct lost_entry *entry = malloc(sizeof *entry + follow);
         if (entry == NULL) {

@@ -1,6 +1,7 @@
-/* other_digest DIRECTORY: changes the digest of the initial state of a stopped node that has never
- * flushed its store. The digest after an entry depends on the one before it, so from now on the
- * node's digests differ from those of all other nodes, as if its state were different. */
+/* other_digest DIRECTORY: changes the digest (state hash) in the store of a stopped node. The node
+ * must never have flushed its store, so that the store still has the initial state. The digest
+ * after an entry depends on the previous digest, so from now on the node's digests differ from
+ * those of all other nodes, as if its state were different. */
 #include <stdio.h>
 
 #include "common/assert.h"
@@ -23,7 +24,8 @@ main(int count, char **words)
     struct store *store = store_open(&options);
     struct applied_point applied = *store_applied(store);
     QO_ASSERT(applied.index == 0);
-    applied.index = applied.term = 1; /* This entry is the configuration and has no commands. */
+    /* Entry 1 is the first configuration, which has no commands. */
+    applied.index = applied.term = 1;
     applied.digest.bytes[0] ^= 1;
     store_commit(store, &applied);
     store_checkpoint(store, &applied);

@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The function `name` of the C library. `type` is a pointer to such a function. */
+/* Evaluates to the C library's function `name`. `type` is the type of a pointer to that
+ * function. */
 #define REAL(type, name) ((type)preload_real(#name))
 
 typedef void (*any_fn)(void);

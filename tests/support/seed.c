@@ -1,4 +1,4 @@
-/* See support/seed.h. Thread: one per state. */
+/* See support/seed.h. Thread: any, but only one thread at a time may use a state. */
 #include "support/seed.h"
 
 #include <inttypes.h>

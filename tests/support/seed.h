@@ -15,10 +15,12 @@
 #define SEED_ROUNDS(all) (all)
 #endif
 
-/* Returns the seed of QO_SEED or a new one, and prints it. */
+/* Returns the seed in the environment variable QO_SEED, or a new seed if it is not set. Prints the
+ * seed. */
 uint64_t seed_init(void);
 
-/* splitmix64 (Steele, Lea, Flood: Fast splittable pseudorandom number generators, OOPSLA 2014). */
+/* Returns the next random number, by splitmix64 (Steele, Lea, Flood: Fast splittable pseudorandom
+ * number generators, OOPSLA 2014). */
 uint64_t seed_next(uint64_t *state);
 
 /* Returns a random number in [0, bound). `bound` must not be 0. */

@@ -1,7 +1,7 @@
 /*
- * simulated_clock: a preloaded library that replaces the wall clock of a process by the value in
- * the file that the variable QO_CLOCK names, in microseconds since the Unix epoch. A test sets the
- * clocks of all nodes by changing the file. Thread: any.
+ * simulated_clock: a preloaded library that replaces the wall clock of a process with a value from
+ * a file. The environment variable QO_CLOCK names the file, which holds the time in microseconds
+ * since the Unix epoch. A test sets the clocks of all nodes by changing the file. Thread: any.
  */
 #include <fcntl.h>
 #include <stdint.h>
@@ -22,7 +22,9 @@ begin(void)
     int file = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
     void *map = mmap(NULL, sizeof *clock_us, PROT_READ, MAP_SHARED, file, 0);
     if (map == MAP_FAILED) {
-        abort(); /* Otherwise the test would wait for the real time. */
+        /* Without the file, the process would use the real clock, and the test would wait for real
+         * time to pass. */
+        abort();
     }
     (void)close(file);
     clock_us = map;

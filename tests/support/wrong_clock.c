@@ -1,7 +1,8 @@
 /*
  * wrong_clock: a preloaded library that sets the wall clock of a process QO_CLOCK_AHEAD_S seconds
- * ahead. If QO_CLOCK_FILE names a file, the first four characters of the file are used instead,
- * such as "+004". Overwriting them changes the clock while the process runs. Thread: any.
+ * ahead. If QO_CLOCK_FILE names a file, the number of seconds is read from the first four
+ * characters of that file instead, such as "+004". Overwriting them changes the clock while the
+ * process runs. Thread: any.
  */
 #include <fcntl.h>
 #include <stdatomic.h>

@@ -33,7 +33,7 @@ if(CMAKE_C_FLAGS MATCHES "--coverage")
     target_link_options(quorderd PRIVATE -Wl,--wrap=_exit)
 endif()
 
-# The tests of one folder. The interpreter finds quorder.py through a link in the folder.
+# Adds the tests of one folder. The interpreter finds quorder.py through a link in the folder.
 function(qo_integration_tests folder)
     foreach(name IN LISTS ARGN)
         add_test(NAME integration/${name}
@@ -54,7 +54,8 @@ qo_integration_tests(storage backup birth crash disk flips lost_writes memory)
 qo_integration_tests(tools
     consuming examples files flows forms http local log metrics monitoring pages people runbooks service shop stock
     tools usage worker)
-if(NOT sanitized) # The sanitizer and the test's library cannot both be preloaded first.
+# These tests preload a library, which must be loaded first. A sanitizer's library must be first too.
+if(NOT sanitized)
     qo_integration_tests(members clocks)
     qo_integration_tests(storage crash_lost_writes storage)
     qo_integration_tests(tools played)
@@ -68,8 +69,8 @@ foreach(name clocks memory)
     endif()
 endforeach()
 
-# The longest tests start first, so that none of them runs alone at the end. Tests of clients have a
-# cost of 50.
+# The longest tests start first, so that none of them runs alone at the end. For comparison, the tests in
+# tests/clients have a COST of 50.
 foreach(name bytes storage flips crash played tools)
     if(TEST integration/${name})
         set_tests_properties(integration/${name} PROPERTIES COST 100)

@@ -7,8 +7,8 @@ static ARP entries for each other, because unanswered ARP requests would be repo
 unreachable`. To create a partition, the interfaces of several nodes move to a second bridge, where
 they can only reach each other.
 
-Nothing is visible outside, and nothing is left over: the nodes end with this process, and the
-namespaces with the nodes. Needs iproute2 and the permission to create namespaces.
+Nothing is visible outside the namespaces, and nothing is left behind: the nodes end with this process,
+and the namespaces with the nodes. Needs iproute2 and the permission to create namespaces.
 """
 
 import contextlib
@@ -22,11 +22,11 @@ import quorder
 
 NETWORK = "10.77.0"
 PORT = 7400
-TEST = 99  # Last byte of the test's address; that of a node is its number.
-PLACES = 60  # All nodes of a test have lower numbers.
+TEST = 99  # The last byte of the test's IP address. A node's address ends in the node's number.
+PLACES = 60  # The number of every node is below this limit.
 
 # Script that connects a new namespace with the test's namespace by a pair of virtual interfaces, and
-# then becomes the node. Arguments: <number> <numbers of neighbours> -- <command>.
+# then runs the node with exec. Arguments: <number> <numbers of neighbours> -- <command>.
 MACHINE = f"""
 set -e
 n=$1

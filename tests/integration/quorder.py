@@ -1,4 +1,5 @@
-"""Library of the integration tests: a client of the protocol, and clusters that can be disturbed.
+"""Library of the integration tests: a client of the protocol, and clusters in which a test can cause
+faults.
 
 The client is written from include/PROTOCOL.md and uses only Debian's python3-msgpack. It shares no
 code with libquorder or the server, so that a mistake in their encoder cannot remain hidden.
@@ -42,15 +43,18 @@ FAULTS = re.compile(r"assert_failed|AddressSanitizer|LeakSanitizer|ThreadSanitiz
 
 IP_BIND_ADDRESS_NO_PORT = 24  # <linux/in.h>: connect() chooses the port, not bind().
 
-# First bytes that a member sends to another one, in MessagePack: [0, 1, "peer.link", [bin 8 ...
+# The first bytes of a link, which is a connection from one member to another. They are the start of this
+# MessagePack request: [0, 1, "peer.link", [bin 8 ...
 LINK_OPENING = b"\x94\x00\x01\xa9peer.link\x91\xc4"
 
-# Errors after which Client repeats a request. If it was applied, its request id makes the repeat harmless.
+# Errors after which Client repeats a request. If the request was already applied, its request id makes the
+# repeat harmless.
 TRY_AGAIN = {300, 301, 302, 303, 400}
-# Errors that a correct node can return on a slow machine, because there was an election or a link
-# between members is not connected again yet.
+# Errors that a correct node can return on a slow machine, because there was an election or a link between
+# members has not been reconnected yet.
 UNSETTLED = {300, 301, 302, 303}
-# Flags for tests that are not about elections. They prevent elections on slow machines.
+# Flags of quorderd for tests that are not about elections. The long election timeout prevents unwanted
+# elections on slow machines.
 CALM = ("--election-ms", "3000")
 
 # Time limit in seconds for everything that a test waits for. Even on a busy machine, nothing takes
@@ -63,7 +67,7 @@ WRITE_SECONDS = 120.0
 
 
 def scale(short, default, full):
-    """Returns the value for QO_SCALE."""
+    """Returns the argument that belongs to the current QO_SCALE."""
     return {"short": short, "default": default, "full": full}[SCALE]
 
 
@@ -136,7 +140,7 @@ class Connection:
         self.socket.close()
 
     def reset(self):
-        """Closes the connection with a reset, like a killed client."""
+        """Closes the connection with a TCP reset, like a killed client."""
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
         self.socket.close()
 
@@ -151,11 +155,11 @@ class Connection:
         return msgpack.packb([0, msgid, method, [params]], use_bin_type=True)
 
     def send(self, method, params):
-        """Sends a request. Returns its msgid for wait()."""
+        """Sends a request. Returns its msgid, the number by which wait() finds the answer."""
         return self.send_many([(method, params)])[0]
 
     def send_many(self, requests):
-        """Sends requests in one piece. Returns their msgids."""
+        """Sends requests in a single write to the socket. Returns their msgids."""
         data = b""
         ids = []
         for method, params in requests:
@@ -214,8 +218,8 @@ class Connection:
         return self.notifications.popleft()
 
     def read_to_end(self, timeout=HANG):
-        """Reads until the node closes the connection. Returns the answers, and whether it was
-        closed in time."""
+        """Reads until the node closes the connection. Returns the answers, and whether the node closed the
+        connection within `timeout`."""
         deadline = time.monotonic() + timeout
         try:
             while True:
@@ -231,8 +235,8 @@ class Client:
     Writes without a request id get one, so that they are applied only once.
     """
 
-    # How often a request of any client had an unknown outcome and was sent again. The receipt may
-    # then be marked as a repeat.
+    # How often a request of any client had an unknown outcome and was sent again. The receipt (the result
+    # of a successful write) of such a request may be marked as a repeat.
     lost = 0
     made_ids = itertools.count(1)
 
@@ -284,7 +288,8 @@ class Client:
                 self.close()
             except Refused as refused:
                 if refused.number not in TRY_AGAIN:
-                    # An earlier copy without an answer can still be applied until its timeout.
+                    # An earlier copy of this request that got no answer can still be applied until its
+                    # timeout. So the rejection is final only after that time.
                     if time.monotonic() >= unanswered_until:
                         raise
                     unanswered_until = min(unanswered_until, time.monotonic() + lifetime)
@@ -309,8 +314,8 @@ def one_of_many(address, timeout):
 
 
 def settled(connection, msgid, method, params):
-    """Waits for the answer to a request. If there was an election, repeats the request; a write
-    must have a request id."""
+    """Waits for the answer to a request. If there was an election, repeats the request. So a write must
+    have a request id."""
     try:
         return connection.wait(msgid)
     except Refused as refused:
@@ -322,12 +327,12 @@ def settled(connection, msgid, method, params):
 
 
 def pause(seconds):
-    """Sleeps between two checks of a condition. A test must not rely on this time."""
+    """Sleeps between two checks of a condition. A test must not rely on the length of the pause."""
     threading.Event().wait(seconds)
 
 
 def eventually(check, within=HANG, what="the expected state"):
-    """Repeats `check` until its result is true, and returns the result."""
+    """Calls `check` until it returns a true value, and returns that value."""
     deadline = time.monotonic() + within
     while True:
         value = check()
@@ -339,9 +344,10 @@ def eventually(check, within=HANG, what="the expected state"):
 
 
 class Cluster:
-    """A cluster that was started with cluster/local, with a new directory in run/ and free ports."""
+    """A cluster that the script cluster/local has started on free ports, in a new directory below run/."""
 
-    claims = {}  # Sockets that reserve ranges of ports for this process, by first port.
+    # The sockets with which this process has reserved ranges of ports, by the first port of the range.
+    claims = {}
 
     def __init__(self, name, nodes=3, flags=(), environment=""):
         self.begin(name, nodes)
@@ -370,8 +376,8 @@ class Cluster:
 
     @classmethod
     def claim(cls, base):
-        """Reserves a range of ports. Returns false if another test has reserved it. That test keeps
-        its ports even while its nodes are down."""
+        """Reserves a range of ports. Returns false if another test has reserved the range. A reservation
+        lasts even while the test's nodes are down."""
         if base not in cls.claims:
             claim = socket.socket(socket.AF_UNIX)
             try:
@@ -387,7 +393,7 @@ class Cluster:
         self.directory = ROOT / "run" / f"test-{name}-{os.getpid()}"
         self.nodes = nodes
         self.joined = {}  # Processes of nodes that joined later, by number.
-        self.moved = {}  # New addresses of nodes, by number.
+        self.moved = {}  # New addresses of nodes that have moved, by number.
         self.left = set()  # Numbers of removed nodes.
         shutil.rmtree(self.directory, ignore_errors=True)
         self.directory.mkdir(parents=True)
@@ -423,7 +429,7 @@ class Cluster:
         return sorted({*range(1, self.nodes + 1), *self.joined} - self.left)
 
     def run_joined(self, n, *words):
-        """Starts a node that cluster/local does not know. end() kills its process."""
+        """Starts node n directly, without the script cluster/local. end() kills the process."""
         with open(self.log(n), "a", encoding="utf-8") as log:
             self.joined[n] = subprocess.Popen(
                 [BUILD / "src" / "server" / "quorderd", *words, "--data", str(self.data(n)),
@@ -478,8 +484,8 @@ class Cluster:
             return connection.call(method, **params)
 
     def leader(self, among=None, within=HANG):
-        """Waits until all nodes of `among` report the same leader, which must be one of them and
-        answer reads. Returns its number."""
+        """Waits until all nodes in `among` (default: all nodes) report the same leader. The leader must be
+        one of these nodes, and must answer reads. Returns the leader's number."""
         among = list(among or self.all())
 
         def named():
@@ -495,7 +501,8 @@ class Cluster:
             except Gone:
                 return None
             except Refused as refused:
-                return self.number(name) if refused.number in (102, 200) else None  # 102: needs a token.
+                # Error 200 is `not_found`. Error 102 means that the read needs a token.
+                return self.number(name) if refused.number in (102, 200) else None
             raise AssertionError("this order should not exist")
 
         return eventually(named, within, "a leader that all nodes agree on")
@@ -505,8 +512,9 @@ class Cluster:
         return self.call(self.leader(), "cluster.status")["term"]
 
     def repeat_after_elections(self, check):
-        """Runs `check`, and returns its result. The check needs one leader from begin to end, and does not
-        disturb it. If it fails after an election, runs it again. Its argument counts the earlier runs."""
+        """Runs `check`, which needs the same leader from start to finish, and returns its result. If
+        `check` fails and there was an election meanwhile, runs it again. `check` receives the number of
+        earlier attempts, and must not cause an election itself."""
         for turn in itertools.count():
             term = self.term()
             try:
@@ -531,8 +539,9 @@ class Cluster:
             self.kill(n)
 
     def suspend(self, numbers):
-        """Stops several nodes with SIGSTOP at the same time. `cluster/local pause` stops only one node, and
-        on a slow machine an election can end before the next call."""
+        """Stops several nodes with SIGSTOP at the same time. `cluster/local pause` is not enough: it stops
+        only one node, and on a slow machine the other nodes could elect a leader before the next node is
+        stopped."""
         for n in numbers:
             os.kill(self.pid(n), signal.SIGSTOP)
         eventually(lambda: all(self.state(n) == "T" for n in numbers),
@@ -601,7 +610,7 @@ class Cluster:
 
     def digests(self, within=HANG):
         """Waits until all nodes have executed the log up to the same index. Returns the index, and the
-        digest (hash) of their state. Fails if the digests differ."""
+        digest (hash) of their state at that index. Fails if the digests differ."""
 
         def same():
             try:
@@ -617,7 +626,8 @@ class Cluster:
         return eventually(same, within, "the same log index on all nodes")
 
     def caught_up(self, within=HANG):
-        """Waits until every node has executed all entries that any node has executed now."""
+        """Waits until every node has executed all entries that any node had executed at the time of the
+        call."""
 
         def indexes():
             try:
@@ -697,8 +707,8 @@ class Test(unittest.TestCase):
     def refused(self, number, call, *arguments, **params):
         """Checks that a call is rejected with error `number`. Returns the details of the error.
 
-        Errors that are caused by an election are ignored and the call is repeated, unless `number`
-        is one of them.
+        If the call fails with an error that an election can cause (UNSETTLED), it is repeated, unless
+        `number` itself is such an error.
         """
         def outcome():
             try:
@@ -716,8 +726,8 @@ class Test(unittest.TestCase):
         return refused.details
 
     def first(self, receipt):
-        """Checks that a receipt is not marked as a repeat, unless a request of this test had an
-        unknown outcome."""
+        """Checks that a receipt is not marked as a repeat, and returns the receipt. Skips the check if a
+        request of this test had an unknown outcome, because the client has then repeated that request."""
         if Client.lost == self.lost_before:
             self.assertFalse(receipt["replayed"], receipt)
         return receipt
@@ -725,7 +735,7 @@ class Test(unittest.TestCase):
 
 # -- Definitions -----------------------------------------------------------------------------------
 
-# Two states that lead to each other, so that an order can receive any number of events.
+# A machine with two states that lead to each other, so that an order can receive any number of events.
 TOGGLE = """
 machine: toggle
 version: 1
@@ -778,7 +788,7 @@ def toggle_event(version):
 
 
 class Walker(threading.Thread):
-    """Sends events to its own `toggle` orders, and remembers every receipt.
+    """A thread that sends events to its own `toggle` orders, and remembers every receipt.
 
     Each event has its own request id and the expected version, and is repeated until its outcome is
     known. So a rejection means that an acknowledged event was lost, or that one was applied twice.
@@ -788,7 +798,7 @@ class Walker(threading.Thread):
         super().__init__(name=name)
         self.rng = random.Random(rng_seed)
         self.client = cluster.client(self.rng)
-        # Receipts of each order. The index is version - 1.
+        # For each order, the list of its receipts. The receipt of version v is at index v - 1.
         self.steps = {f"{name}-{i}": [] for i in range(orders)}
         self.window = window
         self.acknowledged = 0
@@ -889,7 +899,7 @@ def difference(found, want):
 
 
 def check_feed(events):
-    """Checks that the events have all values of seq from 1, in order."""
+    """Checks that the events are numbered 1, 2, 3 ... in their field `seq`, without a gap or a repeat."""
     seqs = [e["seq"] for e in events]
     assert seqs == list(range(1, len(seqs) + 1)), "the feed has a gap or a repeat"
 

@@ -2,11 +2,11 @@
 """
 Goal: if `quorderd init` got a wrong address for the member that it creates, the logs report this at
 the first start, not at a later failover. If the member listens at the wrong address, the other
-members reject its links. If it listens at the address that the others know, it reports that it does
-not reach itself at the wrong one.
-Method: create members 1 and 2 of a cluster of three, with different ports for member 1. Member 1
-first listens at the port of its own `init`, then, with `--listen`, at the port that member 2 knows.
-The test's cluster only provides the directory and the ports.
+members reject its links. If it listens at the address that the others know, it reports that it
+cannot reach itself at the address given to `init`.
+Method: create members 1 and 2 of a cluster of three, and give the two `init` commands different
+ports for member 1. Member 1 first listens at the port of its own `init`, then, with `--listen`, at
+the port that member 2 knows. The test's cluster only provides the directory and the ports.
 """
 
 import pathlib

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: members join and leave while the network is partitioned, nodes crash, and stopped leaders
-resume. No term has two leaders, no acknowledged write is lost, and there is a leader soon after
-the last fault.
+Goal: members join and leave while the network is partitioned, nodes crash, and paused leaders
+resume. No term has two leaders, no acknowledged write is lost, and there is a leader soon after the
+last fault.
 Method: run the nodes in separate network namespaces. Clients write and an operator changes members,
 while random nodes are separated, killed or stopped, and new members join. Nodes that are separated
 from the test also receive writes from their own side of the partition, because an old leader there
@@ -27,7 +27,7 @@ STORM_S = 6.0  # Duration of the faults in each round.
 REPAIRED_S = 60.0  # Time limit for all members to follow one leader afterwards, on a busy machine.
 PATIENCE_S = 2.0  # Time limit for an answer of a node that may be separated.
 FIRST, MEMBERS_MAX = 3, 5
-NOT_JOINED, REMOVED = 11, 19  # Exit statuses.
+NOT_JOINED, REMOVED = 11, 19  # Exit statuses of quorderd.
 LEADING = re.compile(r"^(\S+) \w+ leading ", re.MULTILINE)
 CHANGED = re.compile(r" member_change .* outcome=ok$", re.MULTILINE)
 FOLLOWS = re.compile(r" leader node=\d+ leader=(\d+) term=(\d+)$", re.MULTILINE)
@@ -56,7 +56,8 @@ class ChangingCluster(namespaces.NamespaceCluster):
         return ImpatientClient(self, rng)
 
     def start_nodes(self, numbers):
-        """Starts nodes. Those that are not among the first members join, or continue to join."""
+        """Starts nodes. A node that is not one of the initial members runs `quorderd join`, which
+        also resumes an interrupted join."""
         for n in numbers:
             join = ("join", "--listen", self.address(n), "--from", ",".join(self.addresses()))
             self.start_machine(n, *(join if n > FIRST else ()))
@@ -95,8 +96,8 @@ class ChangingCluster(namespaces.NamespaceCluster):
 
     def is_rebuilding(self, n):
         """Returns whether node n is still fetching the state of another member, and will restart
-        with it. A node that is killed during a requested rebuild keeps its own state, and logs
-        `counts_again` instead of `reborn`."""
+        with it. A node that is killed during a requested rebuild keeps its own state, and ends the
+        rebuild with the log event `counts_again` instead of `reborn`."""
         text = self.log_text(n)
         return text.rfind(" rebuild ") > max(text.rfind(" reborn "), text.rfind(" counts_again "))
 
@@ -215,8 +216,8 @@ class Changes(quorder.Test):
         return [n for n in self.cluster.all() if n not in hurt]
 
     def victims(self):
-        """Returns random healthy nodes, usually including the leader, and usually so few that
-        the others keep a majority."""
+        """Returns random healthy nodes for the next fault. They usually include the leader, and are
+        usually so few that the other nodes keep a majority."""
         well = self.healthy()
         hurt = len(self.cluster.all()) - len(well)
         most = max(0, (hurt + len(well) - 1) // 2 - hurt)
@@ -247,8 +248,8 @@ class Changes(quorder.Test):
     # -- Checks ------------------------------------------------------------------------------------
 
     def holds_all(self, walkers, n):
-        """Checks the events of node n. Returns false if it does not answer, because the
-        operator's last request may have started a rebuild."""
+        """Checks the events of node n. Returns false if the node does not answer, which can happen
+        if the operator's last request has started a rebuild."""
         try:
             for walker in walkers:
                 walker.check(self.cluster, n)

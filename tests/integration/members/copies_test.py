@@ -44,8 +44,8 @@ class Copies(quorder.Test):
         return pathlib.Path(f"{self.directory(n)}.log").read_text(errors="replace")
 
     def check_copies_are_rejected(self):
-        """Each copy exits with the right status and has never led, and a member has logged its
-        address."""
+        """Checks that each copy exits with the right status and has never led, and that a member
+        has logged the copy's address."""
         for n, copy in self.copies.items():
             self.assertEqual(copy.wait(quorder.HANG), COPY, self.log_of_copy(n))
             self.assertIn("another process that", self.log_of_copy(n))

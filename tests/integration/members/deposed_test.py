@@ -16,8 +16,8 @@ import quorder
 from quorder import Refused, scale
 
 ROUNDS = scale(2, 8, 60)
-# More than the limit of entries in flight (QO_ENTRIES_IN_FLIGHT), so some are proposed and others
-# wait.
+# More than the limit of entries in flight (QO_ENTRIES_IN_FLIGHT), so some writes are proposed and
+# others wait.
 WRITES = 12
 
 
@@ -31,8 +31,8 @@ class Deposed(quorder.Test):
 
     def send(self, connection, name, turns=WRITES):
         """Creates orders and sends an event to each. Returns the msgids by (order, request id).
-        After each of the first `turns` writes, a ping makes the node complete an iteration of
-        its loop, so that the write is in a separate entry."""
+        After each of the first `turns` writes, sends a ping. The ping makes the node complete an
+        iteration of its event loop, so the write gets a log entry of its own."""
         sent = {}
         for i in range(WRITES):
             params = {"id": f"{name}-{i // 2}", "request_id": f"{i % 2}", "timeout_ms": 30000}
@@ -83,8 +83,9 @@ class Deposed(quorder.Test):
                                      (write[0], [(end["version"], end["seq"])]), what)
 
     def test_followers_receive_the_entries_late(self):
-        """The followers are stopped until the leader gives up, then find its entries in their
-        sockets. So each receipt belongs to an entry that the leader had assumed to be lost."""
+        """The followers are paused until the leader steps down. When they resume, they find the
+        leader's entries in their sockets. So each receipt belongs to an entry that was committed
+        after the leader had stepped down."""
         for i in range(5 * ROUNDS):
             leader = self.cluster.leader()
             others = self.cluster.others(leader)
@@ -119,7 +120,7 @@ class Deposed(quorder.Test):
         self.check_truth()
 
     def test_leader_is_stopped(self):
-        """The leader stops at a random time, so the followers may have all, some or none of the
+        """The leader is paused at a random time, so the followers may have all, some or none of the
         entries."""
         for i in range(ROUNDS):
             leader = self.cluster.leader()

@@ -6,8 +6,8 @@ been unresponsive for too long, the follower itself answers them with the correc
 Method: run the nodes in separate network namespaces. A client in the leader's namespace sends
 requests while the leader is disconnected, before and after the other nodes have elected a new one.
 Forwarding is tested with two nodes, because neither can replace the other. So only the timeout of
-the link reveals the problem: there is no election and no reset, and the kernel would retransmit for
-15 minutes.
+the link between the two reveals the problem: there is no election and no TCP reset, and the kernel
+would retransmit for 15 minutes.
 """
 
 import time
@@ -28,7 +28,7 @@ class DisconnectedLeader(quorder.Test):
     machines = (quorder.TOGGLE,)
 
     def send_requests(self, connection, name, about):
-        """Sends three requests in one piece: read an order, change it, create another one.
+        """Sends three requests in a single write: read an order, change it, create another one.
         Returns their msgids."""
         write = {"timeout_ms": 3000}
         return connection.send_many([
@@ -50,6 +50,7 @@ class DisconnectedLeader(quorder.Test):
                 return leader, inside
             # There was an election, so this node is a follower now. It would forward the requests
             # of the test, and the kernel would deliver them as soon as the node is connected again.
+            # So the test closes the connection and tries again.
             inside.close()
             self.cluster.reconnect(leader)
 
@@ -95,7 +96,8 @@ class Forwarding(quorder.Test):
         self.cluster.at(follower).call("order.create", id="before", machine="toggle")
         with self.cluster.connect(follower, quorder.HANG) as connection:
             connection.call("ping")
-            # The follower must still have a leader when it receives the requests.
+            # The requests are sent right after the disconnection, because the follower must still
+            # have a leader when it receives them.
             self.cluster.disconnect(leader)
             begin = time.monotonic()
             write, read = connection.send_many([

@@ -14,9 +14,9 @@ import quorder
 from quorder import Gone, Refused, scale
 
 ROUNDS = scale(2, 4, 20)
-# Pauses in seconds. The node's loop detects the long one, because it exceeds QO_HALT_MS. It is still
-# shorter than an election timeout. The loop does not detect the short one, and processes the bytes and
-# the reset of a connection in the same iteration.
+# Pauses in seconds. The node's event loop detects the long pause, because it exceeds QO_HALT_MS. That
+# pause is still shorter than an election timeout. The loop does not detect the short pause, and
+# processes the bytes and the reset of a connection in the same iteration.
 LONG, SHORT = 0.4, 0.05
 # Time limits of a request in seconds: the test waits for PATIENCE_S, the node for REQUEST_S.
 PATIENCE_S, REQUEST_S = 50, 60
@@ -28,8 +28,8 @@ class Halt(quorder.Test):
 
     @contextlib.contextmanager
     def paused(self, n, seconds):
-        """Stops node n within this context and for `seconds` more, and checks that it does not
-        answer."""
+        """Pauses node n during the `with` block and for `seconds` more, and checks that the node does
+        not answer meanwhile."""
         with self.cluster.connect(n) as witness:
             witness.call("ping")
             self.cluster.suspend([n])
@@ -43,8 +43,8 @@ class Halt(quorder.Test):
             witness.wait(ping)
 
     def write_during_pause(self, n, name, seconds):
-        """Returns the ids of the orders from reset connections, and whether the other write was
-        accepted."""
+        """Sends writes to node n while it is paused. Returns the ids of the orders that were sent on
+        connections that were then reset, and whether the write on the open connection was accepted."""
         before, kept = self.cluster.connect(n), self.cluster.connect(n)
         for connection in (before, kept):
             connection.call("ping")
@@ -87,8 +87,8 @@ class Halt(quorder.Test):
         self.check_dropped("follower", (LONG, SHORT))
 
     def test_timeout_during_a_pause(self):
-        """The node cannot know when the bytes arrived, so the timeout of a request starts before
-        the pause."""
+        """The node cannot know when during the pause a request arrived, so it counts the request's
+        timeout from before the pause."""
         for i in range(ROUNDS):
             leader = self.cluster.leader()
             for n in (leader, self.cluster.others(leader)[0]):
@@ -107,8 +107,8 @@ class Halt(quorder.Test):
                              id=f"late-{i}-{n}")
 
     def pause_leader(self, name, place):
-        """Returns the number of the paused leader, and a connection to a follower that still follows
-        it."""
+        """Pauses the leader. Returns its number, and a connection to a follower that has not noticed
+        the pause yet."""
         while True:
             leader = self.cluster.leader()
             follower = self.cluster.others(leader)[place]

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: `quorderd join` adds a voter with the same data as the other members, even if it is killed
-meanwhile. If it is rejected, it reports the reason and leaves no files.
+meanwhile. If the cluster rejects it, it reports the reason and leaves no files.
 Method: nodes join a cluster that has a secret. They are killed after each of their log events, and get
 wrong secrets, cluster ids, addresses and directories.
 """
@@ -68,7 +68,7 @@ class Joins(quorder.Test):
         self.remove(4)
 
     def test_killed_at_each_step(self):
-        """After each kill, the same command continues."""
+        """After each kill, running the same command again resumes the join."""
         members = ",".join(self.cluster.addresses())
         words = ("join", "--listen", self.cluster.address(5), "--from", members)
         for event in EVENTS:

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """
-Goal: members of the last release and of this build work together, whichever of them leads. A
-feature of a newer level works only after the upgrade.
+Goal: members of the last release and of this build work together, whichever of them leads. The
+cluster's level determines which features are on. A feature of a newer level works only after
+`cluster.upgrade`.
 Method: build the release from the project's history. Update two of its three nodes, let each node
-lead, and compare the digests of the members.
+lead, and compare the digests (state hashes) of the members.
 """
 
 import updates
@@ -20,8 +21,8 @@ attributes: {name: {type: string, personal: true}}
 states: {SENT: {final: true}}
 events: {}
 """
-# Requests that need a newer level than that of the release: (error before the upgrade, method,
-# parameters).
+# Requests that need a higher level than the release supports. Each row is (error before the
+# upgrade, method, parameters).
 NEWER = (
     (101, "order.forget", {"id": "last guest", "reason": "r"}),
     (101, "order.forgotten", {}),
@@ -63,11 +64,12 @@ class Levels(updates.Updates):
             self.serve_guest(client, "last guest")
             for _, method, params in NEWER:
                 client.call(method, **params)
-            self.refused(102, client.call, "access.list")  # Even while access control is off.
+            # This method needs a token even while access control is off.
+            self.refused(102, client.call, "access.list")
         self.cluster.digests()
 
     def serve_guest(self, client, name):
-        """Uses features of the level of the release."""
+        """Uses features that the release already supports."""
         client.call("order.create", id=name, machine="table", since=SINCE,
                     attributes={"guest": name, "extra": []})
         lost = Client.lost

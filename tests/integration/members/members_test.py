@@ -4,7 +4,7 @@ Goal: a member that has lost its node directory does not vote. If the directory 
 the other members reject the member. A member with a wrong state stops itself. A member that was down
 catches up.
 Method: empty the directory of a member, or create it again. Restart a member while the log still has
-the entries that it needs. Start one with a changed digest.
+the entries that it needs. Start a member whose digest (state hash) was changed.
 """
 
 import shutil
@@ -39,7 +39,8 @@ class LostDirectory(quorder.Test):
             with self.assertRaises(Gone):
                 self.cluster.call(victim, "ping")
             self.assertEqual(list(self.cluster.data(victim).iterdir()), [], "the directory was changed")
-        # `start` does not create the directory again either, and the other members continue.
+        # `cluster/local start` does not create the directory again either, and the other members
+        # continue.
         self.assertEqual(self.cluster.run("start", check=False).returncode, 1)
         self.cluster.leader(others)
         for i in range(20):
@@ -109,7 +110,8 @@ class CreatedAgain(quorder.Test):
                     quorder.eventually(
                         lambda n=n: f"by={n} member={victim} reason={reason} "
                         in self.cluster.log(n).read_text(), what=f"link_refused in the log of node {n}")
-        # The victim does not count for the majority, so no acknowledged write can be missing.
+        # The victim must not count for the majority, because its new directory does not have the writes
+        # that it once acknowledged.
         self.cluster.kill(leader)
         call = self.cluster.connect(rest).call
         quorder.eventually(lambda: call("hello")["leader"] is None, what="the loss of the leader")
@@ -126,7 +128,8 @@ class WrongState(quorder.Test):
     machines = (quorder.TOGGLE,)
 
     def test_member_with_a_wrong_state_stops(self):
-        """With two running members, it is unknown which of them is wrong. The third one decides."""
+        """If only two members run and their digests differ, neither knows which of them is wrong. The
+        third member breaks the tie."""
         client = self.cluster.client(self.rng)
         leader = self.cluster.leader()
         wrong, away = self.cluster.others(leader)

@@ -2,9 +2,9 @@
 """
 Goal: after members have changed their addresses, every member finds the others, also after a
 restart or if it was down during the change.
-Method: give all three members new ports, one after the other, and kill them at once. Then one
-member moves and becomes the leader while another one is down. When the member that was down starts,
-it must follow the new leader.
+Method: give all three members new ports, one after the other, and then kill all of them at the same
+time. Then one member moves and becomes the leader while another one is down. When the member that
+was down starts, it must follow the new leader.
 """
 
 import os

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: a forwarded request is executed once, and never after its timeout. If the link to the leader
-breaks, the outcome of a write is unknown and a read is unavailable.
+breaks, the outcome of a write is unknown and a read fails with `unavailable`.
 Method: put a proxy in front of each node, at the address that the other members know. The proxies
 can delay the messages between members or close their links.
 """
@@ -143,7 +143,7 @@ class Peers(quorder.Test):
         return [e["request_id"] for e in self.cluster.history(self.leader, name)[1:]]
 
     def test_delayed_request_is_not_executed_after_its_timeout(self):
-        """The client has given up, so a write that takes effect now would be a surprise."""
+        """The client has given up, so it does not expect the write to take effect any more."""
         self.run_with_delays(self.check_late_request)
 
     def check_late_request(self, order):
@@ -169,7 +169,8 @@ class Peers(quorder.Test):
             ("order.transition", {"id": order, "event": "go", "request_id": "lost",
                                   "timeout_ms": 60000}),
             ("order.get", {"id": order, "timeout_ms": 60000})])
-        self.connection.call("ping")  # The earlier requests have been forwarded now.
+        # When the ping is answered, the follower has forwarded the earlier requests.
+        self.connection.call("ping")
         self.links.close_all()
         self.assertIsNone(self.refused(302, self.connection.wait, write)["applied"])
         self.assertIs(self.refused(301, self.connection.wait, read)["applied"], False)

@@ -1,9 +1,11 @@
 #!/usr/bin/python3
 """
-Goal: while a change waits for a member that never starts, operators can remove another member, and can
-replace the change. They see the pending change and the client that asked for it.
-Method: ask for the promotion of a standby that is down, and for a replacement that never joins. Then
-remove members. Finally, move a member to the address of another member, written differently.
+Goal: while a membership change waits for a member that never starts, operators can remove another
+member, and can replace the pending change with a new one. They see the pending change and the client
+that asked for it.
+Method: ask for the promotion of a standby (a member without a vote) that is down, and for a
+replacement that never joins. Then remove members. Finally, move a member to the address of another
+member, written differently.
 """
 
 import json
@@ -20,7 +22,7 @@ class Pending(quorder.Test):
     flags = quorder.CALM  # An election would end the changes that wait.
 
     def ask(self, n, name, **change):
-        """Sends a change to node n, which stays unanswered. Returns the connection and the msgid."""
+        """Sends node n a change that will stay pending. Returns the connection and the msgid."""
         connection = self.cluster.connect(n)
         connection.call("hello", client=name)
         return connection, connection.send("member.change", dict(change, timeout_ms=60000))
@@ -58,7 +60,8 @@ class Pending(quorder.Test):
         self.cluster.kill(4)
         leader = self.cluster.leader(self.running)
         follower, dead = (n for n in self.running if n != leader)
-        with self.cluster.at(leader) as client:  # The standby misses this, so its promotion has to wait.
+        # The standby misses this write, so its promotion has to wait.
+        with self.cluster.at(leader) as client:
             client.call("order.create", id="p", machine="toggle")
 
         first = self.ask(follower, "night shift", action="promote", id=4)
@@ -67,7 +70,7 @@ class Pending(quorder.Test):
         self.assertIn("pending: promote member 4, requested by 127.0.0.1:",
                       self.ctl(0, "member", "list"))
         self.assertEqual(json.loads(self.ctl(0, "member", "list", "-o", "json"))["change"], seen)
-        with self.cluster.connect(leader) as other:  # Only one change at a time.
+        with self.cluster.connect(leader) as other:  # Only one change can be pending at a time.
             self.refused(100, other.call, "member.change", action="demote", id=dead)
 
         self.cluster.kill(dead)
@@ -84,11 +87,11 @@ class Pending(quorder.Test):
         self.ctl(0, "member", "remove", "4")
         self.check_replaced(third, "Member 4 is being removed instead")
 
-        # The same address as that of the follower, written differently.
+        # The follower's address, written differently.
         there = self.cluster.address(follower).replace("127.0.0.1", "localhost")
         self.assertIn(f"member {follower} of cluster",
                       self.ctl(1, "member", "move", str(leader), there))
-        # The leader checks this for every client.
+        # The leader rejects the address too, so the check does not depend on quorderctl.
         why = self.refused(100, self.cluster.call, leader, "member.change", action="move", id=leader,
                            address=there)
         self.assertEqual(why["field"], "id")

@@ -18,11 +18,11 @@ import quorder
 from quorder import LINK_OPENING, Gone
 
 FILES = 800
-PLACES = FILES // 4  # Connections for clients with this limit.
+PLACES = FILES // 4  # The number of client connections that a node accepts with this limit of files.
 SPARE = 32  # Further connections that the node accepts to find out whether they are links.
-# In the format of /proc/net/tcp.
+# 127.0.0.1 as a number, in the format of /proc/net/tcp.
 LOOPBACK = int.from_bytes(socket.inet_aton("127.0.0.1"), sys.byteorder)
-HELLO = LINK_OPENING + b"\x40" + bytes(64)  # An invalid hello message.
+HELLO = LINK_OPENING + b"\x40" + bytes(64)  # The start of a link, with an invalid hello message.
 
 
 class Port(quorder.Test):
@@ -55,10 +55,12 @@ class Port(quorder.Test):
         """Sends `data` in pieces that end at `cuts`. The node reads each piece separately."""
         for begin, end in zip([0, *cuts], [*cuts, len(data)]):
             connection.send_bytes(data[begin:end])
-            self.bystander.call("ping")  # The node has completed an iteration of its loop.
+            # When the ping is answered, the node has completed an iteration of its event loop.
+            self.bystander.call("ping")
 
     def check_closed_as_link(self, connection):
-        """Checks that the node closes the connection without an answer for clients."""
+        """Checks that the node closes the connection without sending an answer in the clients'
+        protocol."""
         answer = b""
         connection.socket.settimeout(quorder.HANG)
         try:
@@ -122,7 +124,7 @@ class Port(quorder.Test):
         self.refused(101, connection.wait, 1)
 
     def fill(self):
-        """Opens connections until the limit is reached, and returns them."""
+        """Opens connections until the node's limit is reached, and returns them."""
         clients = [self.bystander]
         while True:
             connection = self.connect()
@@ -225,8 +227,8 @@ class Outgoing(quorder.Test):
         it is free."""
         self.cluster.kill(3)
         with socket.socket() as other:
-            # Connections of the killed node may still hold the port for a minute. This option
-            # shares it with them.
+            # Connections of the killed node may still hold the port for a minute. SO_REUSEADDR lets
+            # this socket bind to the port nevertheless.
             other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             other.bind(("127.0.0.1", self.cluster.base + 3))
             other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 0)

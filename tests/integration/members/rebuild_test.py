@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: a member that needs entries which no log has any more fetches the state of another member by
-itself. Until then it does not return stale data. The same works after damage and on request.
+itself. This is called a rebuild. Until the rebuild is done, the member does not return stale data. A
+member is also rebuilt after damage to its files, and on an operator's request.
 Method: keep a member down until the others have deleted the entries that it needs. Further tests
 damage the log or the store of a member, or request a rebuild.
 """
@@ -15,7 +16,7 @@ from quorder import Refused
 from short import LOG_BYTES, Short
 
 SERVER = quorder.BUILD / "src" / "server" / "quorderd"
-CORRUPTION = 13  # Exit status.
+CORRUPTION = 13  # An exit status of quorderd.
 
 
 class MissingEntries(Short):
@@ -38,12 +39,14 @@ class MissingEntries(Short):
         size, version = 6 * LOG_BYTES, 0
         while version == 0 or min(map(self.first_index, self.cluster.others(behind))) <= index + 1:
             version = self.fill(client, "b", size)
-            size += LOG_BYTES  # A slow disk delays snapshots, which delete old entries.
+            # The next attempt writes more, because a slow disk delays the snapshots that delete old
+            # entries.
+            size += LOG_BYTES
         self.cluster.restart(behind)
         process = self.cluster.pid(behind)
 
-        # Linearizable reads through this member must return the newest version or an error at any
-        # time.
+        # At any time, a linearizable read through this member must return the newest version or an
+        # error.
         def installed():
             try:
                 read = self.cluster.call(behind, "order.get", id="b", timeout_ms=1000)
@@ -98,8 +101,8 @@ class OnRequest(Short):
         return self.cluster.log(n).read_text().count(" counts_again ")
 
     def pause_during_rebuild(self, client, n):
-        """Begins a rebuild of a member and stops its process. Returns false if that was impossible, or
-        if the rebuild had already ended."""
+        """Begins a rebuild of a member and pauses its process. Returns false if that was impossible,
+        or if the rebuild had already ended."""
         before = self.count_rebuilds(n)
         if not self.accepts(client, "rebuild", n):
             return False  # The leader does not know yet that the last rebuild has ended.
@@ -148,8 +151,8 @@ class DamagedLog(Short):
         damaged, rest = self.cluster.others(leader)
         self.cluster.kill(damaged)
         self.flip(damaged)
-        # The damaged member abstains until a majority has confirmed the leader. Without this node,
-        # there is no majority.
+        # The damaged member abstains, that is, it does not vote, until a majority has confirmed the
+        # leader. Killing `rest` prevents such a majority, so the member keeps abstaining.
         self.cluster.kill(rest)
         self.cluster.restart(damaged)
         log = self.cluster.log(damaged)

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: a cluster that has permanently lost its majority can be recovered from a surviving member. It
-keeps the data of this member, has a new epoch, and rejects the old members.
+Goal: a cluster that has permanently lost its majority can be recovered from a surviving member. The
+recovered cluster keeps the data of this member, has a new epoch (id of the feed), and rejects the
+old members.
 Method: kill all three nodes, recover one of them, and let a new node join it.
 """
 

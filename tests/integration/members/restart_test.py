@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """
-Goal: a restarted member still has its orders, its machines and the cluster's level, even while no
-other member runs. If it cannot answer a request yet, it returns `unavailable` or another error after
-which clients try again, never a final rejection.
-Method: the members of an idle small cluster, whose stores were never flushed, are stopped or killed,
-alone and together. Their local reads before and after are compared.
+Goal: a restarted member still has its orders, its machines and the cluster's feature level, even while no
+other member runs. If it cannot answer a request yet, it returns `unavailable` or another error after which
+clients try again, never a final rejection.
+Method: use an idle cluster with so little data that the stores were never flushed. Stop or kill its members,
+alone and together. Compare the results of local reads before and after each restart.
 """
 
 import quorder
@@ -84,7 +84,7 @@ class Restart(quorder.Test):
 
     def test_killed_right_after_a_read(self):
         """The member may not have recorded that the order is committed. In this case it must return
-        `unavailable`, and not that the order does not exist."""
+        `unavailable`, not `not_found`."""
         for n in self.cluster.all():
             order = f"{self.name()}-{n}"
             with self.cluster.client(self.rng) as client:
@@ -104,7 +104,8 @@ class Restart(quorder.Test):
                         self.assertEqual(refused.number, 301, refused)
             self.cluster.start()
             self.cluster.leader()
-            with self.cluster.at(n) as client:  # With a leader, the member reports missing orders.
+            # Once there is a leader, the member can report that an order does not exist.
+            with self.cluster.at(n) as client:
                 self.refused(200, client.call, "order.get", id="none", consistency="local")
 
     def test_one_after_the_other(self):

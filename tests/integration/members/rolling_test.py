@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """
-Goal: a cluster of either earlier release is updated one node at a time without a failed request: with the
-leader first, and with the leader last. Nodes restart as in cluster/runbooks/restart-all-in-turn.md.
-Method: build the earlier releases from the project's history. During each update, clients write, and one
-client for each node reads only there. Every linearizable read must show the writes that were acknowledged
-before it. Between the two updates, the members return to the earlier release.
+Goal: a cluster that runs one of the two earlier releases can be updated one node at a time without a
+failed request, whether the leader is updated first or last. Nodes restart as in
+cluster/runbooks/restart-all-in-turn.md.
+Method: build the earlier releases from the project's history. During each update, clients write, and each
+node has a client that reads only from that node. Every linearizable read must show the writes that were
+acknowledged before it. Between the two updates, the members return to the earlier release.
 """
 
 import os
@@ -23,13 +24,15 @@ READS = 20  # Minimum number of reads at each node between two restarts.
 
 
 class Reader(threading.Thread):
-    """Reads the orders of the walkers, the threads that write, at one node, one after the other."""
+    """A thread that reads orders from one node, one after the other. The orders belong to the walkers,
+    the threads that write (quorder.Walker)."""
 
     def __init__(self, cluster, n, walkers):
         super().__init__(name=f"reader of node {n}")
         self.cluster, self.n, self.walkers = cluster, n, walkers
         self.client = quorder.Client([cluster.address(n)])
-        self.restarts = 0  # Odd while the node restarts.
+        # Incremented before and after each restart, so it is odd while the node restarts.
+        self.restarts = 0
         self.reads = 0
         self.fault = None
         self.ending = threading.Event()

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """
-Goal: the members reject a node that does not know the cluster's secret. It does not receive entries
-and does not vote. With the right secret, it is accepted again.
-Method: in a cluster with a secret, restart one node with a wrong secret, without one, and with the
-right one, while the other members work, and while they would need it for a majority.
+Goal: the members reject a node that does not know the cluster's secret. Such a node does not receive
+entries and does not vote. With the right secret, the node is accepted again.
+Method: in a cluster with a secret, restart one node with a wrong secret, without one, and with the right
+one. Do this while the other members have a majority, and while they would need the node for one.
 """
 
 import os
@@ -64,7 +64,7 @@ class Secret(quorder.Test):
         leader = self.cluster.leader()
         stranger, other = self.cluster.others(leader)
         version = 1
-        # A wrong secret, and none.
+        # The first flags set a wrong secret, and the second ones set no secret.
         for flags in (("--secret-file", self.wrong), ("--log-level", "info")):
             with self.subTest(flags=flags):
                 before = len(self.log(leader))

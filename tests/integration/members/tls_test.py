@@ -2,8 +2,8 @@
 """
 Goal: nodes encrypt the connections of clients and members. TLS can be introduced, and certificates can
 be replaced, without stopping the cluster.
-Method: certificates from quorderctl, Python's own TLS as the client, and a running cluster whose
-nodes get their settings one after the other while orders change.
+Method: create certificates with quorderctl, and use Python's own TLS as the client. The nodes of a running
+cluster get their new settings one after the other, while clients change orders.
 """
 
 import contextlib
@@ -71,7 +71,7 @@ class Tls(quorder.Test):
         return found
 
     def open_tls(self, n, **files):
-        """Returns a connection to node n with a certificate of the client."""
+        """Returns a TLS connection to node n that uses the client certificate in `files`."""
         context = ssl.create_default_context(cafile=str(self.certs / "ca.pem"))
         context.load_cert_chain(**files)
         host, port = self.cluster.address(n).split(":")
@@ -153,7 +153,8 @@ class Tls(quorder.Test):
         for words in (("ca", other), ("make", other, "billing")):
             subprocess.run([CTL, "cert", *words], check=True, capture_output=True)
         stranger = {"certfile": other / "billing.pem", "keyfile": other / "billing.key"}
-        # The client has sent its certificate before it learns that the node rejects it.
+        # The client learns that the node rejects its certificate only at the first read, after the
+        # handshake.
         with self.assertRaisesRegex(ssl.SSLError, "unknown ca"):
             with self.open_tls(1, **stranger) as client:
                 client.recv(1)
@@ -168,7 +169,8 @@ class Tls(quorder.Test):
     def check_principal(self, _):
         root = ("--ca-file", str(self.certs / "ca.pem"), "--secret-file", str(self.secret), "access")
         with self.cluster.connect(self.cluster.leader()) as client:
-            client.call("ping")  # The principal is created after the connection.
+            # The connection is established before the principal (user) `billing` is created.
+            client.call("ping")
             self.assertEqual(self.control(*root, "put", "billing", "--may", "read")[0], 0)
             self.assertEqual(self.control(*root, "on")[0], 0)
             self.addCleanup(self.control, *root, "off")
@@ -192,7 +194,8 @@ class Tls(quorder.Test):
         self.assertAlmostEqual(self.expiry(1), time.time() + 364 * DAY, delta=DAY / 2)
 
     def test_4_join(self):
-        """A new member asks the cluster as a client, and fetches its state over a link."""
+        """A new member first contacts the cluster as a client, and then fetches its state over a link
+        between members. Both must work with TLS."""
         os.environ["QUORDER_CA_FILE"] = str(self.certs / "ca.pem")
         self.addCleanup(os.environ.pop, "QUORDER_CA_FILE")
         self.install(4, "node")

@@ -3,7 +3,8 @@
 Goal: one restart of each member updates a cluster of release 1c09339 to this build, and introduces
 certificates and a secret. Then access control is turned on. Clients write meanwhile and see no errors.
 Method: build the release from the project's history. Until the last restart, members of both builds
-work together. A link uses TLS if both of its members have a certificate.
+work together. A link, the connection between two members, uses TLS if both of its members have a
+certificate.
 """
 
 import hashlib
@@ -77,9 +78,10 @@ class TlsUpdate(updates.Updates):
             return client.call(method, **params)
 
     def turn_on_access(self):
-        """Turns on access control. The service sends its token already before, so it sees no errors."""
+        """Turns on access control. The client already sends its token before that, so it sees no
+        errors."""
         quorder.eventually(self.upgrade, what="the new level")
-        self.cluster.caught_up()  # Before the upgrade, a member ignores tokens.
+        self.cluster.caught_up()  # A member ignores tokens until it has executed the upgrade.
         self.call_as_root("access.put", name="shop", may=["read", "write"],
                           tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
         walker = quorder.Walker(self.cluster, "s", 20, self.rng.random(), window=4)
@@ -88,7 +90,7 @@ class TlsUpdate(updates.Updates):
         quorder.load([walker], 40)
         lost = quorder.Client.lost
         changed = self.call_as_root("access.set", enabled=True)["changed"]
-        # If the answer was lost, the client repeated the request, which changed nothing more.
+        # `changed` can be false only if the first answer was lost and the client repeated the request.
         self.assertTrue(changed or quorder.Client.lost > lost)
         quorder.load([walker], 40)
         walker.finish()

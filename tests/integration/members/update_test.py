@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: a cluster of the first release can be updated member by member under load, and back, without
-errors for clients. New features work only after `cluster.upgrade`.
+Goal: a cluster of the first release can be updated member by member under load, and downgraded
+again, without errors for clients. New features work only after `cluster.upgrade` has raised the
+cluster's level.
 Method: build the release from the project's history. Clients write all the time and repeat each
 request until its outcome is known. At the end, the orders on every node are compared with the
 acknowledged versions.
@@ -58,7 +59,8 @@ class Update(Updates):
             self.assertEqual(upgraded, {"level": LEVEL, "changed": True})
             self.assertEqual(eventually(self.upgrade), {"level": LEVEL, "changed": False})
             self.refused(101, self.cluster.call, 1, "peer.hello", cluster_id="any", node_id=3)
-            # A member may not have received the new level yet. It must accept the request too.
+            # Every member must accept the request, even one that has not received the new level
+            # yet.
             for n in self.cluster.all():
                 with self.cluster.at(n) as client:
                     client.call("order.create", **dict(note, id=f"note-{n}"))
@@ -103,7 +105,7 @@ class Update(Updates):
 
     def check_forwarding(self, old):
         """Clients can use every member: followers of each release forward requests to a leader of
-        the other one."""
+        the other release."""
         new = self.cluster.others(old)
         self.lead(new)
         self.cluster.at(old).call("order.get", id="w-0")

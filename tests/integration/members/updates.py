@@ -8,7 +8,7 @@ import sys
 import quorder
 from quorder import ROOT
 
-LEVEL = 5  # LEVEL_NEWEST of common/level.h.
+LEVEL = 5  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 
 # This machine needs level 4.
@@ -82,7 +82,8 @@ class Updates(quorder.Test):
         self.cluster.caught_up()
 
     def lead(self, among):
-        """Waits until a node in `among` leads. Suspends every other leader until there is a new one."""
+        """Waits until a node in `among` leads. If another node leads, suspends that node until there is a
+        new leader."""
         while (leader := self.cluster.leader()) not in among:
             self.cluster.suspend([leader])
             self.cluster.leader(self.cluster.others(leader))

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """
-Goal: as soon as a change of a principal's rights is acknowledged, it is effective on all members.
-Method: in a cluster with a secret, root creates principals. Connections with their tokens send allowed
-and forbidden requests to the leader and to followers.
+Goal: as soon as a change of the rights of a principal (a user or service) is acknowledged, it is effective on
+all members.
+Method: in a cluster with a secret, the built-in principal root creates other principals. Connections with
+their tokens send allowed and forbidden requests to the leader and to followers.
 """
 
 import hashlib
@@ -44,8 +45,8 @@ def digest(token):
 
 
 class Connection(quorder.Connection):
-    """After an election, repeats requests on the same connection. A new one would first have to show its
-    token again."""
+    """A connection that repeats requests after an election. It does not reconnect, because a new connection
+    would first have to send its token again."""
 
     def call(self, method, **params):
         params = quorder.Client.with_request_ids(method, params)

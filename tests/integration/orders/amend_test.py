@@ -3,8 +3,8 @@
 Goal: `order amend` migrates live orders to a new version of their machine under load. The dry run
 lists exactly the orders that will be rejected, an interrupted run can be continued, and no order is
 amended twice.
-Method: run quorderctl and kill it three times, and the leader once, while a client changes the same
-orders.
+Method: run quorderctl while a client changes the same orders. Kill quorderctl three times and the
+leader once.
 """
 
 import json
@@ -66,7 +66,7 @@ class Amend(quorder.Test):
         return json.loads(done.stdout)
 
     def mark(self, stop):
-        """Keeps changing random orders, of either version, until `stop` is set."""
+        """Keeps changing random orders, of either machine version, until `stop` is set."""
         rng = self.rng
         with self.cluster.client() as client:
             while not stop.is_set():
@@ -141,8 +141,8 @@ events: {send: {from: READY, to: SENT}, go: {from: SENT, to: GONE}}
 
 
 class Refusals(quorder.Test):
-    """The reason for each rejection names the option that solves it. With these options, all
-    orders migrate."""
+    """The reason for each rejection names the option of `order amend` that avoids the rejection.
+    With these options, all orders migrate."""
 
     nodes = 1
     machines = (BOX, PLAIN_BOX)

@@ -25,10 +25,12 @@ from quorder import Gone, Refused, eventually, scale, toggle_event
 
 STRINGS = scale(1000, 10000, 100000)
 AT_ONCE = 32
-# Memtables and the allocator may grow by this much during the test. Leaks are larger.
+# The node's memory may grow by this much during the test, because of memtables and the allocator. A leak
+# would cause more growth.
 GROWTH_MAX = 64 << 20
 # Maximum duration of a request of the well-behaved client. On a busy machine, it can take 10 s, and with
-# AddressSanitizer more than 30 s. A request that waits behind all others would take minutes.
+# AddressSanitizer more than 30 s. A request that had to wait behind all the other requests of the test would
+# take minutes.
 LATE_SECONDS = scale(60.0, 30.0, 30.0)
 REFUSED_READS = 'quorder_requests_total{method="order.get_many",code="overloaded"}'
 
@@ -141,7 +143,7 @@ class Bytes(quorder.Test):
 
     def setUp(self):
         self.cluster.caught_up()  # Entries of an earlier test must not delay this one.
-        # A follower, so that forwarding is tested as well.
+        # The test uses a follower, so that forwarding is tested as well.
         self.n = self.cluster.others(self.cluster.leader())[0]
         self.pid = self.cluster.pid(self.n)
         self.bystander = Bystander(self.cluster, self.n, f"bystander-{self.id()}")
@@ -186,8 +188,8 @@ class Bytes(quorder.Test):
         selector.register(connection, selectors.EVENT_READ, state)
 
     def read_strings(self, selector):
-        """Reads available answers. Checks and removes connections that were closed or are open
-        for too long."""
+        """Reads available answers. Checks and removes connections that the node has closed, or that have been
+        open for too long."""
         for key, _ in selector.select(0.2):
             try:
                 data = key.fileobj.recv(1 << 16)
@@ -240,7 +242,7 @@ class Bytes(quorder.Test):
         drip = self.cluster.connect(self.n)
         request = quorder.Connection.encode(3, "order.get", {"id": "x" * 100})
         for place, connection in enumerate(half):
-            if place % 4 == 0:  # The start of a link between members.
+            if place % 4 == 0:  # Every fourth connection sends the first bytes of a link between members.
                 connection.send_bytes(quorder.LINK_OPENING[:1 + place % 14])
             else:
                 connection.send_bytes(request[:1 + place % (len(request) - 1)])
@@ -317,10 +319,10 @@ class Bytes(quorder.Test):
                 deaf.close()
                 print(f"{consistency}: {dict(numbers)}, grew by {grown >> 20} MiB", flush=True)
                 self.assertLessEqual({0, 400}, set(numbers))
-                # Some may time out, or there may be an election.
+                # Some requests may time out, or there may be an election.
                 self.assertLessEqual(set(numbers), {0, 300, 301, 303, 400})
-                # Resident memory grows by unsent answers and their copies, by unused memory of the
-                # allocator, and by tables that the node allocated at its start, but uses only now.
+                # Resident memory grows because of unsent answers and their copies, unused memory of the
+                # allocator, and tables that the node allocated at its start but touches only now.
                 # AddressSanitizer also keeps 256 MiB of freed memory, to detect its use.
                 self.assertLess(grown, 256 + scale(256, 0, 0) << 20)
 
@@ -338,7 +340,8 @@ class Bytes(quorder.Test):
                 "ids": ids, "consistency": "local", "timeout_ms": 60000}) for i in range(1, 25)) + last)
             quorder.pause(0.5)
             slow.socket.shutdown(socket.SHUT_WR)
-            quorder.pause(2.0)  # Longer than the node waits for a client after its last answer.
+            # This is longer than the node normally keeps a closing connection after its last answer.
+            quorder.pause(2.0)
             answers, closed = slow.read_to_end()
             self.assertTrue(closed)
             self.assertEqual([a[1] for a in answers], list(range(0 if last else 1, 25)))
@@ -397,8 +400,8 @@ class Bytes(quorder.Test):
 
     @contextlib.contextmanager
     def slow_reads(self, n):
-        """Keeps ten thousand slow reads waiting at node `n`. Yields the growing list of answered
-        ones."""
+        """Keeps ten thousand slow reads waiting at node `n`. Yields a list that grows with each answered
+        read."""
         ending = threading.Event()
         answered = []
 
@@ -434,7 +437,8 @@ class Bytes(quorder.Test):
             for _ in range(20):
                 before = len(answered)
                 self.read_local("slow-feed")
-                # If the request waited for all slow reads, this would be ten thousand.
+                # If the request waited for all slow reads, ten thousand of them would have been answered
+                # meanwhile.
                 self.assertLess(len(answered) - before, 5000)
 
     def test_slow_reads_do_not_block_forwarded_requests(self):
@@ -448,9 +452,10 @@ class Bytes(quorder.Test):
                 before = len(answered)
                 for msgid in connection.send_many([get] * 100):
                     quorder.settled(connection, msgid, *get)
-                # If the requests waited for all slow reads, this would be ten thousand. The
-                # node serves its connections in turn. If a slow build receives the hundred requests in
-                # many parts, it answers some 1,000 slow reads in between.
+                # If the requests waited for all slow reads, ten thousand of those would have been answered
+                # meanwhile. The limit is generous because the node serves its connections in turn: if a slow
+                # build receives the hundred requests in many parts, it answers about 1,000 slow reads in
+                # between.
                 self.assertLess(len(answered) - before, 5000)
 
     def test_memory_of_feed_filters(self):
@@ -556,7 +561,7 @@ class Bytes(quorder.Test):
         return eventually(answer, what="the results of a batch")
 
     def test_limit_of_an_entry(self):
-        """A valid message whose operations are larger than a log entry can be."""
+        """Sends a valid message whose operations do not fit in one log entry."""
         letters = string.ascii_letters
         names = list(letters) + [a + b for a in "ab" for b in letters][:74]
         floats = b"".join(msgpack.packb(n) + b"\xca" + struct.pack(">f", 0.1) for n in names)

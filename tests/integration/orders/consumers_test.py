@@ -2,8 +2,8 @@
 """
 Goal: workers share the events of a consumer. No event is lost, the events of an order arrive in
 order, and operations are executed once, even if leaders or workers are killed.
-Method: single cases on three nodes. Then 16 workers share the events of one consumer while leaders
-are killed and workers abandon leases.
+Method: test individual cases on three nodes. Then 16 workers share the events of one consumer while
+leaders are killed and workers abandon leases.
 """
 
 import threading
@@ -149,7 +149,8 @@ class Consumers(quorder.Test):
             with self.cluster.connect(n, HANG) as connection:
                 take = ("consumer.take", {"name": "waiting", "wait_ms": 60000})
                 waits = connection.send(*take)
-                # After this call, the request above is waiting. The order does not exist yet.
+                # When this short call returns, the long request above is waiting on the node. The order
+                # does not exist yet.
                 self.assertEqual(self.take("waiting", n, wait_ms=50)["events"], [])
                 began = time.monotonic()
                 [seq] = self.create(f"waiting-{n}")

@@ -2,9 +2,9 @@
 """
 Goal: every error that a client can cause has the right number, keys and value of `applied`. If a
 request has several errors, the answer is the one that the protocol requires to be checked first.
-Method: send tables of requests to a follower and to the leader, and compare the answers. Not
-covered: 102, 103, 207 and 208, which need other features, and 500 and some causes of 300 (see
-peers_test.py).
+Method: send tables of requests to a follower and to the leader, and compare the answers. This file does
+not cover the errors 102, 103, 207 and 208, which need other features, the error 500, and some causes of
+300 (see peers_test.py).
 """
 
 import math
@@ -249,7 +249,7 @@ class Errors(quorder.Test):
         details = self.refused(205, self.call, "order.create", id="other", machine="parcel",
                                attributes=dict(GOOD, code="holder"))
         self.assertEqual((details["attribute"], details["held_by"]), ("code", "holder"))
-        # An order in a final state releases the value.
+        # An order in a final state releases its unique value.
         self.call("order.transition", id="holder", event="lose")
         self.call("order.create", id="other", machine="parcel",
                   attributes=dict(GOOD, code="holder"))
@@ -302,7 +302,8 @@ class Errors(quorder.Test):
         self.assertEqual(read["epoch"], epoch)
 
     def test_order_of_checks(self):
-        """Each request has two errors. The answer must be that of the earlier check."""
+        """Each request has two errors. The answer must report the error that the protocol checks
+        first."""
         made = self.call("order.create", id="checks", machine="parcel", request_id="made",
                          attributes=dict(GOOD, code="checks"))
         self.parcel("taken")
@@ -433,7 +434,7 @@ class Majority(quorder.Test):
 
     def test_leader_changes_during_forwarding(self):
         """A follower forwards a request to a suspended leader. When that node reads the request, another
-        node leads."""
+        node already leads."""
         seen = set()
         for attempt in range(scale(3, 20, 20)):
             leader = self.cluster.leader()
@@ -462,7 +463,8 @@ class Majority(quorder.Test):
 
 
 class Overload(quorder.Test):
-    """The leader keeps leading without a majority for long enough to fill its queues."""
+    """With this long election timeout, a leader without a majority keeps leading long enough for its
+    queues to fill."""
 
     machines = (quorder.TOGGLE, quorder.PARCEL)
     flags = ("--election-ms", "8000")

@@ -3,9 +3,9 @@
 Goal: a consumer receives every event of the feed once and in order, from any node and after any
 restart.
 Method: readers fetch pages of random size from changing nodes and resume at `next_seq`, while
-clients write and the leader is killed. Subscriptions do the same with little credit, which is the
-number of events that a node may still send. At the end, the received events are compared with the
-histories of all orders.
+clients write and the leader is killed. Subscribers do the same, and grant only little credit. The
+credit is the number of events that a node may still send to a subscriber. At the end, the received
+events are compared with the histories of all orders.
 """
 
 import threading
@@ -171,7 +171,7 @@ class Feed(quorder.Test):
         connection.close()
 
     def test_subscriptions_without_events_receive_their_position(self):
-        """The node sends the position regularly, also if the filter excludes all events."""
+        """The node sends the position regularly, even if the filter excludes all events."""
         high = self.cluster.at(1).call("order.create", id="silent", machine="toggle")["seq"]
         self.cluster.caught_up()
         connections = [self.cluster.connect(n) for n in self.cluster.all()]

@@ -2,8 +2,8 @@
 """
 Goal: order.list, order.count and feeds return exactly the matching orders for every combination of
 filters.
-Method: create some hundred orders and send them random events. Then compare random queries, page by
-page, with the result of filtering a list in Python.
+Method: create a few hundred orders and send them random events. Then compare random queries, page
+by page, with the result of filtering a list in Python.
 """
 
 import itertools

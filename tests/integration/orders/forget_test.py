@@ -3,9 +3,9 @@
 Goal: `order.forget` erases a person's data from orders that have ended, for every reader on every
 member. If an order is still live, its data is erased within 10 seconds of its end, even if the leader
 changes meanwhile.
-Method: three nodes with the parcels of some customers. After each step, all members are asked for
-orders, histories, the feed and refusals. The answers must not contain the customers' data. After
-`keep.clean` and after a simulated day, no file of a member may contain it either.
+Method: create parcel orders for some customers on three nodes. After each step, all members are asked
+for orders, histories, the feed and refusals. The answers must not contain the customers' data. After
+`keep.clean` and after a simulated day, the files of the members must not contain the data either.
 """
 
 import subprocess

@@ -3,8 +3,8 @@
 Goal: ended orders and events are removed for every reader when the period in `keep` of their machine is
 over, and not before. `keep.hold` delays the removal. A feed that needs removed events gets an error. All
 members have the same state.
-Method: a machine that keeps its data for some seconds, and one that keeps it forever, on a real
-cluster whose members are killed meanwhile.
+Method: use a machine that keeps its data for a few seconds, and one that keeps it forever. The members of
+the cluster are killed during the test.
 """
 
 import contextlib
@@ -56,7 +56,8 @@ class Keep(quorder.Test):
 
     @contextlib.contextmanager
     def nothing_removed(self):
-        """Holds all data, for steps that may take longer than the period on a busy machine."""
+        """Prevents all removals during the `with` block. This is for steps that may take longer than the
+        period on a busy machine."""
         self.call("keep.hold", name="test")
         yield
         self.call("keep.release", name="test")
@@ -132,7 +133,8 @@ class Keep(quorder.Test):
         overtaken.close()
 
     def test_holds_and_periods(self):
-        self.call("keep.hold", name="archive")  # Holds all data until the position `seq` is known.
+        # Without `seq`, the hold keeps all data. The test sets its position below.
+        self.call("keep.hold", name="archive")
         self.serve("held")
         seq = self.call("order.get", id="held")["seq"]
         self.assertEqual(self.call("keep.hold", name="archive", seq=seq - 1)["seq"], seq - 1)

@@ -103,7 +103,8 @@ class Once(quorder.Test):
     def test_repeated_after_many_events(self):
         first = self.create("moved", attributes={"note": "first"})
         second = self.step("moved", 2)
-        versions = scale(80, 200, 1000)  # More request ids than the record of an order contains.
+        # This creates more request ids than fit in the order's own record.
+        versions = scale(80, 200, 1000)
         for version in range(3, versions + 1):
             self.step("moved", version)
         again = self.create("moved", attributes={"note": "first"})

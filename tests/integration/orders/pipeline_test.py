@@ -2,16 +2,17 @@
 """
 Goal: writes to one order that are pipelined on one connection are decided in the sequence in which
 they were sent, both on the leader and through a follower.
-Method: in each round, send some hundred writes to several orders, with random sizes and in random
-pieces, so that iterations of the node's event loop and log entries end at random places. Each write
-depends on the state after the previous one, so it is rejected if it overtakes another one.
+Method: in each round, send a few hundred writes to several orders, with random sizes and in random
+pieces, so that the node splits them at random points into iterations of its event loop and into log
+entries. Each write depends on the state after the previous one, so it is rejected if it overtakes
+another one.
 """
 
 import quorder
 from quorder import scale
 
 ROUNDS = scale(2, 8, 100)
-ORDERS, STEPS = 8, 100  # Together less than the limit of unanswered requests on a connection.
+ORDERS, STEPS = 8, 100  # The product is below the limit of unanswered requests on a connection.
 
 
 class Pipeline(quorder.Test):
@@ -44,8 +45,8 @@ class Pipeline(quorder.Test):
         return ids
 
     def run_round(self, n, name):
-        """Returns false if there was an election, because then the sequence of writes is not
-        guaranteed."""
+        """Runs one round through node n. Returns false if there was an election, because then the
+        sequence of writes is not guaranteed."""
         requests = self.writes(name)
         with self.cluster.connect(n, 60.0) as connection:
             answers = [connection.wait_any([i]) for i in self.send(connection, requests)]

@@ -3,7 +3,7 @@
 Goal: if two clients request the same transition at the same time, exactly one of them succeeds.
 Method: in each race, send `go` or `back` for one order to two different nodes. A race counts only
 if neither request was answered before both were sent. The two clients take turns at sending first,
-and the other one follows after a random time. Otherwise the client with the shorter way to the
+and the other one follows after a random time. Otherwise the client with the shorter path to the
 leader would win every race. Each client must win at least a tenth of the races.
 """
 

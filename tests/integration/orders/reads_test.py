@@ -27,7 +27,8 @@ class Register:
         self.seen = 1  # The newest version that a completed read has returned.
         self.seq = 0
         self.reads = 0
-        # Reads that returned a version which was not acknowledged yet when they were sent.
+        # The number of reads that returned a version that was not acknowledged yet when the read
+        # was sent.
         self.newer = 0
         self.lock = threading.Lock()
 
@@ -98,8 +99,8 @@ class LinearizableReader(Worker):
 
 
 class LocalReader(Worker):
-    """Sends local reads with `min_seq`. They must include all writes that were acknowledged
-    before."""
+    """Sends local reads with `min_seq`. Each read must include all writes that were acknowledged
+    before it was sent."""
 
     def work(self, register):
         if self.rng.random() < 0.1:
@@ -170,7 +171,8 @@ class Reads(quorder.Test):
                 try:
                     read = connection.wait(msgid)
                     self.assertEqual(read["version"], version, f"node {n} returned stale data")
-                except Refused as refused:  # The error `not_found` would be stale too.
+                # Only temporary errors are allowed. `not_found` would be a stale answer too.
+                except Refused as refused:
                     self.assertIn(refused.number, (300, 301, 303),
                                   f"node {n} returned stale data")
 

@@ -22,8 +22,8 @@ REPLAY = BUILD / "tools" / "replay" / "quorder-replay"
 MACHINE = (quorder.ROOT / "cluster" / "machines" / "marketplace.yaml").read_text()
 REAL = os.environ.get("QO_ORDERS")
 ORDERS = scale(300, 2000, 2000)
-# Events a second. A slow machine needs seconds for a kill, an election and a start, and all three
-# kills must happen during the replay. So the replay is divided into SHARES equal parts, and the
+# RATE is in events per second. A slow machine needs seconds for a kill, an election and a start, and all
+# three kills must happen during the replay. So the replay is divided into SHARES equal parts, and the
 # leader is killed after each of the first KILLS parts.
 RATE = scale(50, 200, 200)
 KILLS, SHARES = 3, 6
@@ -76,8 +76,8 @@ class Replay(quorder.Test):
     machines = (MACHINE,)
 
     def start_replay(self):
-        """Starts quorder-replay. Returns the process, the file of acknowledged events, and that
-        of the report."""
+        """Starts quorder-replay. Returns the process, the file of acknowledged events, and the file of the
+        report."""
         acknowledged = self.cluster.directory / "acknowledged"
         acknowledged.touch()
         line = [REPLAY, "--endpoints", ",".join(self.cluster.addresses()), "--workers", "32",
@@ -159,8 +159,8 @@ class Replay(quorder.Test):
               f"{value} at {index} on all nodes", flush=True)
 
     def check_rows(self, summary):
-        """Checks that each order has the state of its row, or that its rejected events are
-        reported."""
+        """Checks that each order has the state that its row in the CSV file names, or that the report lists
+        its rejected events."""
         self.assertEqual((summary["orders"], summary["failed"], summary["unknown"]), (ORDERS, 0, 0))
         self.assertEqual(summary["acknowledged"], len(self.events))
         reported = {row["order_id"]: row for row in summary["rows"]}

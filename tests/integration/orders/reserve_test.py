@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: orders never reserve more of an article than there is, and all unsold pieces are released.
+Goal: orders never reserve more of an article than is in stock, and all unsold units are released.
 Method: 64 clients reserve the same few cups, buy some of them and release the others, while leaders
 are killed. At the end, the stock on every node must match the sales that the clients have counted.
 In the sequence of events, there must never be more reserved or sold cups than the stock had.

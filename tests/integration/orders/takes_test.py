@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """
-Goal: a state is a work queue. Each order goes to one worker, waiting workers cause no writes and
-receive new orders immediately, and the orders of a dead worker return to the queue.
-Method: workers on all nodes take and finish orders while new ones are created and leaders are
-killed. Further tests cover single cases.
+Goal: with `order.take`, the orders in a state form a work queue. Each order goes to one worker, waiting
+workers cause no writes and receive new orders immediately, and the orders of a dead worker return to the
+queue.
+Method: workers on all nodes take and finish orders while new ones are created and leaders are killed.
+Further tests cover individual cases.
 """
 
 import threading
@@ -181,7 +182,9 @@ class Takes(quorder.Test):
             params = {"wait_ms": 60000, "timeout_ms": 1000}
             in_zone = self.send_take(one, match={"zone": 7}, **params)
             anywhere = [self.send_take(connection, **params) for connection in (other, one)]
-            quorder.pause(1.5)  # Longer than `timeout_ms`, which must not start before `wait_ms` ends.
+            # This is longer than `timeout_ms`. The node must not start counting that timeout before
+            # `wait_ms` has ended.
+            quorder.pause(1.5)
             self.create("b-1", "b-2", zone=1)
             self.assertEqual(sorted(ids() for ids in anywhere), [["b-1"], ["b-2"]])
             self.create("b-3", zone=7)
@@ -260,7 +263,8 @@ class Takes(quorder.Test):
             one.call("order.create", id="p-1", machine="parcel",
                      attributes={"items": {"mug": 1}, "after": 0})
             ids = self.send_take(other, wait_ms=60000, **PACK)
-            quorder.pause(1.5)  # Longer than the node waits before it tries a refused request again.
+            # This is longer than the node waits before it tries a refused `order.take` again.
+            quorder.pause(1.5)
             one.call("resource.put", kind="stock", name="mug", capacity=1)
             self.assertEqual(ids(), ["p-1"])
 

@@ -56,8 +56,8 @@ class Timers(quorder.Test):
     sent = itertools.count(1)
 
     def send(self, method, requests):
-        """Sends requests to the leader in one piece and returns the results. Sent one by one,
-        they could take as long as the timeout on a slow machine."""
+        """Sends requests to the leader in a single write, and returns the results. On a slow machine,
+        sending them one by one could take as long as the orders' timeout."""
         requests = [dict(r, request_id=f"{method}-{next(self.sent)}") for r in requests]
         with self.cluster.connect(self.cluster.leader()) as connection:
             ids = connection.send_many([(method, r) for r in requests])
@@ -70,8 +70,8 @@ class Timers(quorder.Test):
             {"id": f"{prefix}-{i}", "machine": "waiting"} for i in range(count)])}
 
     def step(self, orders, event):
-        """Sends an event to orders. Returns their new deadlines, which are correct only if the event starts a
-        new stay in OPEN."""
+        """Sends an event to orders. Returns their new deadlines, which are correct only if the event makes
+        the orders enter OPEN again or restarts their timeout."""
         return {r["id"]: r["at"] + AFTER for r in self.send("order.transition", [
             {"id": order, "event": event} for order in orders])}
 
@@ -85,7 +85,7 @@ class Timers(quorder.Test):
 
         quorder.eventually(ended, what="a final state of all orders")
         client.close()
-        quorder.pause(1.5)  # A timeout that fires twice would do so now.
+        quorder.pause(1.5)  # If a timeout fired twice, it would do so during this pause.
         self.cluster.digests()
         found = [{o: self.cluster.history(n, o) for o in orders} for n in self.cluster.all()]
         self.assertEqual(found[0], found[1])
@@ -135,7 +135,7 @@ class Timers(quorder.Test):
 
     def move(self, attempt):
         """Lets some orders leave OPEN, and others return to it or stay. Returns the orders that have left,
-        and the deadlines of those in OPEN. Returns None if the computer is too slow to do this before
+        and the deadlines of the orders in OPEN. Returns None if the computer is too slow to do this before
         the first deadline."""
         moved = self.create(f"moved-{attempt}", 20)
         back = self.create(f"back-{attempt}", 20)
@@ -146,7 +146,7 @@ class Timers(quorder.Test):
             quorder.pause(1.0)  # So that the new deadline is a second after the old one.
             self.step(back, "take")
             deadlines.update(self.step(back, "give"))
-            # An event that stays in the state does not change the deadline.
+            # The event `look` keeps the order in its state, and does not change the deadline.
             self.step([order for order in deadlines if order not in back], "look")
             extended = self.create(f"extended-{attempt}", 1)
             quorder.pause(1.0)

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: a backup that is created under load has all events that were acknowledged before. Clusters with
-one, three and five members can be restored from it, and they reject old positions of the feed. From a
-directory of `backup follow`, every earlier state can be restored.
+Goal: a backup that is created under load has all events that were acknowledged before it began. Clusters
+with one, three and five members can be restored from it, and they reject feed positions from the original
+cluster. From a directory of `backup follow`, every earlier state can be restored.
 Method: clients write while quorderctl fetches a backup from a follower, or while `backup follow` runs
 and is killed, sometimes with a full disk. The restored clusters must have the same events.
 """
@@ -225,8 +225,8 @@ class Backups(WithBackups):
         self.assertIn("Permission denied", result.stderr)
 
     def test_verify_ignores_backups_that_are_deleted_meanwhile(self):
-        """`backup follow` deletes old backups at any time. Here a pipe blocks `verify` before
-        the last file."""
+        """`backup follow` deletes old backups at any time. The first two backups in this test are named
+        pipes, which block `verify` until the test has deleted the third."""
         directory = self.cluster.directory / "going"
         directory.mkdir()
         pipes = [directory / "1.tar", directory / "2.tar"]
@@ -350,8 +350,8 @@ class Forgotten(WithBackups):
             self.assertEqual(self.attributes(client, "followed"), ({"nights": 2}, None))
 
     def stored(self, seq):
-        """Waits until the directory has the event, and `backup follow` has moved its hold there. The
-        cluster keeps all events after a hold."""
+        """Waits until the directory has the event, and `backup follow` has moved its hold to that event.
+        A hold is a position in the feed after which the cluster keeps all events."""
         quorder.eventually(lambda: any(hold["seq"] >= seq
                                        for hold in self.client.call("keep.status")["holds"]),
                            what=f"event {seq} in the backup")
@@ -368,7 +368,7 @@ class Interrupted(WithBackups):
         self.directory.mkdir()
 
     def start_backup(self, *words, timeout="10s"):
-        """Starts a backup and stops quorderctl with SIGSTOP while it writes. The timeout of
+        """Starts a backup, and pauses quorderctl with SIGSTOP while it writes the file. The timeout of
         quorderctl keeps running.
 
         Returns the process and the number of the node that sends the backup."""
@@ -491,7 +491,8 @@ class Follows(WithBackups):
         with open(f"{self.directory}.log", "a", encoding="utf-8") as log:
             follower = subprocess.Popen([CTL, "-e", ",".join(self.cluster.addresses()), "backup",
                                          "follow", str(self.directory)], stdout=log, stderr=log,
-                                        restore_signals=False)  # Ignores SIGXFSZ, as Python does.
+                                        # The process inherits Python's setting, which ignores SIGXFSZ.
+                                        restore_signals=False)
         self.addCleanup(follower.kill)
         return follower
 
@@ -507,8 +508,8 @@ class Follows(WithBackups):
 
     @staticmethod
     def followed_until(directory):
-        """Returns the time up to which the backup claims to be complete, or "" if it has no such
-        mark yet."""
+        """Returns the time up to which the backup claims to be complete, or an empty string if it has no
+        `.followed` file yet."""
         return max((mark.read_text().split()[2] for mark in directory.glob("*.followed")), default="")
 
     def check(self, found):
@@ -619,8 +620,8 @@ class Follows(WithBackups):
         self.check_lost_file(seq)
 
     def check_full_disk(self):
-        """The disk has room for the backed-up state, but not for the state after the log was
-        executed."""
+        """The disk has room for the backed-up state, but not for the larger state that results from
+        executing the backed-up log."""
         disk = SmallDisk(self.cluster.directory / "small")
         self.addCleanup(disk.end)
         disk.leave(4 << 20)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: `quorderd init` can use the mount point of a disk as the node directory. If it is killed, it
+Goal: `quorderd init` can use the mount point of a disk as the node directory. If `init` is killed, it
 leaves no files next to the directory and can be repeated. A node starts again after its disk was
 read-only.
 Method: use small file systems in a mount namespace that ends with this test. A limit on the file

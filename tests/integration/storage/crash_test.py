@@ -16,7 +16,7 @@ BETWEEN = scale(200, 500, 1000)  # Minimum number of acknowledged writes between
 class Crash(quorder.Test):
     machines = (quorder.TOGGLE,)
     kills = KILLS
-    all_of = 4  # Every n-th kill hits all nodes at once.
+    all_of = 4  # One kill in this many hits all nodes at once.
 
     def acknowledged(self):
         return sum(w.acknowledged for w in self.walkers)

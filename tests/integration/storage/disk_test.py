@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: if free disk space is below the reserve, writes are rejected with `overloaded`, reason `disk`,
-while reads and the feed continue. Writes resume when there is room again. If one member has room,
-it leads.
+Goal: if free disk space is below the reserve, writes are rejected with `overloaded`, reason `disk`, while
+reads and the feed continue. Writes resume when there is room again. If only one member has room, that
+member becomes the leader.
 Method: restart the nodes with a reserve that is larger than any disk, then with a small one.
 """
 
@@ -64,8 +64,9 @@ class Disk(quorder.Test):
             client.call("order.create", id="there is room", machine="toggle", request_id="3")
 
     def test_node_that_cannot_write_its_store_ends_with_its_status(self):
-        """If RocksDB cannot write to its own log file, it ignores the error. At the next write to this file,
-        an assertion of RocksDB fails. A limit for the size of files has the same effect as a full disk."""
+        """If RocksDB cannot write to its own log file, it ignores the error. At the next write to this
+        file, an assertion of RocksDB fails. The test uses a limit for the size of files, which has the
+        same effect as a full disk."""
         stopped = self.cluster.others(self.cluster.leader())[0]
         self.cluster.kill(stopped)
         done = subprocess.run(["prlimit", "--fsize=4096", quorder.BUILD / "src/server/quorderd",

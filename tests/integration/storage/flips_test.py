@@ -3,9 +3,9 @@
 Goal: a flipped bit on a member's disk is detected or harmless. The member does not start, stops
 when it reads the damaged data, or continues with correct data. It never serves wrong data, and the
 other two members continue.
-Method: kill all nodes under load, flip one bit in the log, metadata or store of one node, and
-restart all. If the node runs, its orders, histories and feed must be equal to those of another
-node. Then flip the bit back; the node must work again.
+Method: kill all nodes under load, flip one bit in the log, metadata or store of one node, and restart
+all. If the node runs, its orders, histories and feed must equal those of another node. Then flip the
+bit back, after which the node must work again.
 
 In runs with QO_SCALE=full, no node served wrong data after any of 400 flips, and the other nodes continued.
 Parts marked with (copies) are stored twice, so one flip is harmless:
@@ -27,7 +27,8 @@ FLIPS = scale(5, 6, 200)
 BETWEEN = scale(100, 200, 400)  # Minimum number of acknowledged writes before each flip.
 HEADER = 4096                   # Bytes of the header of a log segment.
 
-# Places for a flipped bit: name, files, first byte, end.
+# The places in which a bit can be flipped. Each row has a name, a pattern for the files, and the
+# start and end of the byte range.
 PLACES = (
     ("log record", "log/segment-*", HEADER, None),
     ("log header", "log/segment-*", 0, HEADER),

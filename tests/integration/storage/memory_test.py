@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: a member that is unresponsive or down costs the leader a limited amount of memory.
-Method: run quorder-bench at full speed on nodes with small limits, and measure the leader's
-resident memory: with all members, with one stopped by SIGSTOP (its socket stays open but is not
+Method: run quorder-bench at full speed on nodes with small limits, and measure the leader's resident
+memory three times: with all members, with one stopped by SIGSTOP (its socket stays open but is not
 read), and with one killed. Prints the figures.
 """
 
@@ -15,8 +15,8 @@ from quorder import scale
 
 BENCH = quorder.BUILD / "tools" / "bench" / "quorder-bench"
 SECONDS = scale(3, 8, 60)
-# How much more memory the leader may use than with all members: for entries that the missing member has
-# not acknowledged, for unused memory of the allocator, and by chance.
+# How much more memory the leader may use while a member is missing. This allows for entries that the
+# member has not acknowledged, for unused memory of the allocator, and for random variation.
 MORE_AT_MOST = 96 << 20
 
 
@@ -42,7 +42,7 @@ class Memory(quorder.Test):
 
     def test_memory_for_an_unresponsive_member_is_limited(self):
         self.away = set()
-        self.peak(5000)  # Fills caches and allocators.
+        self.peak(5000)  # A first run warms up the caches and allocators.
         whole = self.peak(5000)
         victim = self.cluster.others(self.cluster.leader())[0]
         pid = self.cluster.pid(victim)

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: if the disk of a member is full or fails, the member rejects writes or exits cleanly. The
-other members continue, and no acknowledged write is lost. Once the disk works again, the member
-works again when it is restarted, as systemd does repeatedly.
+Goal: if the disk of a member is full or fails, the member rejects writes or exits cleanly. The other
+members continue, and no acknowledged write is lost. Once the disk works again, the member works again
+after a restart, which systemd attempts repeatedly.
 Method: under load, fill the small file system of a node, or make its writes and syncs fail with
 tests/support/failing_writes.c. Test a leader and a follower.
 """
@@ -135,7 +135,8 @@ class FullDisk(Storage):
                 file.truncate(file.tell() - leave)
 
     def occupy(self, n, leave):
-        """Does the same as fill(). But fill() briefly takes the last bytes too, which the node may need."""
+        """Leaves only `leave` bytes free, like fill(). Unlike fill(), it never takes the last bytes even
+        briefly, because the node may need them."""
         disk = os.statvfs(self.cluster.data(n))
         with open(self.cluster.data(n) / "filler", "wb") as file:
             os.posix_fallocate(file.fileno(), 0, disk.f_bavail * disk.f_frsize - leave)

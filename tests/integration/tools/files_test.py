@@ -333,7 +333,8 @@ class Orders(Files):
         self.assertEqual((placed["created_at"], placed["entered_at"]), (1704067200000000, 1704240000000000))
 
     def test_creation_by_events_sets_attributes(self):
-        """The file can also contain the attributes that the creation sets, but only with the same values."""
+        """If a machine sets attributes when an order is created, the file may contain these attributes too,
+        but only with the values that the machine sets."""
         self.ctl(0, "machine", "put", "-", text=DEBT.encode())
         table = "id,state,cents,left\nowe-1,OPEN,500,500\nowe-2,PAID,500,500\nowe-3,OPEN,500,100\n"
         sums, err = self.load(1, table, "-m", "debt", "--events")
@@ -414,7 +415,8 @@ class Orders(Files):
             self.assertEqual(self.order(f"mark-{number}")["attributes"][name], stored)
 
     def test_refused_numbers_keep_their_meaning(self):
-        """Only the first row shows the decimal mark, and it is not in the file of refused rows."""
+        """Only the first row reveals whether the decimal mark is a comma or a point. That row is accepted, so
+        it is not in the file of refused rows. Importing that file must still give the same numbers."""
         for number, (shows, cells) in enumerate((("1,5", ("1.250", "1,250")), ("1.5", ("1,250", "1.250")))):
             refused = self.cluster.directory / f"marks-{number}.csv"
             rows = (f"kept-{number}-{n}|NEW|{'' if n else 'a'}|{cell}" for n, cell in enumerate((shows, *cells)))
@@ -613,7 +615,7 @@ class Orders(Files):
 
     def test_long_value_in_the_file_of_rejected_rows(self):
         refused = self.cluster.directory / "long.csv"
-        # The error message has only 48 bytes of the value.
+        # The error message quotes only the first 48 bytes of the value.
         table = f"id,state,customer,total\nl-1,NEW,a,x{'é' * 40}\n"
         self.load(1, table, "-m", "shop", "--refused", str(refused))
         sums, _ = self.load(0, refused.read_text("utf-8").replace("x" + "é" * 40, "7"), "-m", "shop")
@@ -644,7 +646,7 @@ class Orders(Files):
                          {"customer": "b", "total": 20, "paid_at": 1766534400000000})
 
     def test_json_amounts_are_not_cents(self):
-        """If another line has 19.99, the number 20 is an amount too, not a number of cents."""
+        """If another line has 19.99, the number 20 is an amount of money too, not a number of cents."""
         text = "".join(json.dumps({"id": f"sum-{cents}", "state": "NEW", "customer": "a", "total": cents})
                        + "\n" for cents in (20, 19.99, "20"))
         sums, err = self.load(1, text, "-m", "shop")
@@ -661,8 +663,8 @@ class Orders(Files):
             self.assertIn(f"line {line}: a spreadsheet has shortened the id to '{name}'; format", err)
 
     def test_amounts_with_two_decimals_are_not_cents(self):
-        """12.00 is probably an amount like 12.50. But 1250.0 is an integer that a spreadsheet
-        has changed."""
+        """In a column of cents, 12.00 is rejected, because it is probably an amount of money like 12.50. But
+        1250.0 is accepted, because it is an integer that a spreadsheet has reformatted."""
         for number, (cell, right) in enumerate((("12.00", False), ('"12,00"', False),
                                                 ("1250.0", True), ("1250", True))):
             table = f"id,state,customer,fee_cents\nwhole-{number},NEW,a,{cell}\n"
@@ -739,7 +741,8 @@ class Orders(Files):
         line = [CTL, "order", "export", "kit", "--newest", "-o", "jsonl", "-e",
                 ",".join(self.cluster.addresses())]
         with subprocess.Popen(line, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as export:
-            # The first page of 1,000 orders does not fit in the pipe, so the second one is not read yet.
+            # The first page of 1,000 orders does not fit in the pipe, so the export blocks before it requests
+            # the second page.
             first = export.stdout.readline()
             self.ctl(0, "order", "transition", oldest["orders"][0]["id"], "end")
             found = [json.loads(row)["id"] for row in (first, *export.stdout)]

@@ -94,14 +94,14 @@ class Flows(unittest.TestCase):
         self.assertEqual(err, "")
         for row in json.loads(out):
             self.assertGreater(row["flows"], 0, row)
-        # Above, the flows of version 1 used version 2, because all files were tested together. Here,
-        # they use version 1.
+        # Above, all files were tested together, so every flow used the latest version of its machine.
+        # Now each file of version 1 is tested alone, so that its flows use version 1.
         for path in machines:
             if "@" not in path:
                 self.play(0, path)
 
     def test_systems_in_cluster(self):
-        """Each folder has everything that its machines need."""
+        """Each folder has all definitions that its machines refer to."""
         folders = [path for path in (quorder.ROOT / "cluster/machines").iterdir() if path.is_dir()]
         self.assertGreater(len(folders), 0)
         for folder in folders:

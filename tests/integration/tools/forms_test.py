@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """
-Goal: the same orders are read from a table in every form in which people save it.
+Goal: `quorderctl order import` reads the same orders from a table, in whichever format people have saved
+it.
 Method: import a table once. Then write it again with a random encoding, separator, line end, decimal
 mark, form of times and so on. An import compares the file with the orders of the cluster, so it must
 find that all of them exist already.

@@ -2,8 +2,8 @@
 """
 Goal: every node answers HTTP on its port, for curl, load balancers and Prometheus, and reports
 correctly whether it is ready.
-Method: send HTTP requests over sockets and with Python's HTTP client. Send requests of the protocol,
-and check that the metrics count them.
+Method: send HTTP requests over sockets and with Python's HTTP client. Also send requests in Quorder's own
+protocol, and check that the metrics count them.
 """
 
 import re
@@ -125,7 +125,8 @@ class Http(quorder.Test):
                                      ("pay", "invalid_transition", 1),
                                      ("(other)", "invalid_transition", 1)):
             self.assertEqual(self.cluster.metric(n, decided % (event, result)), count, (event, result))
-        # Orders from before the first request for metrics are counted, and later events too.
+        # The metrics count the orders that existed before metrics were first requested, and also later
+        # events.
         for member in self.cluster.all():
             eventually(lambda m=member: self.orders(m, machine) == {"CREATED": 2, "PAID": 1}, what="counts")
         with self.cluster.connect(n) as connection:
@@ -135,8 +136,8 @@ class Http(quorder.Test):
                        what="a later event")
 
     def orders(self, n, machine):
-        """Returns the number of orders in each state, from one answer of node n, which may be
-        behind."""
+        """Returns the number of orders in each state, from a single answer of node n. The node may lag
+        behind the leader."""
         metrics = re.findall(rf'^quorder_orders\{{machine="{machine}",state="(\w+)"\}} (\d+)$',
                              self.ask(n, "/metrics")[1], re.M)
         return {state: int(count) for state, count in metrics if int(count) > 0}

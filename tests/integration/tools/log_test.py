@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: a node's log lines name the client of each administrative request and of each rejected
-connection. With `log_level: debug` there are lines for every request. Strings from users cannot
-imitate other parts of a line.
+connection. With `log_level: debug` there are lines for every request. A string from a user cannot
+forge other fields of a line.
 Method: send requests from known addresses, and search the log for their lines.
 """
 

@@ -33,7 +33,8 @@ class Metrics(quorder.Test):
 
     def stays(self, what):
         """Returns how many orders have left ASKED (`count`), or for how many seconds they were in it (`sum`).
-        Adds the values of all nodes, because only the leader measures durations, but it can change."""
+        Adds the values of all nodes, because only the leader measures durations, and the leader can
+        change."""
         name = f'quorder_state_duration_seconds_{what}{{machine="cafe",state="ASKED"}}'
         return sum(self.cluster.metric(n, name) for n in self.cluster.all())
 

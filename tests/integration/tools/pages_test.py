@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: a newcomer can run the commands of the first pages exactly as printed.
+Goal: a newcomer can run the commands of the introductory pages in cluster/ exactly as printed.
 Method: run all commands of a page in one shell, in a directory that looks like the repository after
 cluster/quickstart. Only the addresses of the nodes are replaced.
 """
@@ -15,7 +15,7 @@ import quorder
 from quorder import BUILD, ROOT
 
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
-REFUSED = "     # insufficient\n"  # The mark of a command that must be refused.
+REFUSED = "     # insufficient\n"  # In the pages, this comment marks a command that must be refused.
 
 
 class Pages(quorder.Test):

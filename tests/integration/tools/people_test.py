@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: quorderctl has the conveniences of other command lines: all pages of a list, YAML, diagrams,
+Goal: quorderctl has the conveniences of other command-line tools: all pages of a list, YAML, diagrams,
 completion, helpful errors, and files in any encoding.
-Method: run the command on a cluster as a person would, and completion in bash.
+Method: run the command on a cluster as a person would, and test completion in bash.
 """
 
 import json

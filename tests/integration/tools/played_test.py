@@ -97,15 +97,16 @@ class Played(quorder.Test):
     # -- Time --------------------------------------------------------------------------------------
 
     def move(self, now):
-        """Sets the clocks, and waits until new log entries have this time. Before that, the leader must
-        receive the time of the other members."""
+        """Sets the clocks, and waits until new log entries have this time. This takes a moment, because
+        the leader must first learn the new time of the other members' clocks."""
         self.clock.move(now)
         quorder.eventually(lambda: self.log_time() >= now, what="the log's time")
 
     def ahead(self):
-        """Returns by how much the log's time is ahead of the clocks. While all clocks stand
-        still, the log's time continues slowly. So deadlines can be later than in the flow, at
-        most by the sum of the values that this function has returned (`late`)."""
+        """Returns by how much the log's time is ahead of the clocks. The log's time is the time that
+        the leader puts into entries. It advances slowly even while all clocks stand still. So deadlines
+        can be later than in the flow, by at most `late`, the sum of the values that this function has
+        returned."""
         return max(0, self.log_time() - self.clock.now)
 
     def log_time(self):
@@ -146,8 +147,8 @@ class Played(quorder.Test):
 
 
 def flows():
-    """Yields a test class for each flow of each file. Older versions of a definition are only
-    tested in a full run, because the latest version has the same flows."""
+    """Yields a test class for each flow of each file. Older versions of a definition are only tested
+    with QO_SCALE=full, because the latest version has the same flows."""
     definitions = {path: yaml.safe_load(path.read_text()) for path in MACHINES.glob("*.yaml")}
     files = sorted(definitions, key=lambda path: (definitions[path]["version"], path))
     latest = {definitions[path]["machine"]: path for path in files}

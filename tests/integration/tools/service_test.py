@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: systemd accepts cluster/quorderd.service, and a node works with its limits.
+Goal: systemd accepts cluster/quorderd.service, and a node works within the unit's limits.
 Method: check the unit with systemd-analyze. Then run the commands of the unit and of
 cluster/README.md with the paths of this test, and with those limits of the unit that can be set
 without systemd.
@@ -18,7 +18,8 @@ import unittest
 import quorder
 
 UNIT = quorder.ROOT / "cluster" / "quorderd.service"
-# Too long to fit into the processor's registers, whose contents are in every core file.
+# A test checks that a core file does not contain this customer data. The string is too long to fit
+# in the processor's registers, whose contents are in every core file.
 NOTE = "".join(f"{n} of a customer, " for n in range(20))
 README = quorder.ROOT / "cluster" / "README.md"
 SERVER = quorder.BUILD / "src" / "server" / "quorderd"
@@ -30,7 +31,7 @@ def setting(name):
 
 
 def calls_of(*sets):
-    """Returns the system calls in some of systemd's sets."""
+    """Returns the system calls in the given system call sets of systemd."""
     found, text = set(), ""
     for name in sets:
         text += subprocess.run(["systemd-analyze", "syscall-filter", name], capture_output=True,
@@ -59,8 +60,8 @@ class Service(quorder.Test):
         return line.split()
 
     def make_node(self):
-        """Creates a node with the commands of README.md. Returns the unit's command, which
-        starts it."""
+        """Creates a node with the commands of README.md. Returns the unit's command that starts the
+        node."""
         shutil.copy(quorder.ROOT / "cluster" / "quorderd.yaml", self.place)
         config = self.place / "quorderd.yaml"
         config.write_text(config.read_text().replace("/var/lib/quorder", str(self.place)))
@@ -91,7 +92,7 @@ class Service(quorder.Test):
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "needs systemd-analyze")
     def test_systemd_accepts_the_unit(self):
-        """Includes the additional settings for data on another disk."""
+        """The check includes the drop-in file for keeping the data on another disk."""
         unit = self.place / UNIT.name
         unit.write_text(UNIT.read_text().replace("/usr/local/bin/quorderd", str(SERVER)))
         drop_in = self.place / f"{UNIT.name}.d" / "override.conf"

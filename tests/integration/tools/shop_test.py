@@ -31,8 +31,8 @@ CUSTOMERS = MUGS + 5
 
 
 def definition(path):
-    """Returns a definition in which the orders of a lost worker go to others after three seconds, not a
-    minute."""
+    """Returns the definition at `path` with a shorter timeout: the orders of a lost worker go to other
+    workers after three seconds, not after a minute."""
     source = path.read_text()
     assert source.count("after: 1m") == 1, path
     return source.replace("after: 1m", "after: 3s")

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: `resource put FILE` sets the stock of a shop from a file. The same file can be sent again, and
-rejected rows change nothing. A dry run of `order import` or `order send` predicts the real run, also
-if orders compete for stock and unique values.
+Goal: `resource put FILE` sets the stock of a shop from a file. The same file can be sent again, and rejected
+rows change nothing. A dry run of `order import` or `order send` predicts the real run, even if orders compete
+for stock and unique values.
 Method: send small tables and JSON files to a node with quorderctl, and compare the resources. Send
 each file of orders twice, first as a dry run, and compare the two reports.
 """
@@ -183,7 +183,8 @@ class DryRuns(quorder.Test):
         self.addCleanup(self.client.close)
 
     def run_file(self, command, rows, *words, **variables):
-        """Returns the exit status, the counts, the reason by id, and standard error."""
+        """Sends rows with `order COMMAND`. Returns the exit status, the counts, the reason for each refused
+        id, and standard error."""
         refused = self.cluster.directory / "refused.jsonl"
         environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(self.cluster.addresses()), **variables)
         done = subprocess.run([CTL, "order", command, "-", "-o", "json", "--refused", refused, *words],

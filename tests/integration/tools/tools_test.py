@@ -22,7 +22,9 @@ BENCH = BUILD / "tools" / "bench" / "quorder-bench"
 REPLAY = BUILD / "tools" / "replay" / "quorder-replay"
 SERVER = BUILD / "src" / "server" / "quorderd"
 MACHINES = quorder.ROOT / "cluster" / "machines"
-SOON = 12  # Seconds. A tool that repeated its request until its time limit would take at least 15.
+# The time in seconds within which a tool must finish. A tool that repeated its request until its time limit
+# would take at least 15 s.
+SOON = 12
 
 PORTER = """machine: porter
 version: 1
@@ -135,7 +137,9 @@ class Tools(quorder.Test):
             done = self.send_event(leader, request_id)
             if done.returncode == 6:
                 return leader, done.stderr
-            self.cluster.resume(self.cluster.others(leader))  # The busy leader was too slow.
+            # The result was not an unknown outcome (status 6), because the busy leader was too slow. The
+            # test tries again.
+            self.cluster.resume(self.cluster.others(leader))
             return None
 
         leader, err = quorder.eventually(lambda: send_without_majority("n"), what="exit status 6")
@@ -230,8 +234,8 @@ class Tools(quorder.Test):
         self.assertIn("complete", out)
 
     def upgraded_level(self):
-        """Returns the level. A new cluster already has the highest one, so `upgrade` changes
-        nothing."""
+        """Runs `cluster upgrade`, and returns the cluster's feature level. A new cluster already has the
+        highest one, so `upgrade` changes nothing."""
         out, _ = self.ctl(0, "cluster", "upgrade", "-o", "json")
         answer = json.loads(out)
         self.assertEqual(answer, {"level": answer["level"], "changed": False})
@@ -242,7 +246,8 @@ class Tools(quorder.Test):
 
     def check_members_in_status(self):
         def has_all_members():
-            """Returns whether each member has answered within the second that `cluster status` waits."""
+            """Returns whether each member has answered within the one second that `cluster status` waits
+            for it."""
             leader = self.cluster.leader()
             out, _ = self.ctl(0, "cluster", "status", "-o", "json", endpoints=[self.cluster.address(leader)])
             result = {m["id"]: m for m in json.loads(out)["members_asked"]}
@@ -448,7 +453,7 @@ class Tools(quorder.Test):
 
 
 class Dev(quorder.Test):
-    """A single node without a configuration, and errors in configurations."""
+    """Tests of a single node without a configuration, and of errors in configurations."""
 
     nodes = 1
     machines = (quorder.TOGGLE,)

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: quorderctl lists and counts orders, and `order take` is a reliable worker. It runs a program
-once for each order, the exit status of the program determines the next event, and no order is lost.
+Goal: quorderctl lists and counts orders, and `order take` is a reliable worker. `order take` runs a
+program once for each order, the exit status of the program determines the next event, and no order is
+lost.
 Method: run the commands like a user, with small shell scripts as programs.
 """
 
@@ -180,7 +181,7 @@ class Worker(quorder.Test):
                       next(line for line in lines if "in sequence" in line))
         worker.send_signal(signal.SIGTERM)
         try:
-            worker.communicate(timeout=3)  # Less than the pause.
+            worker.communicate(timeout=3)  # This is shorter than the worker's pause.
         except subprocess.TimeoutExpired:
             worker.communicate(timeout=quorder.HANG)
             return False

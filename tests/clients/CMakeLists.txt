@@ -1,16 +1,16 @@
-# Tests of the clients on clusters that are disturbed. To run one by hand:
-# QUORDER_BUILD=build/release tests/clients/scenarios_test.py build/release/tests/clients/player
+# Tests of the clients on clusters with faults. To run one by hand: QUORDER_BUILD=build/release
+# tests/clients/scenarios_test.py build/release/tests/clients/player
 foreach(program player pace steady)
     add_executable(qo_${program} ${program}.c)
     set_target_properties(qo_${program} PROPERTIES OUTPUT_NAME ${program})
     target_include_directories(qo_${program} PRIVATE "${PROJECT_SOURCE_DIR}/include")
     target_link_libraries(qo_${program} PRIVATE qo_flags quorder PkgConfig::JANSSON Threads::Threads)
 endforeach()
-target_link_libraries(qo_player PRIVATE qo_tools) # MessagePack and JSON.
+target_link_libraries(qo_player PRIVATE qo_tools) # For the conversion between MessagePack and JSON.
 target_sources(qo_pace PRIVATE walk.c)
 target_sources(qo_steady PRIVATE walk.c)
 
-# The example that keeps its position in SQLite.
+# The example consumer, which keeps its position in the feed in SQLite.
 pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3)
 if(SQLITE_FOUND)
     add_executable(qo_consumer "${PROJECT_SOURCE_DIR}/src/client/examples/consumer.c")
@@ -19,7 +19,8 @@ if(SQLITE_FOUND)
     target_link_libraries(qo_consumer PRIVATE qo_flags quorder PkgConfig::SQLITE)
 endif()
 
-# The player with a library that treats every refusal as final, which a scenario must detect.
+# player.c, built with a deliberately faulty client library that treats every refusal as final. A
+# scenario must detect this fault.
 get_target_property(client_sources qo_client SOURCES)
 list(TRANSFORM client_sources PREPEND "${PROJECT_SOURCE_DIR}/src/client/")
 add_executable(qo_believing_player player.c ${client_sources})
@@ -36,7 +37,7 @@ function(qo_client_test name)
         TIMEOUT 7200 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 endfunction()
 
-# Without a cluster: a few seconds.
+# These tests need no cluster, and take a few seconds.
 foreach(name core dial blocking)
     add_test(NAME clients/${name}
         COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")

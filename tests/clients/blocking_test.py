@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """
-Goal: the Python client reports immediately that it does not work in a child process after os.fork(), and
-that no node responds. Without arguments, it connects to the endpoints in QUORDER_ENDPOINTS.
-Method: clients without a node, and listeners that never answer. No cluster.
+Goal: the Python client reports two problems immediately: that it is used in a child process after
+os.fork(), where it does not work, and that no node responds. A client without arguments connects to the
+endpoints in QUORDER_ENDPOINTS.
+Method: connect clients to closed ports, and to listeners that never answer. The test needs no cluster.
 """
 
 import os
@@ -53,7 +54,8 @@ class Blocking(unittest.TestCase):
                 client.get("o-1")
 
     def test_outage_is_logged_at_once(self):
-        """The call itself waits, because the node may start soon."""
+        """The client logs the outage at once, but the call keeps waiting, because the node may start
+        soon."""
         with self.assertLogs("quorder", "INFO") as logs, \
                 quorder.Client("127.0.0.1:1", timeout=HANG_S) as client:
             future = client.submit(quorder.AsyncClient.get, "o-1")

@@ -2,8 +2,8 @@
 """
 Goal: workers that call consume() need no code of their own to survive failures. Each event is handled at
 least once, the events of each order are handled in order, and operations are executed exactly once.
-Method: players, small programs that use a client for the test (src/client/scenarios.md), are the workers of
-a consumer on a real cluster. A worker and the leader are killed.
+Method: run the workers of a consumer on a real cluster, and kill a worker and the leader. Each worker is a
+player: a small program that makes calls with a client library for the test (src/client/scenarios.md).
 
     consume_test.py PLAYER [ARGUMENT ...]
     consume_test.py --no-operations PLAYER [ARGUMENT ...]    a client whose handlers return no operations
@@ -28,7 +28,7 @@ events:
   end: {from: OPEN, to: ENDED}
 """
 ORDERS = integration.scale(10, 20, 100)
-STEPS = 20  # Events of each order.
+STEPS = 20  # The number of events of each order.
 IDLE_MS = 10_000  # After this time without events, a worker ends.
 LEASE_MS = 6_000  # Long enough that a lease is renewed in time on a busy machine.
 

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """
-Goal: the core of the Python client reports true outcomes and ends each call in time, whatever answers,
-losses and late copies occur.
-Method: the core runs in simulated time with a model of a cluster that does everything PROTOCOL.md allows:
-it refuses, redirects, answers that the outcome is unknown, loses connections, and executes lost requests
-later, until their timeouts. Thousands of calls with hundreds of seeds take a few seconds. The test must
-detect a core that treats every refusal as final.
+Goal: the core of the Python client reports true outcomes and ends each call in time, whatever the nodes
+answer, and even if requests are lost or executed late.
+Method: the core runs in simulated time with a model of a cluster that does everything PROTOCOL.md allows: it
+refuses, redirects, answers that the outcome is unknown, loses connections, and executes a request from a lost
+connection at any time before its timeout. Thousands of calls with hundreds of seeds take a few seconds. The
+test must detect a core that treats every refusal as final.
 """
 
 import heapq
@@ -89,7 +89,7 @@ class World:
         self.leader = self.chance.choice(ADDRESSES)
         self.states = ["A"] * ORDERS
         self.done = set()  # Request ids that had an effect.
-        self.reported = {}  # The receipt or the error of each request id.
+        self.reported = {}  # The receipt or the error that the core has reported for each request id.
         self.core = core.Core(ADDRESSES, lambda node: Link(self, node), "test", 2.0)
         self.turn_at = 0.0
 
@@ -143,7 +143,8 @@ class World:
         return None, {"results": results}
 
     def trouble(self, link, params):
-        """Returns an error that does not depend on the order, or None."""
+        """Sometimes returns a random error that does not depend on the order's state. Otherwise returns
+        None."""
         luck = self.chance.random()
         if luck < 0.05:
             self.maybe_later(params)
@@ -178,7 +179,7 @@ class World:
                                   is_write=True, request_ids=ids))
 
     def disturb(self):
-        """Ends a connection, changes the leader, or moves an order like another client."""
+        """Ends a connection, changes the leader, or changes the state of an order as another client would."""
         luck = self.chance.random()
         node = self.chance.choice(self.core.nodes)
         if luck < 0.4 and node.link:
@@ -289,7 +290,7 @@ class Core(unittest.TestCase):
                              (family, number, doubtful))
 
     def test_nodes_wait_no_longer_than_the_call_lasts(self):
-        """A node that waits longer could take an order for a caller that has gone."""
+        """If a node waited longer, it could assign an order to a caller that has already given up."""
         world, ends, copies = World(1), [], []
 
         def answer(_, method, params):

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: the kernel may choose the port of a stopped node as the local port of a connection of the Python
-client. This does not prevent the node's restart. The token can come from a file in any encoding that
-editors use.
+client. The node must still be able to restart on that port. Also, the client reads its access token from a
+file in any encoding that editors use.
 Method: connect to a listener, then listen at the local port that the kernel has chosen for the connection.
 """
 

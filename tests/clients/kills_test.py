@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """
 Goal: the outcomes that a client reports are true, even if leaders and consumers are killed.
-Method: many workers move the same few orders while leaders are killed. Some commands are accepted, some are
-refused, and some have a timeout that is too short. Each has a unique request id, so that the test can
-compare the reported outcomes with the histories of the orders. At the same time the client's example program
-for consumers stores the feed in SQLite and is killed many times.
+Method: many workers send events to the same few orders while leaders are killed. Some commands are accepted,
+some are refused, and some have a timeout that is too short. Each has a unique request id, so that the test
+can compare the reported outcomes with the histories of the orders. At the same time the client's example
+program for consumers stores the feed in SQLite and is killed many times.
 
     kills_test.py                      the Python client
     kills_test.py PLAYER CONSUMER      another client, as two command lines: a program that makes the calls
@@ -40,12 +40,13 @@ COMMANDS = scale(2_000, 10_000, 100_000)
 KILLS = scale(1, 4, 20)
 PART = COMMANDS // KILLS
 WORKERS, ORDERS = 100, 40
-SHORT_S = 0.05  # Timeout of some calls: shorter than a change of the leader.
+SHORT_S = 0.05  # The timeout of some calls. It is shorter than a change of the leader takes.
 SLACK_S = 30.0  # How late a call may end on an overloaded machine.
 
 
 class Played:
-    """Another client, used through the program PLAYER. Has the methods of AsyncClient that Workers use."""
+    """Wraps the client library that the program PLAYER uses. Has the methods of AsyncClient that the class
+    Workers calls."""
 
     classes = {one.code: one for one in quorder.errors.BY_NUMBER.values()}
 
@@ -96,14 +97,14 @@ class Workers:
     def __init__(self, client, rng):
         self.client, self.rng = client, rng
         self.started = 0
-        self.began = asyncio.Event()  # A command has started since the event was cleared.
+        self.began = asyncio.Event()  # Set whenever a command starts.
         # Number of commands that may start. allow() increases it before each kill, so that each kill hits
         # commands in progress.
         self.allowed = asyncio.Semaphore(0)
-        # By request id: order, class of the result or error, seq. The errors themselves have tracebacks,
-        # which would occupy the garbage collector for seconds.
+        # For each request id: the order, the class of the result or error, and the seq. The errors
+        # themselves are not kept, because their tracebacks would occupy the garbage collector for seconds.
         self.outcomes = {}
-        self.latest = 0.0  # The longest time by which a call has ended too late.
+        self.latest = 0.0  # The longest time by which a call has exceeded its timeout.
 
     async def command(self, number):
         order = f"kills-{self.rng.randrange(ORDERS)}"
@@ -113,7 +114,8 @@ class Workers:
         outcome = await self.ask(order, event, **options)
         self.latest = max(self.latest, time.monotonic() - begin - options["timeout"])
         if outcome is quorder.UnknownOutcome and self.rng.random() < 0.5:
-            # Half of these commands are repeated with more time, to learn the outcome.
+            # Half of the commands with an unknown outcome are repeated with a longer timeout, to learn the
+            # outcome.
             await self.ask(order, event, request_id=options["request_id"], timeout=60.0)
 
     async def ask(self, order, event, request_id, timeout):
@@ -125,7 +127,7 @@ class Workers:
         return self.outcomes[request_id][1]
 
     async def allow(self, count):
-        """Allows further commands, and returns when the first of them are in progress."""
+        """Allows `count` more commands to start, and returns when the first of them are in progress."""
         before = self.started
         for _ in range(count):
             self.allowed.release()
@@ -161,8 +163,8 @@ class Consumer:
         return max((one.stat().st_mtime_ns for one in files if one.exists()), default=0)
 
     def has_moved(self):
-        """Returns whether the database has changed since the last start. Opening the database instead could
-        block the test, and the calls that it measures, while the disk is busy."""
+        """Returns whether the database has changed since the last start. Does not open the database, because
+        that could block the test while the disk is busy, and so delay the calls that the test measures."""
         if self.process.poll() is not None:
             raise AssertionError(f"the consumer ended with status {self.process.returncode}")
         return self.changed_at() != self.begin
@@ -198,10 +200,12 @@ class Kills(integration.Test):
         self.cluster.restart(leader)
 
     async def disturb(self, workers, consumer):
-        """Allows the commands in parts. During each part, kills the consumer and a leader."""
+        """Lets the workers send their commands in KILLS parts. During each part, kills the consumer and a
+        leader."""
         for _ in range(KILLS):
             await workers.allow(PART // 2)
-            # The consumer must have made progress, so that not all kills hit its start.
+            # Waits until the consumer has made progress. Otherwise every kill might hit it while it is
+            # starting.
             await asyncio.to_thread(integration.eventually, consumer.has_moved, 60, "the consumer's progress")
             await asyncio.to_thread(consumer.restart)
             leader = await asyncio.to_thread(self.cluster.leader)
@@ -230,7 +234,7 @@ class Kills(integration.Test):
 
     @unittest.skipIf(PLAYER, "only for the Python client")
     def test_refusals_create_no_reference_cycles(self):
-        """Otherwise the garbage collector would pause a program with many refusals."""
+        """With reference cycles, the garbage collector would pause a program that gets many refusals."""
         with quorder.Client(",".join(self.cluster.addresses())) as client:
             for _ in range(2):  # The first round also connects, and is not counted.
                 gc.collect()

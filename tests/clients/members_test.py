@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """
-Goal: changes of the members with quorderctl disturb no client: no call of libquorder fails, and the
-feed continues without a gap.
-Method: a steady load (steady.c) on a real cluster that grows to five members, shrinks, has each of its first
-members replaced, and moves one. The test prints the longest pause.
+Goal: membership changes with quorderctl disturb no client: no call of libquorder fails, and the feed
+continues without a gap.
+Method: run a steady load (steady.c) on a real cluster. The cluster grows to five members and shrinks again,
+each original member is replaced, and one member moves to another address. The test prints the longest time
+without an answer.
 
     members_test.py STEADY
 """
@@ -21,7 +22,8 @@ REMOVED = 19  # The exit status of a node that was removed from its cluster.
 
 
 def ending(told):
-    """Removes the lines about waiting, which depend on the speed of the machine."""
+    """Returns the output of quorderctl without the lines about waiting, which depend on the speed of the
+    machine."""
     return "".join(line for line in told.splitlines(True) if not line.startswith("Waiting: "))
 
 
@@ -57,7 +59,8 @@ class Members(integration.Test):
         return n
 
     def check_left(self, n):
-        """Checks that the node has ended because it was removed, and that it ends again after a start."""
+        """Checks that the node has ended because it was removed, and that it exits again if it is
+        restarted."""
         self.cluster.left.add(n)
         integration.eventually(lambda: self.cluster.ended(n), what=f"the end of node {n}")
 
@@ -138,7 +141,7 @@ class Members(integration.Test):
                 self.assertEqual(others, [told] * len(others))
             self.assertEqual(
                 told, f"Member {old} was replaced by the member at {self.cluster.address(new)}.\n")
-            if old == 3:  # The dead member could not be notified.
+            if old == 3:  # Member 3 is dead, so it cannot learn that it was removed.
                 self.cluster.left.add(old)
             else:
                 self.check_left(old)

@@ -1,15 +1,17 @@
 """A network in front of a cluster that can delay messages.
 
-Each node has a gate at the address that clients and other members use; the node itself listens elsewhere.
-A gate can hold back messages: all those of a node that is cut off, or those of a client's connections.
-These connections can also end for the client while their messages are still to be delivered.
+Each node has a gate, a TCP proxy, at the address that clients and other members use. The node itself
+listens elsewhere. A gate can hold back messages: all those of a node that is cut off, or those of a
+client's connections. A gate can also close such a connection on the client's side, and still deliver its
+messages to the node later.
 """
 
 import os
 import socket
 import threading
 
-FIRST_BYTES = 16  # A connection from a member has `peer.` in these first bytes, one from a client has not.
+# A connection from a member has `peer.` within this many first bytes. One from a client does not.
+FIRST_BYTES = 16
 SEEN_MAX = 1 << 20  # Bytes of each direction that wait_held() and wait_told() can search.
 
 
@@ -84,7 +86,8 @@ class Stream:
 
 
 class Network:
-    """The gates of one cluster. Restarts the nodes at other addresses."""
+    """The gates of one cluster. The constructor restarts the nodes at other addresses, behind the
+    gates."""
 
     def __init__(self, cluster, flags):
         self.cluster = cluster
@@ -92,7 +95,7 @@ class Network:
         # The lock of `changed` guards everything below.
         self.streams = []
         self.cut, self.parted = set(), set()
-        self.told = b""  # Sent by nodes to clients since forget_told().
+        self.told = b""  # The bytes that nodes have sent to clients since forget_told().
         self.closed = False
         self.listeners = []
         for n in cluster.all():
@@ -134,7 +137,7 @@ class Network:
                     if os.readlink(f"{files}/{name}") == f"socket:[{inode}]":
                         return n
                 except FileNotFoundError:
-                    pass  # Closed since.
+                    pass  # The descriptor was closed in the meantime.
         raise OSError("the process of the member has ended")
 
     # -- Faults ------------------------------------------------------------------------------------

@@ -1,16 +1,18 @@
-# The Node.js client (src/client/node): types and style, its tests, and the scenarios for all clients.
+# Tests of the Node.js client (src/client/node): checks of types and style, the client's own tests, and
+# the scenarios that all clients must pass.
 find_program(QO_NODE node)
 find_program(QO_NPM npm)
 if(QO_NODE AND QO_NPM)
     execute_process(COMMAND "${QO_NODE}" --version OUTPUT_VARIABLE node_version)
     string(REGEX REPLACE "v([0-9.]+).*" "\\1" node_version "${node_version}")
 endif()
-if(NOT node_version VERSION_GREATER_EQUAL 18.19) # For a test and the linter; the client supports 18.3.
+# A test and the linter need 18.19. The client itself supports 18.3.
+if(NOT node_version VERSION_GREATER_EQUAL 18.19)
     message(STATUS "No Node.js 18.19 or later with npm: the tests of its client are omitted")
     return()
 endif()
 
-# One of its packages compiles SQLite, which takes a minute with optimisation.
+# One of the npm packages compiles SQLite, which takes a minute with optimisation.
 set(environment "QUORDER_BUILD=${PROJECT_BINARY_DIR}" "CFLAGS=-O0 -w" "CXXFLAGS=-O0 -w")
 find_program(QO_CCACHE ccache)
 if(QO_CCACHE)

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """
-Goal: the example of a notification service sends each message, also if its provider fails.
+Goal: the example of a notification service sends each message, even if the provider that delivers the
+messages fails.
 Method: runs the example with a cluster and a provider on this machine, which rejects the first request.
 
     notify_test.py PROGRAM [ARGUMENT ...]
@@ -25,7 +26,7 @@ class Provider(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.rejected = None  # The key of the first request.
-        self.messages = {}  # By key.
+        self.messages = {}  # The received messages, by key.
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 

@@ -2,8 +2,9 @@
 """
 Goal: after a client has connected to a recovered cluster, it ignores members that still have the data from
 before the recovery.
-Method: recover one member of a cluster that was stopped, and let the client use it. Then start the other
-two, which still have the old data and elect a leader. The client has the addresses of all three.
+Method: stop a cluster, recover a new cluster from one of its members, and let the client use the new
+cluster. Then start the other two members, which still have the old data and elect a leader. The client
+has the addresses of all three.
 
     outdated_test.py PLAYER [ARGUMENT ...]
 

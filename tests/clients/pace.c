@@ -1,10 +1,12 @@
 /*
- * pace: prints the commands per second of one program that uses libquorder. `speed` runs it.
+ * pace: prints the commands per second of one program that uses libquorder. tests/clients/speed
+ * runs it.
  *
  *     pace ENDPOINTS CALLS SECONDS NAME
  *
- * Moves CALLS orders between two states, each with one command at a time. Their ids begin with
- * NAME. Everything runs on the client's thread; the main thread waits.
+ * Switches CALLS orders back and forth between two states. Each order has one command in flight.
+ * The ids of the orders begin with NAME. Everything runs on the client's thread; the main thread
+ * waits.
  */
 #include <stdio.h>
 #include <stdlib.h>

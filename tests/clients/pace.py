@@ -2,8 +2,8 @@
 """Prints the commands per second of one program that uses the Python client, like pace.c for
 libquorder: pace.py ENDPOINTS CALLS SECONDS NAME
 
-It moves CALLS orders between two states, each with one command at a time. Their ids begin with
-NAME."""
+It switches CALLS orders back and forth between two states. Each order has one command in flight.
+The ids of the orders begin with NAME."""
 
 import asyncio
 import pathlib

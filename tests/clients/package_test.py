@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """
-Goal: the Python client can be installed and used as its README describes, and has no findings of type
-checkers and linters.
-Method: pip installs it into empty directories, from a copy of the folder and from a git URL, with Debian's
-packages and without an index. The first program of the README runs there twice and must print the output in
-the README.
+Goal: the Python client can be installed and used as its README describes, and passes the type checkers and
+linters.
+Method: pip installs the client into empty directories, once from a copy of its folder and once from a git
+URL. It uses Debian's packages and no package index. The first program of the README runs twice with each
+installation, and must print the output that the README shows.
 """
 
 import importlib.util
@@ -69,7 +69,8 @@ class Installed(integration.Test):
         return found[0].parent.parent
 
     def check(self, path, order):
-        """Runs the first program of the README twice, with another order, and checks its output."""
+        """Runs the first program of the README twice, with `order` as the order's id, and checks its
+        output."""
         program = PROGRAMS[0].replace(ENDPOINTS, ",".join(self.cluster.addresses())).replace("o-7", order)
         self.assertNotEqual(program, PROGRAMS[0])
         for _ in range(2):

@@ -1,11 +1,12 @@
 /*
- * player: makes calls of libquorder for the tests of clients. It reads questions as lines of JSON
- * and writes an answer to each (src/client/scenarios.md).
+ * player: makes calls of libquorder for the tests of clients. Each line of standard input is a
+ * question: a JSON object that describes one call. The program writes the result of each call as an
+ * answer (src/client/scenarios.md).
  *
  *     player ENDPOINTS COPY_MS CALL_MS
  *
- * A client may send several copies of a request. COPY_MS is the time limit of each copy, CALL_MS
- * that of the whole call.
+ * A client may send several copies of a request. COPY_MS is the time limit of each copy, and
+ * CALL_MS is the time limit of the whole call.
  *
  * The main thread reads questions and starts calls; the client's thread writes the answers.
  */
@@ -29,7 +30,8 @@ struct question {
     json_t *said;  /* The question itself. */
     json_t *found; /* The results of previous pages, or events of the feed. */
     struct qo_request request;
-    const struct by_name *by_name; /* Not NULL: the call uses `named` instead of `request`. */
+    /* If it is not NULL, the call uses `named` instead of `request`. */
+    const struct by_name *by_name;
     struct qo_request *named;
     struct qo_operation operations[OPERATIONS_MAX];
     struct qo_attributes *attributes[OPERATIONS_MAX];
@@ -101,7 +103,8 @@ names(const json_t *said, const char *key, const char *found[NAMES_MAX])
     return count;
 }
 
-/* Offers the values in `first_of` for the attribute `name`: strings, or maps of counts. */
+/* Adds the alternative values that `first_of` lists for the attribute `name`. They are strings, or
+ * maps of counts. */
 static void
 offer_values(struct qo_attributes *made, const json_t *first_of, const char *name)
 {
@@ -210,12 +213,14 @@ prepare(struct question *question)
     return true;
 }
 
-/* struct qo_request has no members for the parameters of these actions. Their requests name the
- * method and each parameter. */
+/* struct qo_request has no members for the parameters of these actions. So their requests are built
+ * from the name of the method and the names of the parameters. */
 static const struct by_name {
     const char *what, *method;
     enum qo_effect effect;
-    const char *told[6]; /* Keys of the answer. The first may be a list, whose pages are joined. */
+    /* The keys of the result that are copied to the answer. If the first is a list, its pages are
+     * joined. */
+    const char *told[6];
 } by_names[] = {
     {"amend",
      "order.amend",
@@ -555,7 +560,8 @@ handle_event(const struct qo_event *event, void *context)
     }
     (void)fclose(file);
     (void)json_array_append_new(question->found, json_integer((json_int_t)event->seq));
-    FILE *gate = wait_for == NULL ? NULL : fopen(wait_for, "r"); /* Blocks until it has a writer. */
+    /* This file is a FIFO, so fopen() blocks until the test opens it for writing. */
+    FILE *gate = wait_for == NULL ? NULL : fopen(wait_for, "r");
     if (gate != NULL) {
         (void)fclose(gate);
     }

@@ -6,8 +6,8 @@ src/client/scenarios.md.
 
     player.py [--believe-refusals] ENDPOINTS COPY_MS CALL_MS
 
-COPY_MS is the time limit of each copy of a request, CALL_MS that of the whole call. With --believe-refusals
-the client has a defect: it treats every refusal as final.
+COPY_MS is the time limit of each copy of a request, and CALL_MS is the time limit of the whole call.
+With --believe-refusals the client has a defect: it treats every refusal as final.
 """
 
 import asyncio

@@ -2,7 +2,7 @@
 """
 Goal: attributes with any name, `first_of`, resources and effects on other orders work with the Python client
 as client.py and records.py describe.
-Method: orders that need the same drivers and seats, on a real cluster.
+Method: create orders that compete for the same drivers and seats, on a real cluster.
 """
 
 import sys

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """
-Goal: all clients behave as src/client/scenarios.yaml describes while leaders are killed, halted and cut
-off.
-Method: src/client/scenarios.md. The test sends questions to a player, a small program that uses one of the
-clients. The player is connected to a real cluster through a network that can delay messages.
+Goal: all clients behave as src/client/scenarios.yaml describes while leaders are killed, paused and
+disconnected.
+Method: see src/client/scenarios.md. A player is a small program that makes calls with one of the clients.
+The test sends it questions, each of which describes one call. The player is connected to a real cluster
+through a network that can delay messages.
 
     scenarios_test.py PLAYER [ARGUMENT ...]
     scenarios_test.py --believing PLAYER [ARGUMENT ...]    PLAYER uses a client with a fault: it treats every
@@ -25,8 +26,8 @@ from bed import ROOT, integration
 from network import Network
 
 FILE = ROOT / "src" / "client" / "scenarios.yaml"
-ORDERS = 20  # Number of orders that a load moves.
-STEPS = 100  # Commands of a load before and after a change of the leader.
+ORDERS = 20  # The number of orders that the class Load sends events to.
+STEPS = 100  # The number of commands that Load sends before, and again after, a change of the leader.
 FEED_PIECE = 100  # Number of events that one question asks for.
 SLACK_S = 60.0  # Added to the time limit of a call, because the machine may be busy.
 METHODS = {"create": "order.create", "send": "order.transition", "get": "order.get"}
@@ -79,7 +80,8 @@ class Player:
 
 
 class Load(threading.Thread):
-    """Moves orders and follows the feed with the client, until finish()."""
+    """A thread that sends events to orders and follows the feed through the player, until finish() is
+    called."""
 
     def __init__(self, player, name, from_seq):
         super().__init__()
@@ -133,7 +135,8 @@ class Load(threading.Thread):
                         self.request_events()
                     continue
                 self.take_receipt(answer)
-                if reading:  # New events are needed, because they answer the pending question for events.
+                # A request for events is still pending, and only a new event ends it. So the load continues.
+                if reading:
                     self.move(answer["id"])
                 else:
                     moving -= 1
@@ -296,7 +299,8 @@ class Scenarios(integration.Test):
         print(f"{load.steps} steps", flush=True)
 
     def notice(self, scenario):
-        """Plays a scenario in which the client must fail, because it reports a refusal too early."""
+        """Plays a scenario with the faulty client of --believing. The scenario must fail, because this
+        client reports a refusal too early."""
         with self.assertRaisesRegex(AssertionError, "'outcome': 'refused'.*\n.*but expected"):
             self.play(scenario)
 

@@ -3,9 +3,9 @@
  *
  *     steady ENDPOINTS CALLS NAME
  *
- * Moves CALLS orders, whose ids begin with NAME, between two states, each with one command at a
- * time, and follows the feed, until standard input ends. Then it waits for all answers and events,
- * and prints
+ * Switches CALLS orders back and forth between two states, and follows the feed. Each order has one
+ * command in flight, and an id that begins with NAME. When standard input ends, the program waits
+ * for all answers and events, and prints
  *
  *     {"commands": N, "failed": N, "pause_ms": N}
  *

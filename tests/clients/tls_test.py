@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: a cluster moves from plain connections to TLS, and then requires it, without a failed request of
-clients that follow cluster/security.md.
-Method: send requests all the time, while the nodes restart one after the other with other settings. The
+Goal: a cluster changes from plain connections to optional TLS, and then to required TLS. If clients
+follow cluster/security.md, none of their requests fails.
+Method: send requests all the time, while the nodes restart one after the other with new settings. The
 client is restarted once, to set the certificate of the authority that has signed the nodes' certificates.
 
     tls_test.py PLAYER [ARGUMENT ...]
@@ -47,7 +47,7 @@ class Load(threading.Thread):
             self.done += 1
 
     def check(self, more=20):
-        """Waits for further successful calls."""
+        """Waits for `more` additional successful calls."""
         want = self.done + more
         integration.eventually(lambda: self.fault or self.done >= want, what="successful calls")
         assert self.fault is None, self.fault

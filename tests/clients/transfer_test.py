@@ -3,7 +3,7 @@
 Goal: a transfer of the leadership and an orderly stop of the leader disturb no client: no call of
 libquorder fails, and the feed continues without a gap.
 Method: a steady load (steady.c) on a real cluster. The test sends leader.transfer to random nodes, then
-stops each leader with SIGTERM and restarts it. It prints the longest pause.
+stops each leader with SIGTERM and restarts it. It prints the longest time without an answer.
 
     transfer_test.py STEADY        the path of the program that is built from steady.c
 """
@@ -16,7 +16,7 @@ import sys
 from bed import integration
 from steady import Steady
 
-EVENTS = 400  # Events between two changes of the leader.
+EVENTS = 400  # The number of events between two changes of the leader.
 
 
 class Transfer(integration.Test):
@@ -63,7 +63,7 @@ class Transfer(integration.Test):
             for to in 0, 9, 2**40:
                 details = self.refused(100, connection.call, "leader.transfer", to=to)
                 self.assertEqual(details["field"], "to")
-        answer = self.transfer(leader, to=leader)  # Already the leader.
+        answer = self.transfer(leader, to=leader)  # The target is already the leader.
         self.assertEqual(answer["id"], leader)
 
     def command(self, *words):
@@ -88,7 +88,9 @@ class Transfer(integration.Test):
     def test_orderly_stops_of_leaders(self):
         count = integration.scale(2, 6, 12)
         steady = Steady(STEADY, self.cluster, "ended")
-        handed_over = 0  # A leader has one second to transfer, which may be too short on a busy machine.
+        # A stopping leader has one second to transfer its leadership. That may be too short on a busy
+        # machine, so the test requires only one successful transfer.
+        handed_over = 0
         for _ in range(count):
             self.wait_for_events()
             leader = self.cluster.leader()

@@ -2,8 +2,8 @@
 """
 Goal: the gateway has no rights of its own. Each caller has the rights of its token, until the token is
 revoked.
-Method: the test secures a cluster with quorderctl, as an operator would. Then requests, a browser's cookie
-and a feed use tokens of different principals.
+Method: the test secures a cluster with quorderctl, as an operator would. Then it uses the tokens of
+different principals (users) in requests, in a browser's cookie and for a feed.
 """
 
 import hashlib
@@ -28,7 +28,9 @@ class Access(page.PageTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.cluster.stop()  # Members with and without the secret would not connect to each other.
+        # All members stop before they get a secret, because members with and without it would not connect to
+        # each other.
+        cls.cluster.stop()
         cls.secret = cls.cluster.directory / "secret"
         cls.secret.touch(mode=0o600)
         cls.secret.write_text(secrets.token_hex(32) + "\n")
@@ -39,7 +41,7 @@ class Access(page.PageTest):
         cls.writer = cls.ctl("access", "put", "shop", "--may", "read,write").strip()
         cls.reader = cls.ctl("access", "put", "screen", "--may", "read", "--machine", "bench").strip()
         cls.ctl("access", "on")
-        cls.cluster.caught_up()  # Each node knows the tokens, and rejects others.
+        cls.cluster.caught_up()  # After this, each node knows the valid tokens and rejects all others.
 
     @classmethod
     def ctl(cls, *words, token=None, status=0):
@@ -70,7 +72,8 @@ class Access(page.PageTest):
         self.assertEqual(self.ask(self.reader, "GET", "/orders?machine=order").json["needs"], "machine")
 
     def test_a_new_token_works_at_once(self):
-        """Before the token is added, the gateway has already sent it to the nodes, which rejected it."""
+        """The gateway has already sent the token to the nodes before it is added, and they have rejected it.
+        That rejection must not be remembered."""
         token = "0123456789abcdef"
         self.assertEqual(self.ask(token, "GET", "/orders?machine=bench").status, 401)
         digest = hashlib.sha256(token.encode()).hexdigest()
@@ -98,12 +101,12 @@ class Access(page.PageTest):
         self.assertEqual((answer.status, answer.headers["Set-Cookie"].split(";")[0]), (204, "quorder_token="))
 
     def log_in(self, token, place):
-        """Logs in on the page, and loads it again, so that it makes only requests with the token."""
+        """Logs in on the page, and reloads the page, so that all its requests have the token."""
         self.see("Token", "#ask")
         self.browser.type(token)
         self.browser.press("Enter")
         self.see("Log out")
-        self.browser.told.clear()  # Errors of the requests without a token.
+        self.browser.told.clear()  # Discards the errors of the requests that had no token.
         self.browser.look_at(f"{self.url}{place}")
 
     def offered(self):

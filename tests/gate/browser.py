@@ -28,7 +28,8 @@ class Browser:
         self.directory = tempfile.mkdtemp(prefix="quorder-browser-")
         to_browser, self.write_end = os.pipe()
         self.read_end, from_browser = os.pipe()
-        # Chromium uses the file descriptors 3 and 4, which the shell opens.
+        # Chromium reads commands from file descriptor 3 and writes answers to 4. The shell connects
+        # both to our pipes.
         line = ["/bin/sh", "-c", f'exec "$@" 3<&{to_browser} 4>&{from_browser}', "sh", program,
                 *FLAGS, f"--user-data-dir={self.directory}/data",
                 *(["--no-sandbox"] if os.geteuid() == 0 else []), "about:blank"]
@@ -79,7 +80,8 @@ class Browser:
                   deviceScaleFactor=1, mobile=width < 700)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.call("Emulation.setEmulatedMedia", features=[scheme])
-        # If only the part after `#` differs, the browser does not load the page again.
+        # Opens a blank page first, because the browser would not reload the page if only the part
+        # after `#` differs.
         self.call("Page.navigate", url="about:blank")
         self.call("Page.navigate", url=url)
 

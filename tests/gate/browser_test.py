@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """
-Goal: the page shows the current orders and events, changes an order after a confirmation, and never
-interprets data as markup.
-Method: Debian's chromium with real orders, some of which contain markup. Its screenshots stay in the
-test's directory below run/.
+Goal: the gateway's web page shows the current orders and events, changes an order after a confirmation,
+and never interprets data as markup.
+Method: open the page in Debian's chromium, with real orders, some of which contain markup. The
+screenshots stay in the test's directory below run/.
 """
 
 import time
@@ -183,7 +183,8 @@ events:
         self.browser.look_at(f"{self.url}#order")
         self.see("CREATED", "#picture")
         self.see("Node 1", "#members")
-        # The browser continues its stream only from an event that it has received.
+        # The browser can resume its stream only after an event that it has received, so it needs one
+        # event before the gateway stops.
         self.create("before-stop")
         self.see("before-stop", "#feed ol")
         grey = "document.querySelector('#members').classList.contains('unknown')"

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: a service can create a consumer and process its events with HTTP alone.
-Method: requests to a gateway with a real cluster.
+Method: send requests to a gateway in front of a real cluster.
 """
 
 import gate

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """
 Goal: tens of thousands of customers each follow their own order, through three gateways.
-Method: one client process for each gateway has a plain socket for each customer. Groups of orders change,
-and the delay of an event is the time from its `at` until its customer has it.
+Method: one client process for each gateway has a plain socket for each customer. The test changes groups
+of orders. It measures the delay of each event, from the event's time `at` until the customer has
+received it.
 
 QO_SCALE=full has 50,000 customers. All connections are on this machine. The test fails after 10 minutes.
 On two busy cores, 50,100 customers received an event after 88 ms (median; 99 %: 417 ms).
@@ -19,7 +20,7 @@ import gate
 from quorder import one_of_many, scale
 
 GATES = 3
-GROUP = 100  # Number of orders for each gateway that are created, or change, at the same time.
+GROUP = 100  # The number of orders per gateway that the test creates or changes at the same time.
 SECONDS = 600
 OPENED = re.compile(rb"^HTTP/1.1 200 .*?\r\n\r\n.*?: here\n", re.DOTALL)
 EVENT = re.compile(rb"event: order\ndata: (.*)\n\n")
@@ -51,7 +52,7 @@ class Clients:
 
     def read(self, wanted, pattern):
         """Reads all streams until the text of each customer in `wanted` has matched `pattern`. Returns
-        (number, matching text, time) of each."""
+        (number, matching text, time) for each of these customers."""
         found = []
         while len(found) < len(wanted):
             assert time.monotonic() < self.until, f"{len(wanted) - len(found)} customers still wait"
@@ -78,7 +79,7 @@ class Customers(gate.GateTest):
             pipe, other = multiprocessing.Pipe()
             client = multiprocessing.Process(target=Clients(one.port, other).run, daemon=True)
             client.start()
-            other.close()  # So recv() fails when the client process has ended.
+            other.close()  # With this end closed, recv() fails when the client process has ended.
             self.pipes.append(pipe)
             self.addCleanup(client.join)
             self.addCleanup(pipe.send, None)
@@ -94,7 +95,8 @@ class Customers(gate.GateTest):
 
     def test_customers_follow_their_own_orders(self):
         _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        # More for each gateway than GATE_FILTERS_MAX, which does not limit filters with `id`.
+        # Each gateway gets more customers than GATE_FILTERS_MAX. That limit must not apply to filters
+        # with `id`.
         wanted = scale(1500 * GATES, 6000, 50000)
         rounds = min(-(-wanted // GATES), hard - 500) // GROUP + 1
         count = rounds * GROUP * GATES

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: a client of the feed over HTTP receives every event once and in order, whatever process fails.
+Goal: a client of the feed over HTTP receives every event once and in order, whichever process fails.
 Method: streams reconnect with `Last-Event-ID`, as browsers do, while orders are created and the gateway
 and the leader are stopped and killed. The received events are compared with the feed of the cluster.
 """
@@ -63,7 +63,7 @@ class Feed(gate.GateTest):
                     return events
 
     def gather(self, stream, until_seq):
-        """Reads events up to a seq and checks their ids."""
+        """Reads events up to the one with `until_seq`, and checks their ids."""
         got = []
         while not got or got[-1]["seq"] < until_seq:
             name, last_id, event = stream.next()
@@ -111,7 +111,8 @@ class Feed(gate.GateTest):
         wanted.close()
 
     def test_single_orders(self):
-        """Filters by ids, which may contain commas, for past and new events."""
+        """A stream can be filtered by order ids, which may contain commas. The filter applies to past
+        and new events."""
         odd = 'a,"b"&c'
         first = self.make(940000, 3)
         for name in (odd, "h", "i"):
@@ -174,7 +175,8 @@ class Feed(gate.GateTest):
             self.assertEqual(ask("GET", f"/feed?{query}").status, status, query)
 
     def read_some(self, path, blocks, **headers):
-        """Returns the first blocks of a stream: events or comments, which end with an empty line."""
+        """Returns the first blocks of a stream. A block is an event or a comment, and ends with an
+        empty line."""
         connection = self.gate.connect()
         connection.request("GET", path, headers={k.replace("_", "-"): v for k, v in headers.items()})
         response = connection.getresponse()
@@ -196,7 +198,9 @@ class Feed(gate.GateTest):
         begin = self.read_some("/feed?machine=none", 1)[0]
         stream = gate.Stream(self.gate, "?machine=none")
         self.assertTrue(stream.opened.wait(60))
-        last = self.make(910000, 5)  # The stream gets this id later: the node behind the feed may lag.
+        # The stream receives the position of this event only after a while, because the node that
+        # serves the feed may lag.
+        last = self.make(910000, 5)
         self.assertTrue(begin.startswith(":"), begin)
         eventually(lambda: stream.last_id == f"{self.epoch}-{last}", what="an id without an event")
         self.assertTrue(stream.events.empty())
@@ -271,7 +275,7 @@ class Restored(gate.GateTest):
 
 
 class Kept(gate.GateTest):
-    """Streams while the cluster removes and erases events."""
+    """Tests of streams while the cluster removes old events and erases personal data."""
 
     nodes = 1
 

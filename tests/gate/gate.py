@@ -1,6 +1,6 @@
 """Helpers for the tests of quorder-gate: a gateway with a real cluster, and plain HTTP.
 
-The HTTP client is that of Python, so the tests only depend on the documented interface.
+The tests use Python's HTTP client, so they only depend on the documented interface.
 """
 
 import http.client
@@ -36,7 +36,8 @@ class Answer:
 
 
 class Gate:
-    """One process of quorder-gate. `port` counts from the first port of the test's cluster."""
+    """One process of quorder-gate. `port` is an offset from the first port of the test's
+    cluster."""
 
     def __init__(self, cluster, *options, port=10):
         self.cluster = cluster
@@ -76,7 +77,8 @@ class Gate:
         return http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
 
     def ask(self, method, path, body=None, **headers):
-        """Sends one request over a new connection. `If_Match` is the header `If-Match`."""
+        """Sends one request over a new connection. Keyword arguments become headers: `If_Match`
+        becomes `If-Match`."""
         connection = self.connect()
         try:
             data = json.dumps(body) if isinstance(body, (dict, list)) else body
@@ -129,7 +131,7 @@ class Stream:
         for raw in response:
             line = raw.decode().rstrip("\n")
             field, _, value = line.partition(": ")
-            if line == "":  # The end of an event, which makes its id valid.
+            if line == "":  # An empty line ends the event. Only now does its id count as received.
                 self.last_id = new_id or self.last_id
                 if data:
                     self.events.put((name, self.last_id, json.loads(data)))

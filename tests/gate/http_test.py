@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: the gateway works with probes, proxies, caches and service managers as HTTP demands.
-Method: raw requests over sockets where Python's HTTP client would hide the details, with a real node that
-is suspended to keep requests pending.
+Method: send raw requests over sockets where Python's HTTP client would hide the details. The gateway uses a
+real node, which some tests suspend to keep requests pending.
 """
 
 import contextlib
@@ -68,7 +68,8 @@ class Http(gate.GateTest):
     nodes = 1
 
     def raw(self, request):
-        """Returns everything that is received after a request without a body."""
+        """Sends a request without a body, and returns all that the gateway sends until it closes the
+        connection."""
         with socket.create_connection(("127.0.0.1", self.gate.port), 60) as connection:
             connection.sendall(request.replace("\r\n\r\n", "\r\nConnection: close\r\n\r\n").encode())
             text = b""
@@ -169,7 +170,7 @@ class Http(gate.GateTest):
         # Several headers with the same name are one list.
         lines = "Host: x\r\nIf-None-Match: \"7\"\r\nIf-None-Match: \"1\"\r\n\r\n"
         self.assertIn(" 304 ", self.raw(f"GET /orders/same HTTP/1.1\r\n{lines}")[:20])
-        connection = self.gate.connect()  # The next response on the connection is intact.
+        connection = self.gate.connect()  # Checks that the next response on the same connection is intact.
         for _ in range(2):
             connection.request("GET", "/orders/same", headers={"If-None-Match": '"1"'})
             self.assertEqual(gate.Answer(connection.getresponse()).status, 304)
@@ -293,13 +294,13 @@ class Http(gate.GateTest):
             workers = [other.connect() for _ in range(200)]
             for worker in workers:
                 worker.request("POST", "/take", body, headers)
-            # The only thread handles connections in the order of their arrival. So once this request is
-            # answered, the gateway has also received those of the workers.
+            # The gateway's only thread handles connections in the order of their arrival. So once this
+            # request is answered, the gateway has also received the requests of the workers.
             self.assertEqual(other.ask("GET", "/machines").status, 200)
             self.assertEqual(other.stop(), 0)
             for worker in workers:
                 answer = gate.Answer(worker.getresponse())
-                # 503: the request had not been sent to the node yet.
+                # Status 503 means that the gateway had not sent the request to the node yet.
                 self.assertIn((answer.status, answer.json["applied"]), ((504, None), (503, False)), answer)
 
 

@@ -2,8 +2,8 @@
 """
 Goal: one gateway serves thousands of streams with little memory, and the cluster sends each event once
 for all of them. Workers that wait for orders do not block other requests.
-Method: plain sockets with an open stream each, whose events are counted. The kernel provides the number
-of bytes that the nodes have sent.
+Method: open each stream on a plain socket, and count its events. The kernel provides the number of bytes
+that the nodes have sent.
 """
 
 import http.client
@@ -20,7 +20,7 @@ from quorder import one_of_many, scale
 
 EVENTS = 20
 WORKERS = 1200  # More requests than may be pending on one connection to a node.
-PAGES = 64  # GATE_PAGES_MAX: pages of past events that the gateway keeps in memory.
+PAGES = 64  # The value of GATE_PAGES_MAX: how many pages of past events the gateway keeps in memory.
 
 
 class Many(gate.GateTest):
@@ -34,7 +34,7 @@ class Many(gate.GateTest):
         return sum(int(n) for n in re.findall(r"bytes_sent:(\d+)", told))
 
     def open_streams(self, count):
-        """Returns sockets with an open stream each, after the first bytes of each response."""
+        """Opens `count` streams, waits for the first bytes of each response, and returns the sockets."""
         request = b"GET /feed?machine=bench HTTP/1.1\r\nHost: gate\r\n\r\n"
         streams = []
         for begin in range(0, count, 500):
@@ -84,7 +84,8 @@ class Many(gate.GateTest):
         print(f"{count} streams: {used / 1e6:.0f} MB in the gateway ({empty / 1e6:.0f} before); {EVENTS} "
               f"events reached all within {seconds:.1f} s; the nodes sent {sent / 1e3:.0f} kB")
         self.assertLess(used, 1e9)
-        # An event has more than 100 bytes, so one copy for each stream would be ten times this limit.
+        # An event has more than 100 bytes, so if the nodes sent one copy for each stream, they would send
+        # ten times this limit.
         self.assertLess(sent, count * EVENTS * 100 / 10)
         for stream in streams:
             stream.close()
@@ -119,8 +120,9 @@ class Many(gate.GateTest):
         self.assertEqual(answer.status, 200, answer)
 
     def test_idle_clients_keep_no_pages(self):
-        """For a stream that is far behind, the gateway loads a page of past events. It keeps up to PAGES of
-        them, so clients that do not read must not keep theirs."""
+        """For a stream that is far behind, the gateway loads a page of past events. It keeps at most
+        PAGES pages. So clients that do not read must not hold on to their pages, or no page would be left
+        for other clients."""
         def make(name, count, **more):
             operations = [{"op": "create", "id": f"{name}-{n}", "machine": "bench", **more}
                           for n in range(count)]

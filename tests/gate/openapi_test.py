@@ -2,8 +2,8 @@
 """
 Goal: /openapi.json is sufficient to use the gateway, and describes its responses correctly. The script
 of the web page has no warnings.
-Method: a validator, openapi-typescript, the TypeScript compiler and eslint from npm; a typed client moves
-an order through its states; real responses are compared with their schemas.
+Method: run a validator, openapi-typescript, the TypeScript compiler and eslint from npm. A client with
+the generated types moves an order through its states. Real responses are compared with their schemas.
 """
 
 import json
@@ -79,7 +79,8 @@ class OpenApi(gate.GateTest):
             schema = next(s for s in schema["oneOf"] if (value is None) == (s.get("type") == "null"))
             return self.fits(value, schema, place)
         if place.endswith(".chosen") and isinstance(value, dict):
-            return None  # A map of counts. The schema only has the older type, string.
+            # `chosen` can be a map of counts, but the schema only has its older type, string.
+            return None
         types = schema.get("type", [])
         types = [types] if isinstance(types, str) else types
         known = {"string": str, "integer": int, "boolean": bool, "null": type(None), "array": list,

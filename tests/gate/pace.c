@@ -1,12 +1,13 @@
 /*
- * Compares how fast orders are created through a gateway and through libquorder, in turns.
+ * Compares how fast orders are created through a gateway and through libquorder. The two
+ * measurements alternate.
  *
  *   pace ENDPOINTS GATE_PORT SECONDS ROUNDS CLIENTS
  *
  * CLIENTS requests are always pending. Through libquorder, they are calls of one client; through
  * the gateway, each has its own keep-alive connection. Every response is checked. Prints one line
  * per round, `through libquorder N, through the gate N`, in orders per second. Threads: main, and
- * that of libquorder.
+ * libquorder's thread.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 """
 Goal: the HTTP interface is exactly as documented. Errors are described in words and do not affect other
 clients.
-Method: curl and the HTTP client of Python with a real cluster.
+Method: send requests with curl and Python's HTTP client to a gateway in front of a real cluster.
 """
 
 import json
@@ -462,7 +462,8 @@ events:
         long = "x" * (4 * 1024 * 1024 + 1)
         with socket.create_connection(("127.0.0.1", self.gate.port), 30) as raw:
             raw.sendall(b"POST /orders HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999\r\n\r\n")
-            self.assertIn(b" 413 ", raw.recv(4096))  # Before any byte of the body.
+            # The answer comes before any byte of the body is sent.
+            self.assertIn(b" 413 ", raw.recv(4096))
 
         def pieces():
             for begin in range(0, len(long), 65536):
@@ -485,7 +486,8 @@ events:
         connection.request("POST", "/orders", (body[n:n + 7] for n in range(0, len(body), 7)),
                            encode_chunked=True, headers={"Transfer-Encoding": "chunked"})
         self.assertEqual(gate.Answer(connection.getresponse()).status, 201)
-        connection.request("GET", "/orders/chunks")  # On the same connection.
+        # The next request on the same connection must work too.
+        connection.request("GET", "/orders/chunks")
         self.assertEqual(gate.Answer(connection.getresponse()).status, 200)
         connection.close()
 
@@ -550,7 +552,8 @@ events:
             answers.append(answer.json["seq"])
         self.assertEqual(len(set(answers)), 60)
 
-        def shows_the_dead_member():  # A busy member may answer the gateway too late once.
+        # This check is repeated, because a busy member may sometimes answer the gateway too late.
+        def shows_the_dead_member():
             members = self.gate.ask("GET", "/cluster").json["members"]
             states = {member["id"]: member["state"] for member in members}
             disks = {m["id"]: m["disk_free"] and m["disk_reserve"] for m in members}

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: support staff answer the questions of customers with the page alone, also without a mouse.
-Method: Debian's chromium with a small shop.
+Goal: support staff can answer the questions of customers with the gateway's web page alone, even without
+a mouse.
+Method: use the page in Debian's chromium, with the orders of a small shop.
 """
 
 import csv

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: quorder-gate serves HTTPS, and connects to nodes that require TLS.
-Method: a node, a gateway with certificates from quorderctl, and Python's HTTPS client.
+Method: run a node and a gateway with certificates from quorderctl, and send requests with Python's
+HTTPS client.
 """
 
 import http.client
@@ -18,7 +19,7 @@ CTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
 
 
 class SecureGate(gate.Gate):
-    """A gateway whose clients trust one authority."""
+    """A gateway whose clients trust one certificate authority."""
 
     def __init__(self, cluster, authority, *options):
         self.context = ssl.create_default_context(cafile=str(authority))
@@ -60,7 +61,8 @@ class Tls(quorder.Test):
         created = server.ask("POST", "/orders", {"machine": "order", "attributes": gate.SHOP})
         self.assertEqual(created.status, 201, created)
         self.assertEqual(stream.next()[2]["id"], created.json["id"])
-        # The page of the gateway may send requests; its origin has the scheme https.
+        # The gateway's own web page may send requests. Its origin has the scheme https, so the same
+        # host with http is rejected.
         for origin, status in ((f"https://{server.listen}", 200), (f"http://{server.listen}", 403)):
             self.assertEqual(server.ask("GET", "/machines", Origin=origin).status, status, origin)
         self.assertIn(f"https://{server.listen}/", server.log.read_text())

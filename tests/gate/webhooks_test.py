@@ -109,8 +109,8 @@ class Webhooks(gate.GateTest):
                               "--webhook-allow", cls.receiver.origin,
                               "--webhook-allow", cls.secure.origin,
                               "--webhook-allow", cls.silent.origin, port=11)
-        # For test_no_response(). The gateway sends the request now, during the other tests, because it waits
-        # 15 s for the response. Meanwhile it renews the lease.
+        # Prepares test_no_response(). The gateway waits 15 s for a response, and renews its lease on the
+        # event meanwhile. To save time, that wait starts now and runs during the other tests.
         cls.silent.answers.put((None, {}))
         definition = {"url": f"{cls.silent.origin}/", "machines": ["order"], "lease_ms": 10000,
                       "retry_ms": [3_600_000]}
@@ -215,7 +215,8 @@ class Webhooks(gate.GateTest):
         at = self.create()["at"]
         self.receiver.next()
         [failed] = quorder.eventually(self.parked, what="the failed event")
-        self.assertEqual(failed["error"], "status 503")  # Without the body.
+        # The error does not include the body of the response.
+        self.assertEqual(failed["error"], "status 503")
         self.assertGreater(failed["retry_at"], at + 3_500_000_000)
 
     def test_gone(self):

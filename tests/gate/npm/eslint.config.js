@@ -1,8 +1,8 @@
 // Checks the script of the web page. The test extracts it from the page.
 import js from '@eslint/js';
 
-// The globals that the script uses. Browsers have more, for example `name`, `event` and `status`, which
-// would hide a forgotten declaration.
+// The globals that the script uses. Browsers have more, for example `name`, `event` and `status`. Listing
+// those would hide a variable of the same name that the script forgets to declare.
 const browser = ['document', 'window', 'location', 'fetch', 'setTimeout', 'setInterval', 'addEventListener',
   'matchMedia', 'EventSource', 'URLSearchParams', 'DOMParser', 'crypto', 'AbortSignal', 'localStorage', 'Blob', 'URL',
   'TextEncoder'];

@@ -1,4 +1,4 @@
-// Moves an order through its states with a client that knows only the gate's /openapi.json.
+// Moves an order through its states with a client that knows only the gateway's /openapi.json.
 // openapi-typescript creates the types from that file, so a wrong key does not compile.
 import assert from 'node:assert/strict';
 import createClient from 'openapi-fetch';
@@ -20,7 +20,8 @@ const again = await gate.POST('/orders', {
 assert.equal(again.data?.replayed, true);
 assert.equal(again.data?.seq, made.data.seq);
 
-// Generators name functions and types after operations.
+// Code generators name functions and types after the operation ids in the document, such as
+// `sendEvent`.
 type Event = NonNullable<operations['sendEvent']['requestBody']>['content']['application/json'];
 const payment: Event = { attributes: { payment_id: 'p-1' } };
 const pay = (match: number) => gate.POST('/orders/{id}/events/{event}', {

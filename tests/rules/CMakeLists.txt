@@ -1,4 +1,5 @@
-# Random commands to Quorder, compared with a plain model of the rules: README.md.
+# These tests send random commands to Quorder, and compare the results with a plain model of the
+# rules. See README.md.
 add_executable(qo_rules_stage stage.c)
 set_target_properties(qo_rules_stage PROPERTIES OUTPUT_NAME stage)
 target_link_libraries(qo_rules_stage PRIVATE
@@ -11,6 +12,6 @@ function(qo_rules_test name labels script)
 endfunction()
 qo_rules_test(model unit rules --seed 1)
 qo_rules_test(proof unit proof --seed 1)
-# With a new seed in each run, and a million commands.
+# The long variants use a new seed in each run, and a million commands.
 qo_rules_test(model_long "integration;long" rules --full)
 qo_rules_test(proof_long "integration;long" proof --full)

@@ -1,5 +1,5 @@
-"""Random commands: mostly valid ones, with few different values, so that orders compete for
-resources and unique values. Each command is a line for stage.c, which executes it with Quorder."""
+"""Generates random commands. Most are valid, and they use few different values, so that orders compete
+for resources and unique values. Each command is a line for stage.c, which executes it with Quorder."""
 
 from random import Random
 from typing import Any, Optional
@@ -25,8 +25,8 @@ class Sender:
         self.hostile = hostile  # The share of commands that break a rule on purpose.
         self.huge = huge        # Whether integers use the whole range of 64 bits.
         self.count = 0
-        self.sent: list[Line] = []  # The commands with request ids.
-        # The shortest timeout.
+        self.sent: list[Line] = []  # The commands so far that had a request id.
+        # The shortest timeout of any machine, in microseconds.
         self.pace = min((state.timeout.after or 10**6 for versions in world.machines.values()
                          for state in versions[-1].states.values() if state.timeout), default=10**6)
 
@@ -43,7 +43,8 @@ class Sender:
         if chance(self.hostile / 3):
             return pick([*ODD, ODD])
         if kind == "string":
-            # The id that an order gets if the next event of an existing order creates it.
+            # Sometimes provokes a collision: returns the id that an effect would generate for a new
+            # order at the next event of an existing order.
             if self.world.orders and chance(self.hostile / 3):
                 order = pick(list(self.world.orders.values()))
                 return f"{order.id}.{pick(list(order.machine.attributes))}.{order.version + 1}"
@@ -165,8 +166,9 @@ class Sender:
         return line
 
     def length(self) -> int:
-        """Returns a time to wait, in microseconds. It ends near the deadline of a random order, but soon
-        after the first deadline of all orders, so that few timeouts expire during one wait."""
+        """Returns a time to wait, in microseconds. The wait ends near the deadline of a random order.
+        But it never lasts much beyond the earliest deadline of all orders, so that few timeouts expire
+        during one wait."""
         due = sorted(order.deadline for order in self.world.orders.values() if order.deadline)
         if not due:
             return self.random.choice([0, 500, 10**6, 10**9])

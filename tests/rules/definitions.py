@@ -1,4 +1,4 @@
-"""Random definitions, most of them valid, as YAML.
+"""Generates random machine definitions as YAML. Most of them are valid.
 
 `wild`, from 0 to 1, determines how often a definition breaks a rule that the compiler checks.
 """
@@ -22,7 +22,7 @@ POOL = {"code": "string", "driver": "string", "desk": "string", "owner": "string
         "extra": "map", "now": "timestamp", "30m": "integer", "not": "boolean", "net-total.eur": "integer",
         "actor": "string"}
 MOODS = ["CALM", "WILD", "LOST"]
-TEXTS = ["d-1", "d-2", "d-3"]  # Few, so that orders compete.
+TEXTS = ["d-1", "d-2", "d-3"]  # There are few values, so that orders compete for them.
 KINDS = {"driver": "string", "seat": "string", "room": "list", "stock": "counts", "cash": "counts"}
 DURATIONS = ["1s", "7s", "90s", "5m", "1h", "2d"]
 NUMERIC = ("integer", "timestamp")
@@ -37,7 +37,8 @@ class Draft:
     attributes: dict[str, Words] = field(default_factory=dict)
     resources: dict[str, str] = field(default_factory=dict)
     states: dict[str, Words] = field(default_factory=dict)
-    # By event and start state: the entries of the event. The first one whose condition holds applies.
+    # The entries of each event, by event and start state. Entries are alternatives: the first one whose
+    # condition holds applies.
     events: dict[str, dict[str, list[Words]]] = field(default_factory=dict)
     creation: list[Words] = field(default_factory=list)
 
@@ -208,7 +209,8 @@ class Maker:
         return words
 
     def less(self, draft: Draft, start: str) -> list[str]:
-        """Returns the other states that hold only kinds of resources which `start` holds too."""
+        """Returns the states other than `start` that hold no kind of resource that `start` does not
+        hold."""
         held = set(draft.states[start].get("holds", []))
         return [name for name, words in draft.states.items()
                 if name != start and held.issuperset(words.get("holds", []))]
@@ -268,7 +270,9 @@ class Maker:
         names = dict.fromkeys(wanted + self.some(more, 2))
         found = {name: self.sum(draft, other.attributes[name]["type"]) for name in names}
         for name, text in found.items():
-            if text in MOODS:  # As a string, because the compiler does not know the other machine's enum.
+            # The value is quoted as a string, because the compiler does not know the other machine's
+            # enum.
+            if text in MOODS:
                 found[name] = f'"{text}"'
         if found and all(name in draft.attributes and
                          draft.attributes[name]["type"] == other.attributes[name]["type"]
@@ -354,7 +358,9 @@ class Maker:
                 has = self.some(list(draft.attributes), 2)
             if has:
                 words["has"] = has
-        for name, words in draft.states.items():  # A timeout cannot bring attributes.
+        # The event of a timeout carries no attributes, so its target state may require only attributes
+        # that the order already has or that the entry sets.
+        for name, words in draft.states.items():
             for entry in draft.events.get(words.get("timeout", {}).get("event"), {}).get(name, []):
                 target = draft.states[entry.get("to", name)]
                 if "has" in target and not self.chance(self.wild):
@@ -376,7 +382,7 @@ class Maker:
 
 
 def spoken(name: str) -> str:
-    """Returns the name of an attribute as expressions write it."""
+    """Returns the name of an attribute as it must be written in an expression."""
     return f"`{name}`" if name in WORDS or name[0].isdigit() else name
 
 
@@ -391,7 +397,7 @@ def sure(text: str, there: set[str]) -> bool:
 
 
 class Dumper(getattr(yaml, "CSafeDumper", yaml.SafeDumper)):  # type: ignore[misc]
-    """Writes no anchors, which definitions must not have."""
+    """Writes no YAML anchors, because definitions must not have any."""
 
     def ignore_aliases(self, data: object) -> bool:
         return True

@@ -14,7 +14,8 @@ TOKEN = re.compile(r'\s*(?:"(?P<text>[^"]*)"|`(?P<quoted>[^`]*)`|(?P<run>[A-Za-z
 
 
 class Unfit(Exception):
-    """A sum is out of range, so the command is refused. `why` is the reason in the protocol."""
+    """A sum is out of range, so the command is refused. `why` is the reason that the protocol
+    reports."""
 
     def __init__(self, why: str) -> None:
         super().__init__(why)
@@ -41,7 +42,8 @@ class Word:
 
 @dataclass(frozen=True)
 class Pair:
-    """An operation: + - = != < <= > >= and or; `not` has only the right side."""
+    """An operator with its two operands. `sign` is one of + - = != < <= > >= `and` `or` `not`.
+    `not` uses only the right operand."""
     sign: str
     left: "Node"
     right: "Node"
@@ -159,7 +161,9 @@ class Scope:
             return self.value(node) is True
         if node.sign == "not":
             return not self.holds(node.right)
-        if node.sign in ("and", "or"):  # Evaluates both sides: a sum may refuse the command.
+        # Both sides are always evaluated, because a sum that is out of range on either side refuses
+        # the command.
+        if node.sign in ("and", "or"):
             both = self.holds(node.left), self.holds(node.right)
             return all(both) if node.sign == "and" else any(both)
         if node.right == Value(None) or node.left == Value(None):

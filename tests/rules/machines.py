@@ -31,7 +31,7 @@ class Attribute:
 class Timeout:
     event: str
     after: Optional[int] = None
-    at: Optional[str] = None  # An attribute.
+    at: Optional[str] = None  # The attribute that has the time of the timeout.
     plus: int = 0             # Added to the time in `at`, in microseconds.
 
 
@@ -46,17 +46,19 @@ class State:
 
 @dataclass
 class Effect:
-    order: Optional[str]   # The attribute with the id.
+    order: Optional[str]   # The attribute that has the id of the target order.
     event: Optional[str]
-    create: Optional[str]  # The machine of a new order. The attribute `order` has its id, or receives it.
+    # The machine of the order to create. The attribute named by `order` has the new id, or receives
+    # it.
+    create: Optional[str]
     optional: bool
     brings: dict[str, Node]
 
 
 @dataclass
 class Entry:
-    """One entry of an event, for one state in its `from`. For a creation, `start` is the initial
-    state."""
+    """One alternative of an event, for one of the states in its `from`. For a creation, `start` is
+    the initial state."""
     start: str
     to: str
     requires: tuple[str, ...]
@@ -78,7 +80,8 @@ class Machine:
     attributes: dict[str, Attribute]
     resources: dict[str, str]
     states: dict[str, State]
-    new: bool = False  # It uses a keyword that the first release of the language did not have.
+    # The machine uses a keyword that the first release of the language did not have.
+    new: bool = False
     events: dict[str, dict[str, list[Entry]]] = field(default_factory=dict)
     creation: list[Entry] = field(default_factory=list)
     types: dict[str, str] = field(default_factory=dict)

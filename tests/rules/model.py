@@ -1,7 +1,7 @@
-"""A plain model of orders, written from the documentation of the rules only.
+"""A plain model of Quorder's state machine, written from the documentation of the rules only.
 
-It prefers plain code to speed: held resources are counted again from the states of all orders each
-time, and a refused command restores the whole state.
+The model prefers plain code to speed: held resources are counted from the states of all orders whenever they
+are needed, and a refused command restores the whole state.
 """
 
 from collections.abc import Iterator
@@ -15,7 +15,7 @@ from machines import Attribute, Effect, Entry, Machine, State
 SECOND = 10**6
 EFFECTS_MAX = 16
 EVENTS_MAX = 1024
-# Limits for one call of World.wait(). Those of Quorder are higher.
+# Limits for one call of World.wait(). Quorder's own limits are higher.
 TIMEOUTS_MAX = 2000
 ORDERS_MAX = 1000
 
@@ -31,7 +31,7 @@ class Refused(Exception):
 
 
 class Restless(Exception):
-    """Timeouts cause further timeouts without end."""
+    """Raised if timeouts cause further timeouts without end."""
 
 
 @dataclass(frozen=True)
@@ -53,7 +53,7 @@ class Order:
         return self.machine.states[self.state]
 
     def holds(self) -> dict[str, Names]:
-        """Returns the held resources: for each kind, a number for each name."""
+        """Returns the held resources: a dict from kind to name to the number of units."""
         return holdings(self.machine, self.place, self.attributes)
 
 
@@ -73,7 +73,7 @@ def holdings(machine: Machine, state: State, attributes: Attributes) -> dict[str
 @dataclass
 class Operation:
     id: str
-    machine: Optional[str] = None  # For a creation.
+    machine: Optional[str] = None  # Set only for a creation.
     machine_version: Optional[int] = None
     event: Optional[str] = None
     attributes: Attributes = field(default_factory=dict)
@@ -86,8 +86,8 @@ class Operation:
 
 @dataclass
 class Owed:
-    """Resources and unique values that the order needs although other orders have them. The effects of the
-    event must release them."""
+    """Resources and unique values that an event needs for its order, but that other orders still hold. The
+    effects of the event must release them, or the event is refused."""
     possible: bool  # Whether the event has effects.
     unique: list[tuple[str, object, str]] = field(default_factory=list)  # Attribute, value, id of its holder.
     resources: list[tuple[str, str, int, int]] = field(default_factory=list)  # Arguments of check_free().
@@ -98,14 +98,14 @@ class Done:
     """An operation that succeeded, with the data that its effects need."""
     order: Order
     entry: Entry
-    event: dict[str, object]  # As in the feed.
-    scope: Scope              # With the attributes before `set`.
+    event: dict[str, object]  # The event as it appears in the feed.
+    scope: Scope              # The values for expressions, with the attributes as they were before `set`.
     chosen: object            # The value selected from `first_of`.
     owed: Owed
 
 
 def fits(attribute: Attribute, value: object) -> Optional[str]:
-    """Returns the reason for refusing a value, or None. The value is not nil."""
+    """Returns the reason for refusing a value, or None. The value must not be nil."""
     kind = attribute.type
     whole = isinstance(value, int) and not isinstance(value, bool)
     if kind == "enum":
@@ -150,28 +150,31 @@ Saved = tuple[dict[str, Order], Numbers, int, int, Numbers, Numbers, Uniques]
 
 
 class World:
-    """All orders and resources, and the log's clock."""
+    """All orders and resources, and the current time."""
 
     def __init__(self, now: int) -> None:
         self.now = now
         self.machines: dict[str, list[Machine]] = {}
-        self.kinds: dict[str, bool] = {}  # True if the kind has counts.
+        # For each kind of resource, whether its attribute has the type `counts`.
+        self.kinds: dict[str, bool] = {}
         self.orders: dict[str, Order] = {}
-        self.unique: Uniques = {}  # By machine, attribute and value: the order that has claimed it.
-        self.capacity: Numbers = {}  # Own capacities of resources.
+        self.unique: Uniques = {}  # The order that holds each unique value, by machine, attribute and value.
+        self.capacity: Numbers = {}  # The capacities of the resources that have their own.
         self.usual: Names = {}       # By kind: the capacity of resources that have none of their own.
         self.seq = 0
-        self.events: list[dict[str, object]] = []  # Those of the last command or wait.
+        self.events: list[dict[str, object]] = []  # The events of the last command or wait.
         self.begun = 0  # The number of events before the last command.
-        self.refusals: list[tuple[str, str, Refused]] = []  # Refused timeouts.
-        # For each resource: the last capacity that was put, and the amounts spent and supplied since.
+        self.refusals: list[tuple[str, str, Refused]] = []  # The timeouts that were refused.
+        # For each resource: the last capacity that was set with `put`, and the amounts spent and supplied
+        # since.
         self.base: Numbers = {}
         self.spent: Numbers = {}
         self.supplied: Numbers = {}
         self.replays: dict[tuple[str, str], tuple[str, dict[str, object]]] = {}
 
     def add(self, machine: Machine) -> None:
-        """Adds a definition. The first one that uses a kind of resources decides whether it has counts."""
+        """Adds a definition. The first definition that uses a kind of resource decides whether that kind has
+        counts."""
         self.machines.setdefault(machine.name, []).append(machine)
         for kind in machine.resources:
             self.kinds.setdefault(kind, machine.kind_type(kind) == "counts")
@@ -192,8 +195,8 @@ class World:
         return 0 if self.kinds[kind] else 1
 
     def set_capacity(self, kind: str, name: str, capacity: int) -> None:
-        """Sets the resource's own capacity. Removes it if it equals both the initial capacity and that of the
-        kind."""
+        """Sets the resource's own capacity. If that equals both the initial capacity and the capacity of the
+        kind, the resource gets no capacity of its own."""
         self.capacity[kind, name] = capacity
         if capacity == self.initial(kind) == self.usual_of(kind):
             del self.capacity[kind, name]
@@ -270,8 +273,9 @@ class World:
 
     def check_free(self, kind: str, name: str, had: int, more: int, capacity: int,
                    but: Optional[str] = None) -> None:
-        """Checks that `more` units of a resource are free. `had` is the number that the order held before.
-        If the order has already taken these units, `but` is its id, and the units still count as free."""
+        """Checks that `more` units of a resource are free. `had` is the number that the order held before. If
+        the order has already taken the `more` units, `but` is the order's id, and these units still count as
+        free."""
         held = self.holders(kind, name)
         free = max(0, capacity - sum(held.values()) + (more if but else 0))
         if more <= free:
@@ -332,8 +336,9 @@ class World:
 
     def choose(self, order: Optional[Order], machine: Machine, entries: list[Entry],
                operation: Operation, brought: Attributes) -> object:
-        """Returns the first value that is free and that the conditions allow. If there is none, returns the
-        first value that the conditions allow, or else the first one."""
+        """Chooses one of the values in `first_of`. Returns the first value that is free and that the
+        conditions allow. If there is none, returns the first value that the conditions allow, or else the
+        very first value."""
         assert operation.first_of is not None
         name, values = operation.first_of
         kinds = [kind for kind, attribute in machine.resources.items() if attribute == name]
@@ -355,7 +360,7 @@ class World:
                operation: Operation, brought: Attributes) -> tuple[Attributes, Scope, Entry]:
         """Checks the attributes and selects the entry whose condition holds."""
         held = {} if order is None else order.attributes
-        if machine.new and order is None:  # nil is ignored.
+        if machine.new and order is None:  # In a creation, nil for a declared attribute is ignored.
             brought = {name: value for name, value in brought.items()
                        if value is not None or name not in machine.attributes}
         if not machine.new:
@@ -448,7 +453,8 @@ class World:
         del self.events[events:]
 
     def group(self, operations: list[Operation]) -> list[Done]:
-        """Executes all operations or none. Refused has the `index` of the first that fails."""
+        """Executes all operations or none. If one fails, raises Refused with the `index` of that
+        operation."""
         saved = self.saved()
         self.begun = len(self.events)
         done: list[Done] = []
@@ -504,7 +510,8 @@ class World:
             try:
                 brings[name] = done.scope.value(node)
             except Unfit as unfit:
-                raise Refused("invalid_attribute", attribute=named(node) | {name},  # Quorder names only one.
+                # Quorder names only one of these attributes.
+                raise Refused("invalid_attribute", attribute=named(node) | {name},
                               why=unfit.why) from unfit
         return Operation(target, effect.create, None, effect.event,
                          {name: value for name, value in brings.items()
@@ -563,9 +570,9 @@ def due(order: Order, now: int) -> Optional[int]:
 
 def check_all(machine: Machine, held: Attributes, brought: Attributes, entry: Entry,
               creation: bool) -> None:
-    """Checks all attributes, for a machine that uses only the keywords of the first release. Refuses the
-    invalid attribute whose name comes first. If there are several reasons, gives the one that comes first in
-    the protocol."""
+    """Checks all attributes, for a machine that uses only the keywords of the first release. If several
+    attributes are invalid, reports the one whose name sorts first. If that attribute is invalid for several
+    reasons, reports the reason that the protocol lists first."""
     has = machine.states[entry.to].has
     for name in sorted({*brought, *machine.attributes, *has}):
         attribute, value = machine.attributes.get(name), brought.get(name)
@@ -591,7 +598,7 @@ def check_all(machine: Machine, held: Attributes, brought: Attributes, entry: En
 
 
 def check_brought(machine: Machine, held: Attributes, brought: Attributes, creation: bool) -> None:
-    """Checks each value by itself."""
+    """Checks each attribute of the command on its own, without regard to the others."""
     for name, value in sorted(brought.items()):
         attribute = machine.attributes.get(name)
         why = None
@@ -615,7 +622,8 @@ def find_entry(entries: list[Entry], scope: Scope, order: Optional[Order],
                 return entry
         except Unfit as unfit:
             if scope.actor != "timer":  # For a timeout, the condition is false.
-                raise Refused("invalid_attribute", attribute=named(entry.when),  # Quorder names only one.
+                # Quorder names only one of these attributes.
+                raise Refused("invalid_attribute", attribute=named(entry.when),
                               why=unfit.why) from unfit
     raise Refused("invalid_transition", state=None if order is None else order.state,
                   event=event or "create", when=entries[-1].when_text)
@@ -687,7 +695,8 @@ def nameable(value: object) -> bool:
 
 
 def made_id(id_: str, rest: str) -> str:
-    """Returns the id of an order that an effect creates. If it would be too long, it begins with a hash."""
+    """Returns the id of an order that an effect creates. If the id would be too long, a hash replaces its
+    first part."""
     if len((id_ + rest).encode()) <= 128:
         return id_ + rest
     return sha256(id_.encode()).hexdigest()[:32] + rest

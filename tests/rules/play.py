@@ -70,7 +70,7 @@ def receipt(done: Done) -> dict[str, object]:
 
 
 def replay(world: World, line: Line) -> Optional[list[dict[str, object]]]:
-    """Returns the first receipt if the request id was used before, or None."""
+    """If the request id was used before, returns the receipts of that first use. Otherwise returns None."""
     known = world.replays.get((line["operations"][0]["id"], line["request_id"]))
     if known is None:
         return None
@@ -188,7 +188,7 @@ def same(one: object, other: object) -> bool:
 
 
 def difference(stage: Stage, scene: Scene) -> Optional[Difference]:
-    """Plays the scene on both sides and returns the first difference."""
+    """Plays the scene on the model and on Quorder. Returns the first difference, or None."""
     try:
         answers = stage.ask(scene.script())[1:]
     except Died as died:
@@ -211,8 +211,9 @@ def difference(stage: Stage, scene: Scene) -> Optional[Difference]:
 
 
 def not_conserved(comparison: Comparison) -> Optional[Difference]:
-    """Checks the resources that Quorder has reported. If all orders have ended, none is held. Each capacity
-    is the amount that was put, minus the amount spent, plus the amount supplied."""
+    """Checks the resources that Quorder has reported. If all orders have ended, no resource may be held.
+    Each capacity must be the amount that was last set with `put`, minus the amount spent, plus the amount
+    supplied."""
     world = comparison.world
     ended = all(world.orders[id_].place.final for id_ in comparison.orders)
     for name, (capacity, held, _) in comparison.resources.items():

@@ -3,9 +3,9 @@
 
     proof_test.py [--stage PROGRAM] [--definitions N | --full] [--seed N] [--keep-going]
 
-Goal: in no definition that the compiler accepts, the event of a timeout is refused forever.
-Method: definitions that sometimes break the rules of timeouts. For the accepted ones, orders get random
-    commands, including invalid ones, and then no command for hours.
+Goal: if the compiler accepts a definition, the event of a timeout is never refused forever.
+Method: generate definitions that sometimes break the rules for timeouts. For each accepted definition,
+send random commands to orders, including invalid ones. Then let hours pass without a command.
 """
 
 import argparse
@@ -25,7 +25,8 @@ from stage import Died, Line, Stage
 
 COMMANDS = 60
 HOUR = 3600 * 10**6
-MINUTE = {"do": "wait", "us": HOUR // 60 + 1}  # The wait at the end of each scene.
+# The wait at the end of each scene. A scene is a set of definitions with commands (play.py).
+MINUTE = {"do": "wait", "us": HOUR // 60 + 1}
 
 
 def refused(answer: Line) -> list[str]:

@@ -4,7 +4,7 @@
     rules_test.py [--stage PROGRAM] [--commands N | --full] [--seed N [--scenes N]] [--shrink]
 
 Goal: every command, timeout and effect has the documented result: answers, refusals with their
-    details, events, states, attributes, deadlines, resources. Method: README.md.
+details, events, states, attributes, deadlines, resources. README.md describes the method.
 """
 
 import argparse
@@ -54,7 +54,9 @@ class Run:
         scene = Scene(sources, [])
         try:
             self.fill(scene, world, sender, random)
-        except Restless:  # The scene ends before the command with the endless timeouts.
+        # Timeouts cause each other without end. The scene then ends before the command that started
+        # them.
+        except Restless:
             self.counts["scenes with endless timeouts"] += 1
         self.count(world)
         return scene

@@ -30,7 +30,8 @@ def kind(found: Difference) -> object:
 
 
 def parts(tree: Tree) -> Iterator[tuple[Tree, Any]]:
-    """Yields all items that could be removed, each as a pair: the list or dict with the item, and its key."""
+    """Yields all items that could be removed, each as a pair of the list or dict that contains the item,
+    and the item's key."""
     if isinstance(tree, dict):
         for key in list(tree):
             yield tree, key
@@ -42,7 +43,8 @@ def parts(tree: Tree) -> Iterator[tuple[Tree, Any]]:
 
 
 def without_one(tree: Tree, still: Callable[[Tree], bool]) -> Tree:
-    """Tries to remove each item, and keeps those without which `still` would fail."""
+    """Tries to remove each item in turn. An item stays removed if `still` returns true for the smaller
+    tree."""
     place = 0
     while True:
         smaller = copy.deepcopy(tree)

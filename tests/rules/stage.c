@@ -2,9 +2,10 @@
  * stage: executes commands with the code of Quorder, but without a node (rehearsal.h), and reports
  * all changes.
  *
- * Reads one JSON object a line and writes one. After each step, the answer has the new events, and
- * every order and resource whose stored bytes have changed for any reason, so that no change goes
- * unnoticed.
+ * Each line of input is a JSON object that describes one step, and the program answers with one
+ * line of JSON. The key `do` selects the step, see the table. After each step, the answer has the
+ * new events, and every order and resource whose stored bytes have changed for any reason, so that
+ * no change goes unnoticed.
  *
  *   do        parameters
  *   begin     starts with an empty store
@@ -15,8 +16,8 @@
  *   put       `kind`, `name`, `capacity`, `expect_capacity`
  *   wait      `us`: time passes, and timeouts that are due expire
  *
- * With `uniques`, a list of `[machine, attribute, value]`, the answer names the orders that hold
- * these values.
+ * If a step has the key `uniques`, a list of `[machine, attribute, value]`, the answer names the
+ * orders that hold these values.
  */
 #include <jansson.h>
 #include <stdio.h>
@@ -214,9 +215,9 @@ static json_t *
 show_resource(const struct stage *stage, struct bytes bytes)
 {
     struct resource_record record;
-    /* with_capacity() has stored the resource's own capacity or that of its kind in `bytes`. The
-     * decoder replaces a stored 1 by the capacity of the kind. With 1 as that capacity, the result
-     * is correct in every case. */
+    /* with_capacity() has already stored the effective capacity in `bytes`, so the decoder must not
+     * change it. But the decoder replaces a stored 1 with the capacity of the kind. Passing a kind
+     * with capacity 1 makes that replacement harmless. */
     const struct resource_kind kind = {.capacity = 1};
     (void)stage;
     if (!resource_record_decode(bytes, &kind, &record)) {
@@ -229,7 +230,8 @@ show_resource(const struct stage *stage, struct bytes bytes)
     return json_pack("[I, I, o]", (json_int_t)record.capacity, (json_int_t)record.held, holders);
 }
 
-/* Adds the bytes of a record as a JSON string. They are not UTF-8, so jansson must not check. */
+/* Adds the bytes of a record as a JSON string. The bytes are not UTF-8, so jansson must not
+ * validate them. */
 static void
 keep(json_t *records, const char *name, struct bytes bytes)
 {
@@ -252,8 +254,8 @@ read_orders(struct stage *stage, struct store_view *view)
     return records;
 }
 
-/* Returns the row of a resource with the capacity that applies: its own or, if it has none, that of
- * its kind. */
+/* Returns the row of a resource with the capacity that applies: its own or, if it has none, the
+ * capacity of its kind. */
 static struct bytes
 with_capacity(struct bytes row, const struct resource_kind *kind, struct buf *out)
 {
@@ -307,7 +309,7 @@ read_resources(struct stage *stage, struct store_view *view)
 }
 
 /* Compares `records` with `*told`, the last reported ones. Returns the new and the changed records,
- * and null for each one that is gone. Then `records` replaces `*told`, which is freed. */
+ * and null for each one that is gone. Then frees `*told` and replaces it with `records`. */
 static json_t *
 changes(const struct stage *stage, json_t **told, json_t *records,
         json_t *(*show)(const struct stage *stage, struct bytes bytes))
@@ -383,7 +385,8 @@ refused(const char *code)
     return json_pack("{s: s}", "error", code);
 }
 
-/* Includes all fields; the protocol defines which of them belong to each error. */
+/* Returns a failure as JSON, with all fields. The protocol defines which of them are valid for each
+ * error. */
 static json_t *
 show_failure(const struct command_result *result)
 {
@@ -432,8 +435,8 @@ show_receipts(const struct command_result *result)
     return receipts;
 }
 
-/* Sets the hash of the content as a node does. The hash shows whether a request id is used again
- * for another command. */
+/* Sets the hash of the command's content, as a node does. The hash shows whether a request id is
+ * used again for another command. */
 static void
 seal(struct command *command)
 {

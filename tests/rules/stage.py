@@ -10,7 +10,7 @@ Line = dict[str, Any]
 
 
 class Died(Exception):
-    """The process has crashed. The text is its last output."""
+    """Raised if the process has crashed. The message is the last output of the process."""
 
 
 class Stage:

@@ -19,7 +19,8 @@ function(qo_unit_test path)
     target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/src/${module}")
     target_link_libraries(${target} PRIVATE qo_test_support qo_${library} ${arg_LINKS} qo_flags)
     target_compile_definitions(${target} PRIVATE QO_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-    # Compiling with sanitizers is slow, and the code that must be fast is in the libraries.
+    # Tests are compiled without optimisation, because compiling with sanitizers is slow. The code
+    # that must be fast is in the libraries.
     target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
     if(NOT path MATCHES "^(${QO_UNITS})$")
         set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL TRUE)
@@ -27,7 +28,8 @@ function(qo_unit_test path)
     endif()
     add_dependencies(unit_tests ${target})
     add_test(NAME ${path} COMMAND ${target})
-    set_tests_properties(${path} PROPERTIES LABELS unit TIMEOUT 1800) # Only for tests that hang.
+    # Only a test that hangs takes this long.
+    set_tests_properties(${path} PROPERTIES LABELS unit TIMEOUT 1800)
 endfunction()
 
 # Marks long tests to run first, so that none of them runs alone at the end.

@@ -1,4 +1,4 @@
-# Ways to install Quorder, each in a new directory. To run some of them:
+# Tests of the ways to install Quorder, each in a new directory. To run some of them:
 # tests/packages/packages_test.py [CLASS ...]
 function(qo_packages_test name)
     add_test(NAME packages/${name}

@@ -4,7 +4,7 @@ Goal: all documented ways to install Quorder work: only the client library, as a
 CMake project, as Debian packages, and in a container.
 Method: build a copy of the source in a new directory, where pkg-config finds only the packages that the
 client library needs. Build the container image with the packages of this build, unpack it, start a node
-there as the image says, and run the first program of each client's page. No container engine is needed.
+there as the image says, and run the first program of each client's README. No container engine is needed.
 """
 
 import contextlib
@@ -141,7 +141,7 @@ class Debian(unittest.TestCase):
         cls.packages = sorted((cls.folder / "packages").glob("*.deb"))
         cls.debian = cls.folder / "bundle" / "rootfs"
         cls.unpack_image()
-        shutil.copy("/etc/resolv.conf", cls.debian / "etc")  # A container engine provides it.
+        shutil.copy("/etc/resolv.conf", cls.debian / "etc")  # A container engine would provide this file.
         for path in pathlib.Path("/etc/apt/apt.conf.d").glob("*proxy*"):
             shutil.copy2(path, cls.debian / "etc/apt/apt.conf.d")
         for package in cls.packages:
@@ -237,8 +237,7 @@ class Debian(unittest.TestCase):
                              f"cancel: now in canceled, version 2, event 2{again}\n")
 
     def check_page(self, client, language, program, output):
-        """Runs the first program of a client's page twice. It must print the same output both
-        times."""
+        """Runs the first program of a client's README twice. It must print the same output both times."""
         page = (ROOT / "src/client" / client / "README.md").read_text()
         text = re.search(rf"```{language}\n(.*?)```", page, re.S).group(1)
         (self.debian / program[-1].lstrip("/")).write_text(re.sub("127[^'\"]*", ADDRESS, text))
@@ -254,8 +253,8 @@ class Debian(unittest.TestCase):
                         "1 create CREATED\n2 pay PAID\n")
 
     def check_javascript(self):
-        """Installs the client in the image without a registry. The only package that it needs is fetched
-        before, outside of the image."""
+        """Installs the client in the image without a registry. The only package that the client needs is
+        fetched beforehand, outside the image."""
         self.install("nodejs", "npm")
         ((name, version),) = json.loads((ROOT / "package.json").read_text())["dependencies"].items()
         needed = run("npm", "pack", "--silent", f"{name}@{version}", cwd=self.debian / "srv").strip()

@@ -3,9 +3,9 @@
  * followed at once by its own effects. Thread: state. Writes scratch memory only, except in
  * changes_write().
  *
- * The overlays `group_*` (overlay.h) contain the decisions of the command so far. If an optional
- * effect is refused, it and its own effects are undone. For this purpose, `apply->undo` keeps the
- * earlier values of the overlays. */
+ * The overlays `apply->group_*` (overlay.h) are in-memory maps with the changes that the command
+ * has decided so far, but not yet written. If an optional effect is refused, it and its own effects
+ * are undone. For this purpose, `apply->undo` keeps the earlier values of the overlays. */
 #include "machine/rules.h"
 
 #include "common/assert.h"
@@ -251,7 +251,7 @@ run_effects(struct apply *apply, struct changes *changes, struct reach *reach,
             note_refused_effect(apply, changes, change, effect, own.error);
             continue;
         }
-        if (own.order.data == NULL) { /* Otherwise an effect of this effect was refused. */
+        if (own.order.data == NULL) { /* If set, it names the order of a nested effect. */
             own.order = arena_copy(apply->results, effect->order);
         }
         if (claims_settled(apply, change, outcome)) {
@@ -315,9 +315,10 @@ chain_before(const struct changes *changes, const struct change *change)
     return chain;
 }
 
-/* Encodes the event again, with its refused effects, and updates the order's chain hash. Events are
- * encoded before their effects are decided. If a command has a refused effect, all its events are
- * encoded again, because the chain hashes of later events depend on earlier ones. */
+/* Encodes the event again, with its refused effects, and updates the order's chain hash. This is
+ * needed because an event is first encoded before its effects are decided. If a command has a
+ * refused effect, all its events are encoded again, because the chain hashes of later events depend
+ * on earlier ones. */
 static void
 rewrite_event(struct apply *apply, const struct changes *changes, struct change *change)
 {

@@ -1,11 +1,12 @@
 /* Executes COMMAND_KEEP (apply/entry.h): removes events and ended orders whose retention period is
- * over, and changes the holds, with which operators delay the removal. Thread: state.
+ * over, and sets or releases holds. A hold is a named mark with which an operator delays the
+ * removal. Thread: state.
  *
- * The leader determines before which seq the data of a machine is too old. Once the command is
- * executed, readers ignore events before this seq; the store deletes them from its files later
- * (store/keep.h). Ended orders are deleted at once with all their rows, because otherwise every
- * read of such a row would have to check whether its order was removed. A command deletes at most
- * QO_KEEP_ORDERS_MAX orders. If there are more, the leader proposes another command.
+ * The leader puts a seq into the command: the machine's data before this seq is too old. Once the
+ * command is executed, readers ignore events before this seq; the store deletes them from its files
+ * later (store/keep.h). Ended orders are deleted at once with all their rows, because otherwise
+ * every read of such a row would have to check whether its order was removed. A command deletes at
+ * most QO_KEEP_ORDERS_MAX orders. If there are more, the leader proposes another command.
  *
  * Orders are deleted after all other commands of the entry. The store keeps the record of a deleted
  * order until the results of the entry are written. So if the order were deleted earlier, a later
@@ -141,11 +142,11 @@ remove_order(struct apply *apply, const struct definition *definition, struct by
     apply->counters.removed++;
 }
 
-/* Deletes at most QO_KEEP_ORDERS_MAX orders of a machine that ended before `end`. Returns the seq
- * before which all are deleted. The store's list of ended orders may also have stale rows, of
- * orders that have left their final state or were deleted since. Each member deletes stale rows at
- * a different time. Stale rows do not count towards the limit, so the result is the same on every
- * member. */
+/* Deletes the machine's orders that ended before the seq `end`, at most QO_KEEP_ORDERS_MAX. Returns
+ * the seq before which no ended order remains. The store's list of ended orders may also have stale
+ * rows, of orders that have left their final state or were deleted since. Each member deletes stale
+ * rows at a different time. Stale rows do not count towards the limit, so the result is the same on
+ * every member. */
 static uint64_t
 remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
 {

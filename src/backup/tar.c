@@ -32,7 +32,8 @@ put_octal(uint8_t *at, size_t size, uint64_t number)
     memcpy(at, text, size);
 }
 
-/* Returns the sum of all bytes, with spaces in place of the sum itself. */
+/* Returns the header's checksum: the sum of its bytes, with the checksum field counted as
+ * spaces. */
 static uint32_t
 sum_of(const uint8_t head[TAR_BLOCK])
 {

@@ -11,9 +11,9 @@ enum note_kind {
     ROUNDS_ASK = 1,      /* rounds.h: term:u64 nonce:u64 */
     ROUNDS_YES = 2,      /* the same */
     CLOCKS_ASK = 3,      /* clocks.h: the sender's monotonic clock in microseconds, u64 */
-    CLOCKS_ANSWER = 4,   /* the number from the question, then the wall clock, u64 each */
+    CLOCKS_ANSWER = 4,   /* the number from CLOCKS_ASK, then the wall clock, u64 each */
     DIGESTS_TELL = 5,    /* digests.h: index:u64 and the sender's digest after that entry */
-    DIGESTS_DIFFER = 6,  /* as DIGESTS_TELL; answers a digest that differs, and gets no answer */
+    DIGESTS_DIFFER = 6,  /* as DIGESTS_TELL; the reply if a digest differs; never answered */
     LEVELS_TELL = 7,     /* levels.h: u8 */
     BEHIND_TELL = 16,    /* behind.c: index:u64 */
     FITNESS_TELL = 17,   /* fitness.h: flags:u8 and the median duration of appends in ms:u64 */

@@ -1,7 +1,7 @@
 /*
  * state: struct consensus, and the functions that the files of this module call in each other, in
- * one section per file. The *client* is the user of this module, which executes the entries: the
- * engine (struct consensus_client). Thread: the loop, unless noted.
+ * one section per file. In this file, the *client* is the engine, which uses this module and
+ * executes the entries (struct consensus_client). Thread: the loop, unless noted.
  */
 #ifndef CONSENSUS_STATE_H
 #define CONSENSUS_STATE_H
@@ -55,9 +55,9 @@ struct member_list {
     struct transport_member list[QO_MEMBERS_MAX];
 };
 
-/* The members that this node knows and links to. */
+/* The members that this node knows and keeps connections to. */
 struct roster {
-    /* Log indexes of the configurations from which `list` was made. */
+    /* Log indexes of the newest and the committed configuration, from which `list` was made. */
     raft_index newest_at, committed_at;
     uint32_t count;
     struct transport_member list[QO_MEMBERS_MAX];
@@ -65,8 +65,8 @@ struct roster {
     struct member_list reported; /* The newest committed configuration that another member sent. */
     uint64_t reported_at;        /* `reported.at` when `list` was made. */
     uint64_t next_report_ms;     /* When to send this node's lists to the other members again. */
-    /* Addresses that are newer than this node's state, from another member or from before a
-     * restart. They are used until this node has caught up. */
+    /* Addresses from entries that this node has not executed yet. Another member has sent them, or
+     * they were saved before a restart. They are used until this node has caught up. */
     struct member_list addresses;
     uint32_t moved_count;
     struct consensus_member moved[QO_MEMBERS_MAX]; /* New addresses, from the client's state. */
@@ -78,12 +78,12 @@ struct roster {
 /* Everything that a node needs from outside this module. consensus_open() provides the real parts;
  * the simulated cluster has its own. All pointers stay valid until the process ends. */
 struct consensus_environment {
-    struct consensus_identity identity; /* `boot` includes this start. */
+    struct consensus_identity identity; /* Its counter `boot` already includes this start. */
     const struct transport *transport;
     const struct host *host;
     struct io *io;       /* NULL if the node has no log (without_log.c). */
     struct links *links; /* For consensus_accept_link(). May be NULL. */
-    /* The known data directories of the other members (links/incarnations.h). May be NULL. */
+    /* Remembers which data directory each other member uses (links/incarnations.h). May be NULL. */
     struct incarnations *incarnations;
     const struct histogram *appends; /* May be NULL. */
     const char *directory;           /* May be NULL. */
@@ -110,7 +110,7 @@ struct consensus {
     uint64_t committed_seen;
     bool ready;
     uint64_t ready_term;
-    raft_id leader_seen; /* The leader that the last log line has reported. */
+    raft_id leader_seen; /* The leader that this node last named in a log message. */
 
     struct proposal proposals[QO_PROPOSALS_MAX];
     struct proposal *free_proposals;
@@ -148,7 +148,7 @@ consensus_is_ready(const struct consensus *consensus)
            consensus->ready_term == raft->current_term;
 }
 
-/* Returns why this node takes no proposals and no reads, or QO_OK if it does. */
+/* Returns QO_OK if this node accepts proposals and reads. Otherwise returns the reason. */
 static inline enum qo_error
 consensus_refusal(const struct consensus *consensus)
 {
@@ -246,8 +246,8 @@ void process_set_heap(void);
 
 void snapshots_init(struct consensus *consensus, uint64_t bytes_max);
 /* Appends the same description as consensus_describe_start(): where a log continues after a state
- * with all entries up to `end`. The caller need not set the buffers of `end`: they are made from
- * `manifest`. */
+ * with all entries up to `end`. The caller need not set `end.bufs`: they are made from `manifest`,
+ * the engine's description of its checkpoint. */
 void snapshots_describe(struct raft_snapshot end, struct bytes manifest, struct buf *out);
 /* Counts the entries that were delivered, and lets libraft take a snapshot if there are enough of
  * them. */

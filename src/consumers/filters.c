@@ -15,8 +15,8 @@ consumer_feed_filter(const struct consumer_state *state, uint64_t from_seq)
         .states_count = states->count,
         /* The feed must not report removed events as lost. Machines keep their events for
          * different periods, so the consumer may still have to process events that are older than
-         * removed ones. If an event is removed before the consumer has processed it, a command in
-         * the log stops the consumer. */
+         * removed ones. A real loss is detected elsewhere: the command that removes events stops
+         * every consumer that has not processed them. */
         .skip_removed = true,
     };
 }

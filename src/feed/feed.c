@@ -7,7 +7,7 @@
 #include "machine/machine.h"
 #include "store/keep.h"
 
-enum { MATCHES = 64 }; /* The number of definitions whose struct match one read caches. */
+enum { MATCHES = 64 }; /* Each read caches a struct match for up to this many definitions. */
 
 /* Whether the filter accepts the events of a definition. Computed once for each definition. */
 struct match {

@@ -1,8 +1,8 @@
 /*
- * messages: the messages between the sender of a state and its receiver. Members of different
- * releases exchange them, so they never change. Each begins with kind:u8 session:le64. A session is
- * the transfer of one state; the receiver chooses its number. The listing is the list of the
- * state's files.
+ * messages: the messages with which one member, the receiver, fetches a state (a checkpoint of the
+ * store) from another, the sender. Members of different releases exchange them, so they never
+ * change. Each begins with kind:u8 session:le64. A session is the transfer of one state; the
+ * receiver chooses its number. The listing is the list of the state's files.
  *
  *   ASK      least:le64                          the state must include this entry of the log
  *   OFFER    index:le64 digest:16 listing:le32 start:bytes16
@@ -12,7 +12,7 @@
  *   READ     file:le32 offset:le64               file 0 is the listing; n is the n-th file in it
  *   PIECE    file:le32 offset:le64 and the bytes
  *   DONE                                         the receiver has all files
- *   AGAIN                                        an operator wants the receiver to rebuild itself
+ *   AGAIN                                        an operator tells the receiver to fetch a state
  *
  *   listing  for each file name:bytes8 size:le64 mark:le32 (store/files.h)
  */

@@ -4,9 +4,9 @@
 
 struct store;
 
-/* Rewrites the rows with events that store_replace_event() has replaced, in the batch that is about
- * to be written. Called only if there are such events, and after all new events were added to the
- * batch. */
+/* Adds to the pending write batch a new version of each row in which store_replace_event() has
+ * replaced an event. Called only if there are such events, and after all new events were added to
+ * the batch. */
 void replaced_events_commit(struct store *store);
 
 #endif

@@ -7,7 +7,7 @@
 #include "lists/runs.h"
 #include "store_state.h"
 
-/* Ends the process. `problem` completes "the value of key ...". */
+/* Ends the process. The message is "the value of key <key> <problem>". */
 static _Noreturn void
 end_for_value(const struct key *key, const char *problem)
 {

@@ -15,7 +15,7 @@ store_view_begin(struct store *store)
     view->events = NULL;
     view->keep_known = false;
     view->snapshot = rocks_snapshot(store->rocks);
-    /* Reads `applied` through the snapshot, so that both show the same commit. */
+    /* Reads the last applied log position from the snapshot, so that it matches the view's data. */
     row_get_applied(store->rocks, view->snapshot, store->shards, &view->applied);
     return view;
 }

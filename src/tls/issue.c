@@ -61,7 +61,7 @@ add_extension(X509 *certificate, X509 *issuer, int kind, const char *value)
     X509_EXTENSION_free(extension);
 }
 
-/* Returns an unsigned certificate with the fields that do not depend on its use. */
+/* Returns an unsigned certificate with the fields that the CA, nodes and clients all need. */
 static X509 *
 new_certificate(EVP_PKEY *key, const char *name, int64_t now_s)
 {
@@ -146,7 +146,8 @@ open_pem(const struct buf *pem)
     return BIO_new_mem_buf(pem->size > 0 ? (const void *)pem->data : "", (int)pem->size);
 }
 
-/* Reads the authority. Returns false if it is invalid. */
+/* Parses the certificate and the key of the CA. Returns false if either is invalid, or if they do
+ * not match. */
 static bool
 read_ca(const struct tls_pair *ca, X509 **certificate_out, EVP_PKEY **key_out, char *why_out)
 {

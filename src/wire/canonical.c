@@ -21,7 +21,7 @@
 struct entry {
     struct bytes key;
     size_t start, size;
-    enum value_type type; /* Only set for attributes. */
+    enum value_type type; /* Set only if the entry is an order's attribute. */
 };
 
 struct frame {
@@ -346,8 +346,8 @@ canonical_attributes(struct wire_decoder *decoder, struct wire_reader *reader, u
         }
         sorted = sorted && (i == 0 || bytes_compare(last, name) < 0);
         if (!canonical_value(decoder, reader, &entry.type, fault)) {
-            /* QO_ATTRIBUTES_MAX limits all attributes together, so that fault names no
-             * attribute. */
+            /* QO_ATTRIBUTES_MAX limits the size of all attributes together. If this limit was
+             * exceeded, the error names no single attribute. */
             fault->attribute = fault->limit == QO_ATTRIBUTES_MAX ? BYTES_NONE : name;
             return false;
         }

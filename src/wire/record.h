@@ -74,7 +74,8 @@ struct fields {
     const struct field *items;
     uint32_t count;
 };
-/* All fields of a table: TABLE() is an initializer, ALL() a value. */
+/* Both macros make a `struct fields` from an array: TABLE() as an initializer, ALL() as an
+ * expression. */
 #define TABLE(table)                                                                               \
     {                                                                                              \
         (table), sizeof(table) / sizeof((table)[0])                                                \

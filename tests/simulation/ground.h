@@ -20,8 +20,8 @@
  * state. The new log then begins after this entry. */
 struct log_shape ground_shape(unsigned id, uint32_t segment_bytes);
 
-/* Creates the log of a new member. Its first entry is the configuration of `members_count` members.
- * `segment_bytes` is the size of a file of the log. */
+/* Creates the log of a new member. Its first entry is a Raft configuration that lists
+ * `members_count` members. `segment_bytes` is the size of a file of the log. */
 void ground_create_log(struct disk *disk, unsigned members_count, uint32_t segment_bytes);
 
 struct ground_options {
@@ -35,8 +35,8 @@ struct ground_options {
 /* Creates the clocks, ticks, random numbers and thread pool of one life. */
 const struct host *ground_host(unsigned id);
 
-/* Opens the log when a member starts, inside member_run(). Returns NULL and fills `failure_out` if
- * the log is damaged. */
+/* Opens the log when a member starts. Call it inside member_run() (member.h). Returns NULL and
+ * fills `failure_out` if the log is damaged. */
 struct io *ground_open(const struct ground_options *options, struct log_failure *failure_out);
 
 /* Returns the member's address, "sim-<id>:7000". The string is static. */

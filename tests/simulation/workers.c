@@ -16,8 +16,8 @@ enum {
     LEASE_MS = 1000,
     RETRY_MS = 50,
     PATIENCE_US = 500000, /* After this time without an answer, the worker forgets its lease. */
-    /* Replaces PATIENCE_US after workers_stop(). It is shorter, so that workers lose little time on
-     * members that stay down and never answer. */
+    /* Replaces PATIENCE_US in the final phase of a run, after workers_stop(). It is shorter, so
+     * that workers lose little time on members that stay down and never answer. */
     PATIENCE_END_US = 150000,
     PAUSE_US = 10000,
 };

@@ -23,8 +23,8 @@ struct report {
  * the slower of the two runs in the middle. */
 uint32_t report_median(const struct report *report);
 
-/* Returns whether every run completed at least one operation, all answers were correct, nothing was
- * refused, and every outcome is known. */
+/* Returns whether every run completed at least one operation, all answers were correct, the cluster
+ * refused no operation, and the outcome of every operation is known. */
 bool report_is_ok(const struct report *report);
 
 void report_table(FILE *out, const struct report *report);

@@ -1,15 +1,15 @@
 /*
- * fitness: finds members that work, but would be bad leaders: the free space on their disk is below
- * the reserve, or their writes to the log take ten times as long as the others'.
+ * fitness: finds members that work, but would be bad leaders: their disk has less free space than a
+ * node must keep in reserve, or their writes to the log take ten times as long as the others'.
  *
  * How      Each member measures its last appends. Every QO_FITNESS_TELL_MS it compares their median
  *          with the medians that the others have sent, and sends its own result to them. If the
  *          append in progress has taken longer than the median, and at least QO_FITNESS_STALL_MS,
- *          that time is used instead: a very slow disk would need many seconds for a new median.
+ *          its age replaces the median, which a very slow disk would take many seconds to change.
  * Slow     A member becomes slow after QO_FITNESS_SLOW_ROUNDS comparisons in a row in which its
  *          appends took ten times as long as the others'. It becomes fast again after
- *          QO_FITNESS_QUICK_ROUNDS comparisons in a row below a third of that limit. Without this
- *          hysteresis, the leadership would keep moving between members.
+ *          QO_FITNESS_QUICK_ROUNDS comparisons in a row in which they took less than a third of
+ *          that limit. Without this hysteresis, the leadership would keep moving between members.
  * Unknown  A member may have sent no result recently, for example because its build does not have
  *          this feature. Then no leader gives up the leadership in its favour, and it is not used
  *          for comparison.

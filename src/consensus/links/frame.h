@@ -22,7 +22,7 @@ enum frame_type {
     /* Frames of the handshake that opens a link (link_hello.h). */
     FRAME_HELLO = 1,
     FRAME_PROOF = 2,
-    FRAME_OPEN = 3, /* le64: the number that the decider (links.h) gave to this link. */
+    FRAME_OPEN = 3, /* le64: the link's number, chosen by the member with the lower id. */
     FRAME_REFUSAL = 4,
     /* Frames on an open link. */
     FRAME_MESSAGE = 5, /* A complete message (message.h). */

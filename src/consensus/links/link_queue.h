@@ -3,9 +3,9 @@
  * are queues with different priorities (links.h). This module also limits the amount of data, and
  * splits messages into frames.
  *
- * Thread: the loop. Never calls back.
- * Memory: entries are borrowed from link_queue_push() until link_queue_written() or
- * link_queue_drain() returns their item. Everything else is copied.
+ * Thread: the loop. Never calls a callback.
+ * Memory: the log entries in a message are not copied. They must stay valid until
+ * link_queue_written() or link_queue_drain() returns their item. Everything else is copied.
  */
 #ifndef CONSENSUS_LINKS_LINK_QUEUE_H
 #define CONSENSUS_LINKS_LINK_QUEUE_H
@@ -37,9 +37,9 @@ struct link_item {
     raft_io_send_cb callback; /* May be NULL. */
     int status;
     enum link_kind kind;
-    bool in_order; /* The item belongs in the lane `in_order`. */
-    /* The item is the extra copy of a heartbeat, which overtakes waiting AppendEntries as a sign
-     * that the leader is alive. */
+    bool in_order; /* Uses the lane `in_order`, as AppendEntries and TimeoutNow do. */
+    /* If a heartbeat has to wait behind other AppendEntries, a copy of it overtakes them, as a sign
+     * that the leader is alive. This flag marks that copy. */
     bool sign;
     size_t bytes;           /* The size of the whole item. */
     size_t framed;          /* Bytes that are in frames already. */
@@ -85,9 +85,9 @@ void link_queue_note(struct link_queue *queue, uint8_t kind, struct bytes body);
 /* Copies the parcel. Returns false if too many wait. */
 bool link_queue_parcel(struct link_queue *queue, uint8_t kind, struct bytes body);
 
-/* Prepares the next write, of at most QO_LINK_WRITE_BYTES and the headers of a few frames. Returns
- * the number of pieces, or 0 if nothing waits. The pieces point into the queue and into borrowed
- * memory until link_queue_written(). */
+/* Prepares the next write. Its size is at most QO_LINK_WRITE_BYTES plus the headers of a few
+ * frames. Returns the number of pieces, or 0 if nothing waits. The pieces point into the queue and
+ * into borrowed memory until link_queue_written(). */
 size_t link_queue_fill(struct link_queue *queue, struct bytes pieces_out[LINK_PIECES_MAX]);
 
 /* Call this when the write that link_queue_fill() has prepared is finished. Returns the items that

@@ -44,7 +44,7 @@ struct log_disk_real {
     struct log_io *next;
     uv_idle_t turn;          /* Active while `next` waits. */
     bool in_callback;        /* `done` of a request is running. */
-    uint32_t thread_appends; /* How many of the next appends the thread must do. */
+    uint32_t thread_appends; /* Appends that must still use the lane's thread instead of `aio`. */
     struct histogram appends;
     struct log_aio *aio; /* NULL if the kernel does not provide it. */
     struct lane lanes[LOG_LANES];
@@ -59,7 +59,8 @@ static int
 disk_names(void *context, void (*each)(void *arg, const char *name), void *arg)
 {
     struct log_disk_real *real = context;
-    /* The names of files that a killed process has created may only be in a cache. */
+    /* Syncs first: if a killed process has created files, their names may not be on the disk
+     * yet. */
     if (fsync(real->directory) != 0) {
         return errno;
     }
@@ -103,8 +104,8 @@ disk_open(void *context, const char *name, int *file_out, uint64_t *size_out)
     struct log_disk_real *real = context;
     struct stat status;
     int file = open_file(real, name, 0);
-    /* Writes of a killed process may only be in a cache. The log must read what would still exist
-     * after a power failure. */
+    /* Syncs first: the writes of a killed process may not be on the disk yet, and the log must read
+     * only data that would survive a power failure. */
     if (file < 0 || fstat(file, &status) != 0 || fsync(file) != 0) {
         int error = errno;
         if (file >= 0) {
@@ -269,10 +270,10 @@ submit_to_lane(struct lane *lane, struct log_io *io)
     (void)sem_post(&lane->count);
 }
 
-/* Starts an append in the kernel. Returns false if the thread of the lane must do it instead. After
- * a write that was slow, or that the kernel has rejected, the thread also does the next
- * QO_LOG_THREAD_APPENDS writes. Otherwise the loop might wait for the queue of a busy disk, and
- * would send no heartbeats in that time. */
+/* Starts an append with the kernel's asynchronous I/O. Returns false if the thread of the lane must
+ * do it instead. After a write that was slow, or that the kernel has rejected, the thread also does
+ * the next QO_LOG_THREAD_APPENDS writes. Otherwise the loop might wait for the queue of a busy
+ * disk, and would send no heartbeats in that time. */
 static bool
 append_without_thread(struct log_disk_real *real, struct log_io *io)
 {

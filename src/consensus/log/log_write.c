@@ -136,8 +136,8 @@ write_done(struct log_io *io)
     log_publish_work(log);
 }
 
-/* Makes the next segment the active one. Returns false if fewer than two segments are prepared
- * after the active one, or if the next one is still being emptied. */
+/* Makes the next segment the active one. Returns false if fewer than two segments after the active
+ * one are ready for writes, or if the next one is still being overwritten with zeros. */
 static bool
 start_next_segment(struct log *log)
 {

@@ -5,12 +5,12 @@
  * member abstains: it grants no votes, starts no elections, and does not confirm the leader for
  * linearizable reads (leading/rounds.h).
  *
- * To end the abstention, the member asks the leader for the index of the leader's last entry. The
- * leader answers after a majority without this member has confirmed that it leads. Then the member
- * waits until its log equals the leader's up to that index.
- * Everything that was ever committed with this member's help is at or below that index, because the
- * leader was elected without this member, or has led since before the damage. Entries that the
- * member acknowledges in the meantime are on its disk, so those acknowledgements count.
+ * To end the abstention, the member asks the leader for the index of the leader's last entry.
+ * Before the leader answers, a majority that does not include this member must confirm its
+ * leadership. Then the member waits until its log equals the leader's up to that index. Everything
+ * that was ever committed with this member's help is at or below that index, because the leader was
+ * elected without this member, or has led since before the damage. Entries that the member
+ * acknowledges in the meantime are on its disk, so those acknowledgements count.
  *
  * The file DIRECTORY/silent exists while the member abstains. Thread: the loop.
  */
@@ -29,7 +29,7 @@ struct abstention {
     /* The log is about to be replaced, so the abstention must not end before the restart that
      * replaces it. */
     bool discards_log;
-    uint64_t question;  /* Random number that identifies this process's question. */
+    uint64_t question;  /* Random id of this member's question to the leader. */
     uint64_t end_index; /* The entry up to which the logs must be equal; 0 until it is known. */
     uint64_t next_ms;   /* When to ask the leader again. */
     /* Used by the leader: the member whose question it is answering (0 if there is none), and the

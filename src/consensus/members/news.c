@@ -1,15 +1,15 @@
 /*
  * See state.h: members send each other the list of members. A member that was away while others
  * joined learns about them from the entries that it has missed. But one of the new members may lead
- * now, and no member accepts entries from a node that it does not know. So once the members have
- * changed, each member periodically sends its committed configuration to all others. The message is
- * a parcel, the larger kind of message between members (links/transport.h):
+ * now, and no member accepts entries from a node that it does not know. So after the first change
+ * of membership, each member periodically sends its committed configuration to all others. The
+ * message is a parcel, the larger kind of message between members (links/transport.h):
  *
  *   at:le64   index of a committed configuration
  *   members   as in address_book.h
  *
- * The addresses of members that have moved are sent in another parcel of this format. There, `at`
- * is the last entry that the sender has executed. Thread: the loop.
+ * If members have moved to new addresses, a second parcel of the same format lists them. There,
+ * `at` is the index of the last entry that the sender has executed. Thread: the loop.
  */
 #include "address_book.h"
 #include "common/assert.h"

@@ -44,23 +44,25 @@ bool peek_streams(const struct raft_progress *progress);
 void peek_lower_next(struct raft *raft, raft_id id, uint64_t next);
 
 /* The leader probes a member to find the last entry that their logs have in common. If it is
- * probing this member, makes the next probe start at the end of the leader's log, as after an
- * election. The member answers with the end of its own log. This is always safe. */
+ * probing member `id`, this function makes the next probe start at the end of the leader's log, as
+ * after an election. The member answers with the end of its own log. This is always safe. */
 void peek_probe_from_end(struct raft *raft, raft_id id);
 
-/* Makes the leader send entries from `next` on, instead of a snapshot, to a member. This is always
- * safe, because the member checks that the entry before them matches its own log. */
+/* Makes the leader send member `id` the entries from `next` on, instead of a snapshot. This is
+ * always safe, because the member checks that the entry before them matches its own log. */
 void peek_probe_at(struct raft *raft, raft_id id, uint64_t next);
 
-/* Replaces libraft's uncommitted configuration with `configuration`, which counts as committed.
- * Takes over the memory of `configuration`. */
+/* Discards libraft's uncommitted configuration (list of members), and installs `configuration` as
+ * the committed one. Takes ownership of its memory. */
 void peek_set_configuration(struct raft *raft, struct raft_configuration configuration);
 
-/* Ends libraft's transfer of the leadership. libraft no longer uses the request of the transfer. */
+/* Ends the leadership transfer in progress. Afterwards libraft no longer uses its
+ * `struct raft_transfer`. */
 void peek_end_transfer(struct raft *raft);
 
-/* A member has to catch up before it becomes a voter. If this leader waits for that, ends the
- * promotion and returns its request, which libraft no longer uses. Otherwise returns NULL. */
+/* A member has to catch up before it becomes a voter. If this node leads and is waiting for such a
+ * member, this function cancels the promotion and returns its request, which libraft no longer
+ * uses. Otherwise returns NULL. */
 struct raft_change *peek_end_promotion(struct raft *raft);
 
 /* Makes a follower forget its leader, as after a start, so that it votes for others again. */

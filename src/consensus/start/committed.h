@@ -5,9 +5,9 @@
  * entries again. But after a restart, libraft learns the commit index only from a leader. Until
  * there is a leader, the effects of these entries, such as orders, machines and the cluster's
  * level, would be missing. A committed entry never changes, so this member may deliver the entries
- * up to the remembered index at startup. Before the restart, it may also have executed later
- * entries, and it cannot know which. So until it has executed the rest of its log, an order may
- * exist although the member does not find it (consensus_may_lack_entries()).
+ * up to the remembered index at startup. Before the restart, the member may also have executed
+ * entries after that index, but it no longer knows which. So until it has executed the rest of its
+ * log, an order may exist although the member does not find it (consensus_may_lack_entries()).
  *
  * DIRECTORY/committed contains CRC-32C:le32 index:le64. It is written at a tick if the index has
  * grown, without a sync: after a power cut the index may be old or missing, which is safe.
@@ -27,8 +27,9 @@ struct consensus;
 enum { COMMITTED_BYTES = 12 };
 
 struct committed {
-    uint64_t remembered; /* The file's index at startup; 0 if unknown, or already applied. */
-    /* The last command in the log that was not known to be committed at startup, or 0. */
+    /* The index read from the file at startup; 0 if there was none, or its entry was applied. */
+    uint64_t remembered;
+    /* The index of the last command that was not known to be committed at startup, or 0. */
     uint64_t last_unknown;
     uint64_t written;     /* The index in the file. */
     bool writing;         /* A write of `bytes` is waiting or in progress. */
@@ -38,7 +39,8 @@ struct committed {
     struct host_work work;
 };
 
-/* Reads the index after libraft has loaded the log. Does nothing without a directory. */
+/* Reads the index from the file, if the node has a data directory. Call it after libraft has loaded
+ * the log. */
 void committed_start(struct consensus *consensus);
 /* Writes the index if it has grown. Called on every tick. */
 void committed_tick(struct consensus *consensus);

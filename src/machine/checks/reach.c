@@ -12,7 +12,7 @@ struct state_set {
 };
 
 struct reach {
-    struct state_set *sets; /* For each state, the states to which it leads. */
+    struct state_set *sets; /* For each state, the states that an order can reach from it. */
     uint16_t count;
 };
 

@@ -1,10 +1,10 @@
 /*
  * See machine/machine.h: machine_create() and machine_transition(). Thread: any; pure.
  *
- * This file decides for definitions without conditions, `set`, resources and the other keywords
- * that definition_uses_rules() lists. decide_rules.c decides for all others. A transition costs one
- * binary search among the events of the state, one binary search for each attribute that is sent,
- * and the merge of two sorted lists. It allocates only room in the caller's buffer.
+ * This file decides commands if the definition has no conditions, `set`, resources or other
+ * keywords that definition_uses_rules() lists. Otherwise decide_rules.c decides them. A transition
+ * costs one binary search among the events of the state, one binary search for each attribute that
+ * is sent, and the merge of two sorted lists. Its only allocation is to grow the caller's buffer.
  */
 #include "common/attributes.h"
 #include "decide_rules.h"
@@ -36,8 +36,9 @@ struct request {
     struct machine_refusal *refusal;
 };
 
-/* Keeps the refusal for the attribute whose name sorts first. If this attribute has several faults,
- * keeps the one that comes first in `enum machine_why`. */
+/* Records that an attribute is invalid. Only one refusal is reported: that of the attribute whose
+ * name sorts first. If this attribute has several faults, it is the one that comes first in
+ * `enum machine_why`. */
 static void
 keep_first_refusal(const struct request *request, struct bytes attribute, enum machine_why why)
 {

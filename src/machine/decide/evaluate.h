@@ -13,13 +13,14 @@ struct evaluation {
     const struct machine *machine;
     const struct machine_command *command;
     const struct attribute_values *values;
-    /* Set if a sum is out of range. Then `why` is MACHINE_MIN or MACHINE_MAX, and `at` names the
-     * first attribute in the expression, or is `now`. */
+    /* Set if a sum is out of range. Then `why` is MACHINE_MIN or MACHINE_MAX. `at` is the name to
+     * report in the error: the first attribute in the expression, or `now`. */
     bool failed;
     enum machine_why why;
     struct bytes at;
-    /* The name of the first absent value that was compared: an attribute, or `actor`. The caller
-     * clears it before it evaluates a condition. */
+    /* A comparison with an absent value is false. This is the name of the first such value, for the
+     * error message: an attribute, or `actor`. The caller clears it before it evaluates a
+     * condition. */
     struct bytes absent;
 };
 

@@ -21,8 +21,9 @@
  *   edge      = event:le16 to:u8 rule:le16, sorted by event
  *   set       = count:u8 attribute:u8*, ascending
  *
- * A definition with rules (definition_uses_rules()) has format 2, which differs as shown below. All
- * other definitions have format 1, whose bytes and checksum never change.
+ * A definition "uses rules" if it has conditions, `set`, resources or another of the features that
+ * definition_uses_rules() lists. It then has format 2, which differs as shown below. All other
+ * definitions have format 1, whose bytes and checksum never change.
  *
  *   content   = … attribute*  count:u8 kind*  count:le16 state*  initial:le16  count:le16 event*
  *               count:le16 rule*  count:u8 creation*  (count:le16 edge*) for each state
@@ -43,8 +44,8 @@
  *   code      = bytes16: expression.h
  *
  * Format 3 has the layout of format 2. A definition has format 3 if a timeout expires before the
- * time in an attribute (flag 4 and a negative `after_us`), if a creation has roles, or if a list
- * names the resources of a kind.
+ * time in an attribute (flag 4 and a negative `after_us`), if a creation has roles, or if orders
+ * name the resources that they use in an attribute of type list.
  *
  * Format 4 wraps the content of another format, and appends additions (additions.c):
  *
@@ -150,7 +151,7 @@ struct definition_attribute {
     struct definition_bound min, max;
 };
 
-/* A kind of resources that orders use or supply. */
+/* A kind of resource, such as stock or tables, that orders use or supply. */
 struct definition_kind {
     struct bytes name;
     /* If set, `attribute` has type counts. Otherwise it holds one name or a list of names. */
@@ -181,11 +182,14 @@ state_has_timeout(const struct definition_state *state)
     return state->timeout_at || state->timeout_us != 0;
 }
 
-/* An event has one or more entries in the source (README.md). A rule has the conditions and actions
- * of an entry. Entries with equal conditions and actions share a rule. */
+/* In the source, an event consists of one or more entries: YAML maps with `from`, `to` and so on. A
+ * rule has the conditions and actions of an entry. Entries with equal conditions and actions share
+ * a rule. */
 struct definition_rule {
     bool restart, roles_given;
-    bool accepts_given; /* For a creation: it has `accepts`. Otherwise it accepts all attributes. */
+    /* Set if a creation has the keyword `accepts`. Without it, the creation accepts all
+     * attributes. */
+    bool accepts_given;
     struct attribute_set requires, accepts; /* Disjoint. */
     uint32_t roles, roles_count;            /* A sorted range of `texts`. */
     struct bytes when_text, when;           /* Source and code of the condition; may be empty. */
@@ -214,6 +218,7 @@ struct definition_effect {
     uint32_t withs, withs_count;
 };
 
+/* One item of `with`: a value that an effect sends to the other order. */
 struct definition_with {
     /* An attribute of the other order. It must be the first field, as definition_find()
      * requires. */
@@ -233,8 +238,9 @@ struct definition {
     struct bytes name, description;
     uint32_t version, line, column;
     bool acyclic;
-    struct bytes keep; /* As written in the source; no data if everything is kept forever. */
-    int64_t keep_us;   /* `keep` in microseconds, or 0 if everything is kept forever. */
+    /* The retention period as written in the source; `data` is NULL if there is none. */
+    struct bytes keep;
+    int64_t keep_us; /* `keep` in microseconds, or 0 if everything is kept forever. */
     /* The result of definition_uses_rules(). If set, decide_rules.c decides commands. */
     bool rules_used;
     uint16_t initial;
@@ -247,7 +253,7 @@ struct definition {
     struct definition_edge *edges; /* Sorted by `from`, then `event`, then as in the source. */
     struct bytes *texts;           /* Values of enums, and roles. */
 
-    /* Only in definitions with rules. */
+    /* The remaining tables are used only if `rules_used` is set. */
     struct definition_kind *kinds;
     struct definition_creation *creations; /* Without any, an order starts in `initial`. */
     struct definition_supply *supplies;
@@ -275,8 +281,8 @@ void definition_add_with(struct definition *definition, struct definition_with w
 bool definition_uses_rules(const struct definition *definition, const struct definition_rule *rules,
                            uint32_t rules_count);
 
-/* Whether a timeout expires before the time in an attribute, a creation has roles, or a list names
- * resources. */
+/* Whether a timeout expires before the time in an attribute, a creation has roles, or orders name
+ * the resources that they use in an attribute of type list. */
 bool definition_uses_format_3(const struct definition *definition);
 
 /* Whether the definition has additions (`keep` or `personal` attributes), which need format 4. */

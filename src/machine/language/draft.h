@@ -2,9 +2,9 @@
  * draft: the compiler's intermediate form of a definition.
  *
  * draft_read() (read.c) interprets the source. It fills the tables, in which every name is an index
- * and every value has a type. Then checks/check.h examines the definition as a whole: every state
- * can be reached and left, timeouts cannot be refused, and so on. draft_finish() (finish.c) sorts
- * the tables.
+ * and every value has a type. Then checks/check.h examines the definition as a whole: that every
+ * state can be reached and left, that the event of a timeout cannot be refused, and so on.
+ * draft_finish() (finish.c) sorts the tables.
  *
  * Reading continues after an error. The wrong part is skipped or corrected, so that other parts
  * that refer to it cause no further errors.
@@ -67,7 +67,8 @@ struct draft_edge {
     uint32_t rule; /* Index into `rules` and `entries`. */
 };
 
-/* Parts of the source that later errors point at; NULL if they are missing. */
+/* YAML nodes that are kept so that later errors can report their position; NULL if the source does
+ * not have them. */
 struct draft_attribute {
     struct pair min, max;
 };
@@ -99,8 +100,8 @@ struct draft {
     struct attribute_set *set_needs;
     uint32_t *first_edge;
     const struct draft_edge **edges_by_state;
-    /* Set if an edge, or a set of attributes, could not be read. Checks that need all edges, or all
-     * sets, are then skipped. */
+    /* Set if an error prevented reading an edge, or a set of attributes, respectively. Checks that
+     * need all edges, or all sets, are then skipped. */
     bool edges_unknown, sets_unknown;
 };
 
@@ -112,7 +113,7 @@ bool draft_read(struct draft *draft, const struct node *root);
 /* Sorts rules and edges into the definition's tables. Requires a draft without errors. */
 void draft_finish(struct draft *draft);
 
-/* Add an error or a warning about a YAML node. Both macros evaluate to false. */
+/* These macros add an error or a warning about a YAML node. Both evaluate to false. */
 #define DRAFT_ERROR(draft, node, ...)                                                              \
     findings_error((draft)->source, (node)->at, (draft)->findings, __VA_ARGS__)
 #define DRAFT_WARNING(draft, node, ...)                                                            \

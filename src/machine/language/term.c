@@ -6,7 +6,7 @@
 
 enum lexeme_kind {
     LEXEME_END,
-    LEXEME_WORD, /* Characters of names: a name, a keyword or a number. */
+    LEXEME_WORD, /* An unquoted name, a keyword or a number. */
     LEXEME_NAME, /* A name in backquotes. */
     LEXEME_TEXT, /* A string in double quotes. */
     LEXEME_SIGN,
@@ -68,8 +68,9 @@ read_quoted(struct parser *parser, uint8_t quote)
     return true;
 }
 
-/* The operators and brackets of expressions, and symbols of other languages with the replacement to
- * suggest. Longer symbols come first, such as `<=` before `<`. */
+/* The operators and brackets of expressions. Symbols with `instead` come from other languages and
+ * are invalid: the error message suggests `instead`. Longer symbols come first, such as `<=` before
+ * `<`. */
 static const struct {
     const char *sign, *instead;
 } signs[] = {{"!=", NULL},   {"<=", NULL},   {">=", NULL},   {"==", "`=`"},

@@ -13,7 +13,8 @@
 
 /* An operand, or an operation on other terms. */
 struct term {
-    /* A name without quotes is an EXPRESSION_ATTRIBUTE, though it may be a value of an enum. */
+    /* The parser makes every unquoted name an EXPRESSION_ATTRIBUTE, although it may turn out to be
+     * a value of an enum. */
     enum expression_operation operation;
     struct bytes text;               /* The name, the string or the operator. */
     int64_t integer;                 /* For EXPRESSION_INTEGER. */

@@ -5,10 +5,10 @@
  *
  * Index rows may be stale. The thread that fills a new index reads an order's record and then
  * writes its row, while the state thread may change the order in between. The row then has a value
- * that the order no longer has. Collecting late rows after a restart (late.c) may cause stale rows,
- * too. Stale rows do no harm, since readers check the order's record. But when order.forget has
- * erased an order's personal values, they must not stay in any row, so delete_erased() deletes such
- * rows.
+ * that the order no longer has. After a restart, late.c derives the unwritten late rows from recent
+ * events, and these rows may be stale too. Stale rows do no harm, since readers check the order's
+ * record. But when order.forget has erased an order's personal values, they must not stay in any
+ * row, so delete_erased() deletes such rows.
  *
  * A row in `meta` describes an index that is still being filled:
  *   'X' machine:be16 attribute:be16   next_seq:le64 last_seq:le64
@@ -181,7 +181,7 @@ store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes 
     struct attribute attribute;
     while (*looks > 0 && next_match_row(matches)) {
         --*looks;
-        /* After an order was removed, another one may have its id. */
+        /* Compares the creation time too, because a new order may reuse the id of a removed one. */
         if (view_find_order(matches->view, matches->of.id, "is in an index", &matches->record,
                             &record) &&
             record.created_at == matches->of.created_at &&
@@ -297,10 +297,11 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
     return next;
 }
 
-/* Adds the rows of orders in the machine's state lists, for a machine whose oldest events were
- * removed. The lists are sorted by the seq at which an order entered its state, so an order that
- * changes its state meanwhile moves to the end. Therefore the filling must continue to the end of
- * the lists, and cannot stop at a fixed seq. */
+/* Replaces fill_with_events() if the machine's oldest events were removed: finds the orders in the
+ * lists that the store keeps for each state, and adds their index rows. The lists are sorted by the
+ * seq at which an order entered its state, so an order that changes its state meanwhile moves to
+ * the end. Therefore the filling must continue to the end of the lists, and cannot stop at a fixed
+ * seq. */
 static uint64_t
 fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled,
                 struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t orders_max)
@@ -366,9 +367,9 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
         put_filling(&batch, key, next, last);
     }
     rocks_write(store->rocks, &batch);
-    /* If data was erased after `view` began, `since` is certainly not 0 here. Only a cleaning
-     * (store/clean.h) resets it to 0, and the cleaning waits until older views, including this one,
-     * have ended. */
+    /* `erased.since` is nonzero from the moment data is erased until a cleaning (store/clean.h) has
+     * removed it from the files. This check cannot miss data that was erased after `view` began,
+     * because the cleaning waits until older views, including this one, have ended. */
     if (atomic_load(&store->erased.since) != 0) {
         delete_erased(store, &row, &filled);
     }

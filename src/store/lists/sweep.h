@@ -10,26 +10,26 @@
  * time. Until then it takes space, and each reader has to skip it, which is fast as long as the
  * table of left.h remembers that the row is stale.
  *
- * Blocks   The rows of a (machine, state) are counted in blocks of SWEEP_BLOCK_SEQS seqs: how many
- *          were put, and how many are stale. A block is closed once the store's last seq has passed
- *          its end, because it can get no more rows then. A closed block in which all rows are
- *          stale is deleted as one range, without reading any row. If only most rows are stale, the
- *          block is read row by row, and each row is compared with its order's record. The sweeper
- *          first waits for SWEEP_PATIENCE_BLOCKS further blocks, because by then all rows may be
- *          stale, which saves the reads.
+ * Blocks   The list of each (machine, state) is divided into blocks of SWEEP_BLOCK_SEQS seqs. A
+ *          counter for each block records how many rows were put, and how many are stale. A block
+ *          is closed once the store's last seq has passed its end, because it can get no more rows
+ *          then. A closed block in which all rows are stale is deleted as one range, without
+ *          reading any row. If only most rows are stale, the block is read row by row, and each row
+ *          is compared with its order's record. The sweeper first waits for SWEEP_PATIENCE_BLOCKS
+ *          further blocks, because by then all rows may be stale, which saves the reads.
  * Trust    A counter exists only if this process has seen the first put of its block. So if the
- *          counter has as many stale rows as puts, all rows of the block are stale. Blocks that
- *          began before the store was opened, or for which there was no room, have no counter
- *          (`tracked_from`).
+ *          counter has as many stale rows as puts, all rows of the block are stale. A block has no
+ *          counter if it began before the store was opened, or if the table of counters had no room
+ *          for it (`tracked_from`).
  * Order    A block is passed to the sweeper after the commit that made its rows stale. Otherwise,
  *          after a crash, the disk could have the deletion without that commit.
  * Unknown  For stale rows without a counter, only their total number is known. After the store was
  *          opened, and each time SWEEP_UNKNOWN_MAX such rows have appeared, the sweeper does a
  *          walk: it reads all lists up to the highest seq of these rows.
- * Removed  Retention removes ended orders in the order of their list rows (apply/keep.c). If a
- *          state is final in all versions of its machine, the rows of removed orders are not
- *          counted as stale. Instead, the sweeper deletes all rows below the machine's first kept
- *          seq (store/keep.h) as one range.
+ * Removed  When their retention period is over, ended orders are removed, lowest seq first
+ *          (apply/keep.c). If a state is final in all versions of its machine, the rows of removed
+ *          orders are not counted as stale. Instead, the sweeper deletes all rows below the
+ *          machine's first kept seq (store/keep.h) as one range.
  * Limits   The state thread has SWEEP_COUNTERS_MAX counters. If all are in use, it drops a counter
  *          with few stale rows, and these rows then count as unknown. SWEEP_BACKLOG_MAX blocks can
  *          wait for the sweeper. If this backlog is full, the state thread tries again when the
@@ -98,8 +98,9 @@ struct sweeper {
     uint64_t walk_to;
     struct key walk_at; /* Where the walk continues. */
     struct buf record;
-    struct buf kept;       /* Valid items of a run. */
-    int64_t deadline_from; /* Where the search for passed deadlines continues. */
+    struct buf kept; /* The rows of one run (runs.h) that are not stale. */
+    /* The sweeper also deletes the stale rows of past timeouts. It continues at this deadline. */
+    int64_t deadline_from;
     /* For each machine, a block number. In all lower blocks, the rows of removed orders have been
      * deleted. */
     uint64_t removed[QO_DEFINITIONS_MAX];

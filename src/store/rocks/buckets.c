@@ -9,6 +9,7 @@
 #include "common/limits.h"
 #include "rocks.h"
 
+/* The constants of RocksDB's hash function, an early XXH3. */
 static const uint64_t secret = UINT64_C(0xbe4ba423396cfeb8);
 static const uint64_t prime_1 = UINT64_C(0x9e3779b1);
 static const uint64_t prime_2 = UINT64_C(0xc2b2ae3d27d4eb4f);
@@ -45,8 +46,9 @@ bucket_prefix(uint64_t hash)
     return unshift(mixed, 51) ^ secret;
 }
 
-/* The first eight bytes of a key, as a number, are multiplied by `factor`. The first byte is the
- * shard, so the products of all shards together cover the range of 64 bits. */
+/* The prefix extractor reads the first eight bytes of a key as a number, and multiplies it by
+ * `factor`. The first byte is the order's shard, which may have only a few values. The factor
+ * spreads the numbers over the whole range of 64 bits. */
 struct extractor {
     uint64_t factor;
 };
@@ -67,9 +69,9 @@ has_prefix(void *state, const char *key, size_t size)
 static char *
 extract_prefix(void *state, const char *key, size_t size, size_t *size_out)
 {
-    /* RocksDB borrows the prefix. When it reads many keys in one call, it first collects all their
-     * prefixes, and then looks them up in a Bloom filter. So each thread has a ring of buffers, in
-     * which all prefixes of such a call stay valid. */
+    /* RocksDB does not copy the returned prefix. When it reads many keys in one call, it first
+     * collects all their prefixes, and then looks them up in a Bloom filter. So each thread has a
+     * ring of buffers, in which all prefixes of such a call stay valid. */
     static _Thread_local char prefixes[2 * ROCKS_GET_ORDERS_MAX][PREFIX_BYTES];
     static _Thread_local uint32_t next;
     char *prefix = prefixes[next++ % (2 * ROCKS_GET_ORDERS_MAX)];

@@ -29,8 +29,9 @@ static bool mended;
 static unsigned left_down;
 static bool coming[MEMBERS_MAX + 1]; /* The member's next start is planned. */
 
-/* Chooses the limit for pending entries. In some clusters with small logs, also chooses one member
- * whose log has no limit (`hoarder`), because an operator could configure a member that way. */
+/* Chooses how many entries may be proposed but not yet executed. In some clusters with small logs,
+ * also chooses one member whose log has no limit (`hoarder`), because an operator could configure a
+ * member that way. */
 static void
 draw_limits(struct members_options *members)
 {
@@ -251,11 +252,11 @@ delay_messages(unsigned id)
 /*
  * The state of the fault "lingering leader": the other members elect a new leader, and the old one
  * does not notice. The old leader can still reach only a few members, its friends, and these are
- * cut off from all others. The others may get a hint that the old leader has ended. Sometimes the
- * old leader still receives old answers from the others, because some links to it are slow. At
- * other times it is deaf: it receives nothing from the others until it is connected again, first to
- * one of them and then to all. In the meantime some clients read only from the old leader
- * (clients_part()).
+ * cut off from all others. The others may get a hint: a false report that the old leader's process
+ * has ended. Sometimes the old leader still receives old answers from the others, because some
+ * links to it are slow. At other times it is deaf: it receives nothing from the others until it is
+ * connected again, first to one of them and then to all. In the meantime some clients read only
+ * from the old leader (clients_part()).
  */
 static struct {
     bool planned; /* The fault is planned or in progress. */
@@ -725,7 +726,8 @@ weather_mend(void)
         server_slow_state(id, 0, 0);
         someone_lags = someone_lags || member_needs_rebuild(id) || member_flipped(id);
     }
-    /* A member may stay down only if no member needs a rebuild or has a damaged log. */
+    /* Sometimes leaves one member down for the rest of the run, but not if any member needs a
+     * rebuild or has a damaged log. */
     if (members_count() >= 3 && climate.changes_us == 0 && !someone_lags && chance_permille(300)) {
         (void)weather_leave_down(someone());
     }

@@ -31,10 +31,11 @@ struct disk {
     bool planned[LOG_LANES];
     int64_t sync_us_min, sync_us_max; /* The range for the duration of one operation. */
     struct disk_place last, before; /* The last durable append to the log, and the previous one. */
-    bool fails;                     /* The next operation fails, which ends the member. */
-    bool full;                      /* No file can be created. */
+    /* The next write or creation of a file fails, so the member exits. */
+    bool fails;
+    bool full;              /* No file can be created. */
     bool hangs;             /* Background operations, such as the log's writes, never complete. */
-    int64_t hangs_since_us; /* When the first append should have completed, or 0. */
+    int64_t hangs_since_us; /* When the first hanging append was due to complete, or 0. */
 };
 
 /* Makes an empty disk. */
@@ -58,9 +59,9 @@ void disk_free(struct disk *disk);
  *
  * The log notices damage only in records that it knows to have been durable. It knows this from two
  * sources: each write contains the number of the last durable record, and so does the log's file
- * `mark` (log/log.h). `marked` means that this file covers all records. In that case the flip can
- * hit any data. Otherwise it hits the second-to-last write, which the last write covers. Returns
- * false if the chosen write does not exist. */
+ * `mark` (log/log.h). Set `marked` if the number in this file is that of the last record. The flip
+ * can then hit any data. Otherwise it hits the second-to-last write, because the last write shows
+ * that it was durable. Returns false if the chosen write does not exist. */
 bool disk_flip(struct disk *disk, bool marked);
 
 #endif

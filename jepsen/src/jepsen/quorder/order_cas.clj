@@ -14,7 +14,7 @@
 
 (defrecord Order [order]
   knossos.model.Model
-  (step [_ op] ; `op` cannot always be destructured, see cli.clj.
+  (step [_ op] ; Knossos may pass an `op` that cannot be destructured (cli.clj).
     (if-let [after (order/after order (:f op) (:value op))]
       (Order. after)
       (model/inconsistent (str (:f op) " cannot be answered " (:got (:value op)))))))

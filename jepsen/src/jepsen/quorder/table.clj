@@ -1,5 +1,5 @@
 (ns jepsen.quorder.table
-  "Prints a Markdown table of stored runs."
+  "Prints a Markdown table of the results that earlier test runs have stored."
   (:require [clojure.edn :as edn]
             [clojure.java.io :as io]
             [clojure.string :as str]
@@ -18,7 +18,7 @@
 (defn- condition
   "Returns the verdict, the faults and the duration of a run. Runs that have these in common share a row."
   [{:keys [valid? run]}]
-  (let [faults (disj (set (:nemesis run)) :restore)] ; The workload `restore` adds it.
+  (let [faults (disj (set (:nemesis run)) :restore)] ; The workload `restore` always adds this fault.
     [(case valid? true "valid", false "invalid", "unknown")
      (if (seq faults) (str/join ", " (sort (map name faults))) "none")
      (:seconds run)]))

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.take
-  "In a queue, no two workers get the same order, and every order is finished.
+  "Tests a work queue: no two workers may get the same order, and every order must be finished.
 
   The attribute `lane` divides the orders into two groups. A worker takes up to three orders of one group with
   order.take and finishes them. Some workers die, and some answers are lost. Then a timeout returns the orders

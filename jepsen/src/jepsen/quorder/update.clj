@@ -43,5 +43,5 @@
         (assoc op :value
                (if (= :all value)
                  (into {} (repeatedly (inc (count @waiting)) #(update-next! opts test waiting 20000)))
-                 (update-next! opts test waiting 3000)))) ; Short, since another fault may have stopped a member.
+                 (update-next! opts test waiting 3000)))) ; A short wait: a fault may have stopped a member.
       (teardown! [_ _]))))

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.rpc-test
-  "Tests the client with a real node, which `check` starts."
+  "Tests the client with a real node, which the script jepsen/check starts."
   (:require [clojure.java.io :as io]
             [clojure.test :refer [deftest is use-fixtures]]
             [jepsen.quorder.rpc :as rpc])

@@ -27,7 +27,8 @@
 #define QO_VERIFY(cond) ((void)sizeof(cond))
 #endif
 
-/* Logs the condition and its position, with the log index if one is set, and calls abort(). */
+/* Logs the condition, its file and line, and the index from assert_set_log_index() if one is set.
+ * Then calls abort(). */
 _Noreturn void assert_failed(const char *kind, const char *cond, const char *file, int line);
 
 /* Sets the index of the log entry that this thread executes, or 0. Failed assertions log it. */
@@ -54,9 +55,9 @@ enum fatal_reason {
 #undef X
 };
 
-/* Classifies the errno of a path that cannot be used. Returns FATAL_DIRECTORY if the path or its
- * owner is wrong. Otherwise returns FATAL_STORAGE: the disk has a problem, and the next start may
- * succeed. */
+/* Chooses the fatal reason for the errno of a failed operation on a path. Returns FATAL_DIRECTORY
+ * if the path or its owner is wrong. Otherwise returns FATAL_STORAGE: the disk has a problem, and
+ * the next start may succeed. */
 static inline enum fatal_reason
 fatal_of_path(int error)
 {

@@ -26,25 +26,25 @@ bool consumer_state_begin(struct consumer_state *state, struct store_view *view,
                           struct arena *arena, struct bytes name);
 void consumer_state_end(struct consumer_state *state);
 
-/* Returns false if the event has not failed. */
+/* Reads the consumer's record of a failed event. Returns false if the event `seq` has none. */
 bool consumer_state_failed(struct consumer_state *state, uint64_t seq,
                            struct consumer_failed *failed_out);
-/* Returns false if the order is not parked. */
+/* Reads the consumer's record of a parked order. Returns false if the order is not parked. */
 bool consumer_state_order(struct consumer_state *state, struct bytes id,
                           struct consumer_order *order_out);
 /* Reads an event and its definition. Returns false if the event was removed as old data. */
 bool consumer_state_event(struct consumer_state *state, uint64_t seq, struct buf *bytes,
                           struct event_record *event_out, const struct definition **definition_out);
 
-/* Counts the events that are not done, up to QO_CONSUMER_LAG_MAX. Omits the events of orders that
- * wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. Sets `oldest_at_out`
- * to the time of the oldest counted event, or to 0 if there is none. */
+/* Counts the events that the consumer has not finished, up to QO_CONSUMER_LAG_MAX. Omits the events
+ * of orders that wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. Sets
+ * `oldest_at_out` to the time of the oldest counted event, or to 0 if there is none. */
 uint32_t consumer_state_lag(struct consumer_state *state, int64_t *oldest_at_out);
 
 /* -- filters.c ----------------------------------------------------------------------------- */
 
-/* Returns the consumer's filters of machines and states as a filter of the feed. The caller checks
- * the other filters with consumer_accepts_name(). */
+/* Returns a feed filter for the machines and states that the consumer accepts. It does not filter
+ * by the event's name: the caller checks that with consumer_accepts_name(). */
 struct feed_filter consumer_feed_filter(const struct consumer_state *state, uint64_t from_seq);
 
 #endif

@@ -2,10 +2,11 @@
  * request: decodes and encodes requests.
  *
  * wire_decode_request() checks everything that include/PROTOCOL.md calls shape and limits:
- * envelope, keys, types, ranges and strings. It converts attributes to their canonical form and
- * computes the content: a hash that identifies repeats of a request. No other module checks these
- * again. For an invalid request it returns the error to answer. This module knows nothing about
- * existing orders and machines, so references to them are checked later.
+ * envelope, keys, types, ranges and strings. No other module checks these again. The function also
+ * converts attributes to their canonical form (common/attributes.h), and computes the content: a
+ * hash that identifies repeats of a request. For an invalid request it returns the error to answer.
+ * This module knows nothing about existing orders and machines, so references to them are checked
+ * later.
  *
  * A key whose value is nil counts as missing, except inside `attributes`.
  *
@@ -33,7 +34,8 @@ struct wire_content {
     uint8_t bytes[16];
 };
 
-/* A creation, a transition or an amendment, alone or in a batch. Missing strings are BYTES_NONE. */
+/* A creation, a transition or an amendment (a manual correction), alone or in a batch. The comments
+ * name the kinds of operation that have a field. Missing strings are BYTES_NONE. */
 struct wire_operation {
     enum wire_operation_kind kind;
     struct bytes id;
@@ -46,8 +48,9 @@ struct wire_operation {
     uint64_t expect_version;  /* transition, amend; any number. No order has version 0 or 2^64-1. */
     struct bytes expect_state; /* transition */
     struct bytes attributes;   /* Canonical list, or BYTES_NONE if empty. */
-    /* Canonical list of one attribute with 1 to QO_FIRST_OF_MAX strings, lists of strings
-     * or maps of counts. */
+    /* Candidates for the value of one attribute; the order gets the first possible one. This is a
+     * canonical attribute list with a single item, whose value is an array of the 1 to
+     * QO_FIRST_OF_MAX candidates: strings, lists of strings or maps of counts. */
     struct bytes first_of;
     uint64_t since;   /* create, transition; 0: missing. */
     uint64_t created; /* create with `state`; 0: missing. */
@@ -126,7 +129,8 @@ struct wire_request {
     struct bytes state;
     bool has_entered_before, has_entered_after;
     int64_t entered_before, entered_after;
-    /* order.list, order.count, order.take, order.forget: a canonical list without nil. */
+    /* order.list, order.count, order.take, order.forget: the attributes that an order must have, as
+     * a canonical list without nil values. */
     struct bytes match;
     bool dry_run;            /* order.amend */
     bool skip_imported;      /* feeds */
@@ -145,7 +149,7 @@ struct wire_request {
     struct wire_shards shards;
     struct wire_names machines;
     struct wire_names states; /* Also order.list. */
-    struct wire_names orders; /* The key is `ids`. */
+    struct wire_names orders; /* In the message: `ids`. */
     uint64_t subscription;
     uint64_t credit;
 
@@ -193,7 +197,7 @@ struct wire_request {
     struct bytes client, token;
 
     struct bytes action;  /* member.change */
-    uint64_t member;      /* member.change: the key is `id`. */
+    uint64_t member;      /* member.change; in the message: `id`. */
     struct bytes address; /* member.change, member.join */
     bool force;           /* member.change */
     struct bytes proof;   /* member.join */
@@ -226,8 +230,9 @@ struct wire_refusal {
  *   value of an attribute it becomes an integer, since only the machine knows the declared type;
  *   an empty array instead of an empty map, as the parameters and as `attributes`.
  * Below LEVEL_4 these forms are rejected, because another member may still run the first release.
- * That member would reject them even in the repeat of a command that was already applied. A message
- * that is accepted below LEVEL_4 is also accepted from LEVEL_4 on, with the same content. */
+ * If a client repeated an applied command on that member, it would get a rejection instead of the
+ * first answer. A message that is accepted below LEVEL_4 is also accepted from LEVEL_4 on, with the
+ * same content. */
 struct wire_decoder {
     uint32_t level;     /* The cluster's level. */
     struct buf values;  /* Canonical values of one attribute map. */
@@ -240,9 +245,10 @@ void wire_decoder_free(struct wire_decoder *decoder);
  * Decodes one message, as wire_cut() has found it. Returns true with `request_out`, or false with
  * `refusal_out`.
  *
- * `message` is borrowed until the arena is reset, since strings of the request point into it. The
- * arena gets lists, operations and paths. The decoder keeps the buffers of the largest message. Any
- * bytes are allowed, even if wire_cut() would reject them.
+ * `message` is borrowed until the arena is reset, since strings of the request point into it.
+ * Lists, operations and the paths of invalid parameters are allocated in the arena. The decoder's
+ * buffers grow to fit the largest message, and never shrink. Any bytes are allowed, even if
+ * wire_cut() would reject them.
  */
 bool wire_decode_request(struct wire_decoder *decoder, struct bytes message, struct arena *arena,
                          struct wire_request *request_out, struct wire_refusal *refusal_out)
@@ -279,8 +285,8 @@ struct wire_content wire_content_of_batch(struct buf *scratch,
                                           const struct wire_operation *operations, uint32_t count);
 
 /*
- * Convert a map to a canonical attribute list, or one value to its canonical form, as
- * wire_decode_request() does. Clients and tools use these functions.
+ * These functions convert a map to a canonical attribute list, or one value to its canonical form,
+ * as wire_decode_request() does. Clients and tools use them.
  *
  * `map` and `value` are one whole object. `list_out` is in the arena, or BYTES_NONE for an empty
  * map. If the result is false, `failure_out` has a path that begins with `attributes` or `value`.

@@ -1,6 +1,6 @@
 (ns jepsen.quorder.models.final
-  "The final reads of a run, after all faults. Lost data that is never read again looks valid, so a run
-  without these reads proves nothing.")
+  "The final reads of a run, after all faults. A checker cannot notice the loss of data that is never read
+  again, so a run without these reads proves nothing.")
 
 (defn reads
   "Returns each of these operations three times, in case an attempt fails. The key :final of an operation identifies

@@ -1,8 +1,8 @@
 (ns jepsen.quorder.models.order
   "A sequential model of one order: the correct answers to a sequence of requests.
 
-  A rejection is an answer too, and must fit the order's state. A move is a transition. Each move writes a unique
-  value to the attribute `note`, so a read shows which move was the last one.")
+  A rejection is an answer too, and must fit the order's state. The operation :move sends an event to the order.
+  Each move writes a unique value to the attribute `note`, so a read shows which move was the last one.")
 
 (def moves
   "Maps a state and an event to the next state, as in machines/jepsen.yaml."

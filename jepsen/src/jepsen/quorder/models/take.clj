@@ -1,13 +1,13 @@
 (ns jepsen.quorder.models.take
-  "In a queue, no two workers get the same order, and every order is finished.
+  "Checks a work queue: no two workers may get the same order, and every order must be finished.
 
   The log, the list of all events, shows which worker took which order, and the answers to the workers must agree
   with it."
   (:require [jepsen.quorder.models.log :as log]))
 
 (defn- wrong-takes
-  "Returns answers that differ from the log. Without an answer, the request may have taken at most as many
-  orders as its limit."
+  "Returns the answers to order.take that differ from the log. A request that got no answer may have taken any
+  number of orders up to its limit."
   [history log]
   (let [taken (group-by :note (filter #(= "take" (:event %)) log))]
     (for [{:keys [type f value]} history

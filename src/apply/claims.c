@@ -1,6 +1,7 @@
 /* The state of an order determines which resources it holds (store/resource.h). This file decides
  * which resources an order claims (starts to hold) and frees with a step: a creation, a transition
- * or an amendment. Thread: state. It writes scratch memory only: see the rule in state.h. */
+ * or an amendment. Thread: state. This file writes only to temporary memory, so a refused command
+ * changes no order ("Rule" in state.h). */
 #include "machine/rules.h"
 
 #include "common/assert.h"
@@ -29,7 +30,7 @@ with_cluster_kinds(struct apply *apply, const struct definition *definition,
 
 /* The effect of one step on one resource. */
 struct claim {
-    uint16_t kind; /* Number in the cluster. */
+    uint16_t kind; /* The cluster's number for the kind of the resource. */
     struct bytes name;
     /* The units that the order holds before and after the step, and the units by which the step
      * increases the capacity. */
@@ -135,8 +136,8 @@ spends_kind(const struct definition *definition, const struct machine_step *step
     return index < count && machine_spends(definition->machine, step, index);
 }
 
-/* Copies the claim. The name comes from `key`, because the next decision overwrites the memory of
- * `claim->name`. */
+/* Copies the claim. The name of the copy points into `key`, because deciding the next operation
+ * overwrites the memory of `claim->name`. */
 static const struct claim *
 keep_claim(struct apply *apply, const struct claim *claim, struct bytes key)
 {
@@ -159,7 +160,7 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
     int64_t more = claim->after - claim->before;
     int64_t spent = more < 0 && spends_kind(change->definition, step, claim->kind) ? -more : 0;
     int64_t supplied = claim->supplied, room = QO_COUNT_MAX - record.capacity;
-    supplied = supplied < room ? supplied : room; /* The capacity stays at its limit. */
+    supplied = supplied < room ? supplied : room; /* Caps the capacity at QO_COUNT_MAX. */
     record.capacity += supplied;
     bool is_owed = more > 0 && more > free_capacity(&record);
     if (is_owed && !claims_may_owe(apply, step)) {
@@ -313,7 +314,7 @@ claims_settled(struct apply *apply, const struct change *change, struct outcome 
     return true;
 }
 
-/* -- first_of: an attribute gets the first possible value of a list ------------------------ */
+/* -- first_of: sets an attribute to the first value of a list whose resources are free ----- */
 
 /* Returns the number of units of this resource that the order itself holds. `own` lists all
  * resources that the order holds. */
@@ -340,9 +341,10 @@ is_resource_available(struct apply *apply, uint16_t kind, const struct machine_u
     struct bytes key = resource_key(apply, kind, name);
     struct resource_record resource = resource_load(apply, key);
     if (apply->applied.level < LEVEL_5 && resource.held == 0 && !resource.has_own_capacity) {
-        /* The resource has no row. Older releases, which do not support LEVEL_5, treat such a
-         * resource as available, and this member must decide the same. They do so even if the
-         * capacity is 0, which is the case if another machine has made the kind countable. */
+        /* The resource has no row in the store. Older releases treat such a resource as available,
+         * even if its capacity is 0 (the default once another machine has made the kind countable).
+         * Until the cluster reaches LEVEL_5 (common/level.h), a member may run such a release, so
+         * this member must decide in the same way. */
         return true;
     }
     return count <= free_capacity(&resource) + count_own(own, kind, name);
@@ -424,8 +426,8 @@ is_attribute_of_choice(const struct apply *apply, const struct machine *machine,
             (apply->applied.level >= LEVEL_5 || !machine_kind_counts(machine, (uint16_t)kind)));
 }
 
-/* Adds one value of the list to the attributes of `command`. Reports whether the conditions of the
- * machine allow it; below LEVEL_5, they are not checked. */
+/* Adds one value of the `first_of` list to the attributes of `command`. Reports whether the
+ * conditions of the machine allow this value. Below LEVEL_5, always returns true. */
 static bool
 try_choice(struct apply *apply, const struct machine *machine, const struct operation *operation,
            const struct attribute *choice, struct bytes value, struct machine_command *command)
@@ -461,9 +463,9 @@ claims_choose(struct apply *apply, const struct definition *definition,
     }
     const struct machine_uses own = held_before(apply, record, definition);
     struct wire_reader values = wire_reader_of(choice.value);
-    /* If no value is possible, the command gets the first value that the conditions allow, or the
-     * first value of the list if they allow none. The later checks then refuse the command because
-     * of this value. */
+    /* If no value is both available and allowed by the machine's conditions, the command gets the
+     * first value that the conditions allow, or the first value of the list if they allow none. The
+     * later checks then refuse the command because of this value. */
     struct bytes first = BYTES_NONE, allowed = BYTES_NONE;
     for (uint32_t left = wire_read_array(&values); left > 0; left--) {
         struct bytes value;

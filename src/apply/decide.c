@@ -1,5 +1,7 @@
-/* Decides the creation, transition or amendment of an order. include/PROTOCOL.md defines which
- * check comes first. Thread: state. Writes scratch memory only: see the rule in state.h. */
+/* Decides whether the creation, transition or amendment (manual correction) of an order is
+ * accepted, and computes the resulting change. include/PROTOCOL.md defines which check comes first.
+ * Thread: state. This file writes only to temporary memory, so a refused command changes no order
+ * ("Rule" in state.h). */
 #include "state.h"
 
 #include "common/assert.h"
@@ -40,8 +42,8 @@ refuse_missing(struct outcome *outcome, const char *what)
     return false;
 }
 
-/* Creates an order from another system directly in its state, with all its attributes. The events
- * that usually lead to this state do not happen, nor do their effects. */
+/* Imports an order from another system: creates it directly in the requested state, with all its
+ * attributes. The events that usually lead to this state do not happen, nor do their effects. */
 static bool
 decide_place(struct apply *apply, const struct operation *operation, struct cause *cause,
              struct order_record *record, struct outcome *outcome, struct change *change)
@@ -131,8 +133,8 @@ decide_transition(struct apply *apply, const struct operation *operation, struct
     return step_decide(apply, operation, &command, cause, record, outcome, change);
 }
 
-/* Finds the definition and the state to which an amendment leads. Returns false if there is no such
- * version or state.
+/* Finds the definition and the state to which an amendment leads. Returns false if the requested
+ * version of the machine or the state does not exist.
  */
 static bool
 find_amend_target(struct apply *apply, const struct operation *operation,

@@ -1,6 +1,7 @@
-/* Executes COMMAND_LEVEL (apply/entry.h), which raises the cluster's level (common/level.h) or
- * begins a new epoch. The epoch is a number that changes when a cluster is restored, because seqs
- * may then be reused for other events. Thread: state. */
+/* Executes COMMAND_LEVEL (apply/entry.h), which raises the cluster's level or begins a new epoch.
+ * The level determines which features are enabled (common/level.h). The epoch is a number that
+ * changes when a cluster is restored, because seqs may then be reused for other events.
+ * Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"
@@ -34,8 +35,9 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
     }
     if (command->ends_epoch == applied->epoch || command->ends_epoch == EPOCH_ANY) {
         applied->epoch = next_epoch(apply);
-        /* The cluster was restored or recovered, so it may be a copy. Its consumers must not send
-         * the messages that the consumers of the original cluster send. */
+        /* The cluster was restored or recovered, so it may be a copy of a cluster that is still
+         * running. Its consumers are stopped, because otherwise both clusters would send the same
+         * messages. */
         consumers_stop_all(apply, "restored");
     }
     outcome->level = applied->level;

@@ -1,4 +1,5 @@
-/* Keeps the ids and addresses of members: COMMAND_MEMBER in apply/entry.h. Thread: state. */
+/* Executes COMMAND_MEMBER (apply/entry.h), which records the highest id that any member has
+ * received, and the changed addresses of members. Thread: state. */
 #include "common/assert.h"
 #include "state.h"
 

@@ -1,6 +1,7 @@
-/* Asks the machine to decide a command. From this decision, called a step, derives the change: the
- * event, the new record and the other writes for the order. Thread: state. Writes scratch memory
- * only: see the rule in state.h. */
+/* Asks the order's state machine whether it accepts a command. The machine's result for an accepted
+ * command is called a step. From the step, this file derives the change: the event, the new record
+ * and the other writes for the order. Thread: state. This file writes only to temporary memory, so
+ * a refused command changes no order ("Rule" in state.h). */
 #include "state.h"
 
 #include "common/assert.h"
@@ -61,7 +62,8 @@ entered_since(const struct apply *apply, const struct order_record *record,
     return since;
 }
 
-/* Updates state, list row and timeout in the record and in the change. */
+/* Updates `record` and `change` with the order's new state, its position in the list of orders in
+ * that state, and its timeout. */
 static inline __attribute__((always_inline)) void
 change_entered(const struct apply *apply, struct order_record *record,
                const struct machine_step *step, const struct cause *cause, struct change *change)
@@ -108,8 +110,9 @@ change_entered(const struct apply *apply, struct order_record *record,
 }
 
 /* Stores the fingerprint (a short hash) of the request id in the record. The record has
- * QO_FINGERPRINTS_MAX slots, which the versions use in turn. Before slot 1 is used again,
- * `change->spill` gets a copy of all slots, which will be added to a page (pages.h). */
+ * QO_FINGERPRINTS_MAX slots, which the versions use in turn. Each cycle through the slots starts at
+ * slot 1. Before a new cycle overwrites them, `change->spill` gets a copy of all slots, which is
+ * later stored in a separate row, a page (pages.h). */
 static inline __attribute__((always_inline)) void
 change_remember(struct apply *apply, struct order_record *record, const struct cause *cause,
                 struct change *change)
@@ -179,8 +182,9 @@ change_event(struct apply *apply, const struct order_record *record,
     place->size = apply->events.size - place->at;
 }
 
-/* Inlined by force, like the functions above, since every transition runs this code. The function
- * has two callers, so the compiler would otherwise generate a call, which costs 70 instructions. */
+/* This function and the three above are always inlined, because every transition runs them. This
+ * one has two callers, so the compiler would otherwise generate a call, which costs 70
+ * instructions. */
 static inline __attribute__((always_inline)) void
 make_change(struct apply *apply, struct order_record *record, const struct machine_step *step,
             const struct cause *cause, struct change *change)
@@ -194,8 +198,8 @@ make_change(struct apply *apply, struct order_record *record, const struct machi
     change->not_done_count = 0;
     change_entered(apply, record, step, cause, change);
     change_remember(apply, record, cause, change);
-    /* Removes the seqs that the list for the new version does not contain: see `prefixes` in struct
-     * order_record. */
+    /* `prefixes` has the seqs of some earlier events, as shortcuts into the order's history (struct
+     * order_record). Drops the shortcuts that the new version does not keep. */
     record->prefixes_count -= (uint32_t)__builtin_ctzll(change->version);
     change_event(apply, record, step, cause, change);
 
@@ -265,7 +269,8 @@ ask_machine(struct apply *apply, const struct operation *operation, const struct
     case OPERATION_CREATE:
         if (operation->state.data != NULL) {
             enum qo_error error = machine_amend(machine, machine, command, step, refusal);
-            /* The event does not record attributes that were sent as nil. */
+            /* This is an import. Its event records the attributes that the order now holds, which
+             * omits those that were sent as nil. */
             step->brought = error == QO_OK ? step->held : BYTES_NONE;
             return error;
         }
@@ -278,9 +283,9 @@ ask_machine(struct apply *apply, const struct operation *operation, const struct
     return machine_transition(machine, command, &apply->machine_out, step, refusal);
 }
 
-/* Checks the machine's decision about attributes, and the size of the order's attributes. The event
- * of a timeout has twice the size limit that applies to clients, because otherwise it could be
- * refused forever. Returns false and fills `outcome` if the command is refused. */
+/* Checks that the machine has accepted the attributes, and that they are not too large. The size
+ * limit is doubled if a timeout causes the event, because otherwise an order at the limit could
+ * refuse that event forever. Returns false and fills `outcome` if the command is refused. */
 static bool
 check_attributes(struct apply *apply, enum qo_error decided, bool timer,
                  const struct machine_refusal *refusal, const struct machine_step *step,
@@ -319,8 +324,8 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
     }
     if (decided == QO_INVALID_TRANSITION) {
         outcome->when = refusal.when;
-        /* All members must store the refusal with the same bytes, and releases before LEVEL_5 do
-         * not set the attribute. */
+        /* All members must store the refusal with the same bytes. Older releases omit the
+         * attribute, so it is omitted until the cluster reaches LEVEL_5 (common/level.h). */
         outcome->attribute = apply->applied.level >= LEVEL_5 ? refusal.attribute : BYTES_NONE;
         return operation->kind == OPERATION_CREATE
                    ? refuse_creation(outcome)

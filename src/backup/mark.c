@@ -82,8 +82,8 @@ mark_write(const struct segment *segment, int64_t time)
     if (fd >= 0) {
         (void)close(fd);
     }
-    /* If the directory were not synced, a crash could bring back an older mark. Entries after the
-     * mark are allowed to be missing, so damage to the entries after the older mark would not be
-     * noticed. */
+    /* If the directory were not synced, a crash could bring back an older mark. A restore tolerates
+     * missing entries after the mark, so it would not notice damage to the entries between the
+     * older mark and this one. */
     return written && rename(part, path) == 0 && sync_directory(segment->directory);
 }

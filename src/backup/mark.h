@@ -5,9 +5,12 @@
 
 #include "backup/series.h"
 
-/* Reads the mark into the series, if it exists. Returns false if it is damaged. */
+/* Reads the mark into `series`. Returns false if the file is damaged; a missing file is not an
+ * error. */
 bool mark_read(struct series *series, char *why_out);
-/* Moves the mark to the end of the segment, durably. On failure returns false and sets errno. */
+/* Durably sets the mark to the last entry of the segment (a file of log entries). The backup must
+ * include everything that the cluster had acknowledged at `time`. On failure returns false and sets
+ * errno. */
 bool mark_write(const struct segment *segment, int64_t time);
 
 #endif

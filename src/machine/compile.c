@@ -8,9 +8,9 @@
 #include "machine/diagram.h"
 #include "machine/machine.h"
 
-/* Appends the compiled form. If it is too large, adds an error and returns false. The size of the
- * source is limited, so this can only happen with expressions: a number in an expression can take
- * more bytes when compiled than in the source. */
+/* Appends the compiled form. If it is too large, adds an error and returns false. The source has
+ * its own size limit, so only a definition with expressions can become too large: a number in an
+ * expression can take more bytes when compiled than in the source. */
 static bool
 encode_draft(struct draft *draft, struct buf *compiled_out)
 {
@@ -33,7 +33,8 @@ encode_draft(struct draft *draft, struct buf *compiled_out)
     return true;
 }
 
-/* If the source is a diagram and not a definition, replaces all errors by one that says so. */
+/* If the source is a diagram (machine/diagram.h) instead of a definition, replaces all errors by
+ * one that says so. */
 static void
 recognise_diagram(struct bytes source, struct machine_findings *findings)
 {

@@ -39,7 +39,8 @@ rehearsal_open(void)
     const struct apply_options apply_options = {.cache_bytes = MEMORY_BYTES};
     rehearsal->store = store_open(&store_options);
     rehearsal->apply = apply_open(rehearsal->store, &apply_options);
-    /* Raises the level to the newest one, which a new cluster has too. */
+    /* Enables all features, as in a new cluster, by raising the level (common/level.h) to the
+     * newest one. */
     const struct command level = {.kind = COMMAND_LEVEL, .level = LEVEL_NEWEST};
     (void)rehearsal_command(rehearsal, &level);
     return rehearsal;
@@ -88,7 +89,8 @@ rehearsal_command(struct rehearsal *rehearsal, const struct command *command)
     entry_begin(&rehearsal->entry);
     entry_add(&rehearsal->entry, command);
     entry_end(&rehearsal->entry, &header);
-    /* Reset only now, because the command may point into the last result. */
+    /* The arena is reset only after the command was encoded, because the command may point into the
+     * previous result. */
     arena_reset(&rehearsal->arena);
     struct apply_results results;
     apply_execute(rehearsal->apply, rehearsal->index, header.term, buf_bytes(&rehearsal->entry),
@@ -131,8 +133,8 @@ rehearsal_put_machine(struct rehearsal *rehearsal, struct bytes source,
 
 /* -- Time ---------------------------------------------------------------------------------- */
 
-/* Finds the first timeout that is due at or before `until`. Returns false if there is none. Earlier
- * timeouts have fired already. */
+/* Finds the first timeout that is due at or before `until`. Returns false if there is none. The
+ * search starts at the current time, because timeouts before it have fired already. */
 static bool
 next_due(struct rehearsal *rehearsal, int64_t until, struct store_deadline *due_out)
 {

@@ -13,8 +13,8 @@
 struct sentence {
     char text[QO_ERROR_MESSAGE_MAX + 1];
     size_t size;
-    /* The text is too long or does not apply, so the wire module's standard message is used
-     * instead. */
+    /* Set if the text is too long, or would not describe the error correctly. The wire module's
+     * standard message is then used instead. */
     bool is_cut;
 };
 
@@ -125,7 +125,8 @@ add_bound(struct sentence *sentence, const struct machine *machine, uint16_t att
     struct machine_bound bound = is_max ? machine_attribute_max(machine, attribute)
                                         : machine_attribute_min(machine, attribute);
     enum machine_type type = machine_attribute_type(machine, attribute);
-    /* Without a bound, the value was refused because it does not fit into 64 bits. */
+    /* If the attribute has no such bound, the value was refused because a computation overflowed.
+     * The standard message is used for that. */
     sentence->is_cut = sentence->is_cut || !bound.given;
     add(sentence, "at %s ", is_max ? "most" : "least");
     if (bound.attribute >= 0) {

@@ -9,7 +9,8 @@
 #include "common/thread.h"
 #include "keys.h"
 
-/* With more parts than threads, a thread that starts late delays the others less. */
+/* A job, a set of orders to read, is split into about this many parts per thread. If a thread
+ * starts late, the other threads can then take over some of its share. */
 enum { PARTS_PER_THREAD = 2 };
 
 struct job {

@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 struct tls_context {
-    SSL_CTX *ssl; /* Reference-counted by OpenSSL: each stream has a reference. */
-    int64_t expiry_s;
+    SSL_CTX *ssl;     /* Reference-counted by OpenSSL: each stream has a reference. */
+    int64_t expiry_s; /* When the certificate expires, in Unix seconds; 0 if there is none. */
 };
 
 #endif

@@ -6,16 +6,17 @@
 #include "apply/entry.h"
 #include "server.h"
 
-/* Chooses the machine of this simulation from the seed. Call it before the other functions. */
+/* Compiles the state machine of the simulated orders, whose definition depends on the seed. Call it
+ * before the other functions. */
 void commands_start(uint64_t seed);
 
-/* Returns the command of a write. Its pointers are valid until the next call. A client may send a
- * request several times, and `copy` is the number of this copy. commands_copy() reads that number
- * from the command. */
+/* Returns the log command for a write request. Its pointers are valid until the next call. A client
+ * may send a request several times, and `copy` is the number of this copy. commands_copy() reads
+ * that number from the command. */
 struct command commands_of(const struct request *request, uint32_t copy);
 
 /* Returns the principal (user) that sends all creations and transitions once the cluster has
- * reached LEVEL_5. */
+ * reached the feature level LEVEL_5 (common/level.h). */
 const struct caller *commands_caller(void);
 
 /* Returns the number of the copy that a command was made from, or 0 if commands_of() did not make

@@ -1,8 +1,8 @@
 /*
  * Implements common/assert.h for the simulator. A failure that would end the process of a node ends
  * only the simulated member. A failed assertion is reported with finding() (story.h), which ends
- * the simulation of this seed. This file is linked instead of src/common/assert.c. Thread: the
- * simulator has only one.
+ * the simulation run for the current seed. This file is linked instead of src/common/assert.c.
+ * Thread: the simulator has only one.
  */
 #include "common/assert.h"
 

@@ -1,6 +1,7 @@
-/* Reverts the unsynced writes, see lost_writes.h. lost_writes.c replaces open(), pwrite() and other
- * functions of libc, also for the calls in this file. It does not record these calls, because
- * recording starts after the revert. Thread: main, before main(). */
+/* Reverts the writes that the previous process had not synced; see lost_writes.h. The calls of
+ * open(), pwrite() and so on in this file also go through the wrappers in lost_writes.c. The
+ * wrappers do not record them, because recording starts after the revert. Thread: main, before
+ * main(). */
 #include "lost_writes.h"
 
 #include <errno.h>
@@ -24,7 +25,7 @@ struct file {
 
 static struct file *files[FILES_MAX];
 static size_t files_count;
-static uint64_t delayed_bytes; /* The total size of the delayed O_DSYNC writes that never began. */
+static uint64_t delayed_bytes; /* Bytes of O_DSYNC writes that were still being held back. */
 
 static struct file *
 file_of(const char *path)

@@ -1,4 +1,5 @@
-/* See rounds.h. Thread: the loop. */
+/* Confirms for linearizable reads that this node still leads (Raft's ReadIndex). rounds.h explains
+ * the terms round, reader and view. Thread: the loop. */
 #include "rounds.h"
 
 #include <string.h>
@@ -51,8 +52,9 @@ has_confirmed(const struct rounds *rounds, uint32_t id)
     return found;
 }
 
-/* Adds `from`, and drops members that do not vote in the newest configuration any more. So there
- * are never more answers than members, however often the configuration changes. */
+/* Adds `from` to the members that have confirmed this round, and drops those that are not voters in
+ * the newest configuration. So there are never more answers than members, however often the
+ * configuration changes. */
 static void
 add_confirmation(struct rounds *rounds, const struct rounds_view *view, uint32_t from)
 {
@@ -176,8 +178,8 @@ rounds_begin(struct rounds *rounds)
         return; /* rounds_settle() calls the waiting readers back. */
     }
     QO_ASSERT(rounds->readers.count == 0);
-    /* Takes the readers first, then the read point, and asks last: rounds.h shows why this order is
-     * correct. */
+    /* The order matters (rounds.h): first fix the readers of this round, then record the read
+     * point, and only then ask the voters. */
     rounds->readers = rounds->waiting;
     rounds->waiting.count = 0;
     rounds->term = view.term;
@@ -223,7 +225,7 @@ rounds_tick(struct rounds *rounds)
         const struct rounds_view view = read_view(rounds);
         if (still_leads(rounds, &view)) {
             ask_voters(rounds, &view);
-            /* With a new configuration the answers so far may be a majority. */
+            /* If the configuration has changed, the answers so far may now be a majority. */
             count_confirmations(rounds, &view);
         }
     }

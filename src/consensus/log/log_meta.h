@@ -12,14 +12,14 @@
  *   16      8      size of the content
  *   24      size   content
  *
- * The newest valid copy is used. Vote and manifest are written to both copies, one after the other.
- * If one copy is damaged later, the other one still has the newest version, and log_pair_repair()
- * writes the damaged copy again.
+ * The newest valid copy is used. Each new vote or manifest is written to both copies, one after the
+ * other. If one copy is damaged later, the other one still has the newest version, and
+ * log_pair_repair() writes the damaged copy again.
  *
  * The mark is the sequence number of an acknowledged record: if the log ends before that record,
- * the log is damaged. Each new mark is written to only one copy, alternately. If the newest copy is
- * damaged, the other one still has the previous mark. That mark is lower, so it is still safe to
- * use for the check.
+ * the log is damaged. Each new mark is written to only one copy, and the two copies take turns. If
+ * the newest copy is damaged, the other one still has the previous mark. That mark is lower, so it
+ * never makes an intact log look damaged.
  *
  * A crash never makes both copies invalid; if both are invalid, the file is damaged.
  *
@@ -45,7 +45,7 @@ struct log_pair {
     uint64_t copy_bytes;
     uint64_t version; /* The newest version that was encoded or read. */
     unsigned newest;  /* The copy that log_pair_open() has used: 0 or 1. */
-    bool in_turn;     /* Each version is written to one copy, alternately. */
+    bool in_turn;     /* Each version is written to only one copy; the copies take turns. */
     void *memory;
     uint8_t *copy; /* The copy that was encoded last. Aligned; in `memory`. */
 };

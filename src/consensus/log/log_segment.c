@@ -132,10 +132,10 @@ remove_lowest(struct log *log)
 }
 
 /* Starts the next piece of work. Free segments are recycled until the prepared segments outnumber
- * the segments with entries by QO_LOG_SEGMENTS_AHEAD. The log will need that many, because it grows
- * by about its current size before the next snapshot. Recycling is cheaper than creating files,
- * which must be filled with zeros and so would double the bytes written. The remaining free
- * segments are removed, because otherwise the next start would read them as part of the log. */
+ * the segments with entries by QO_LOG_SEGMENTS_AHEAD. The log will use them, because it roughly
+ * doubles in size before the next snapshot. Recycling is cheaper than creating files, which must be
+ * filled with zeros and so would double the bytes written. The remaining free segments are removed,
+ * because otherwise the next start would read them as part of the log. */
 void
 log_segments_work(struct log *log)
 {

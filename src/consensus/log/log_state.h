@@ -37,8 +37,8 @@ struct log {
     void *header_memory;
     uint8_t *header;
 
-    /* Set by log_clean(). Segments up to this serial may have records that must be erased, unless
-     * they have been filled with zeros (emptied). */
+    /* Set by log_clean(). Segments up to this serial are stale: they may have records that must be
+     * erased. A segment stops being stale once it has been filled with zeros (emptied). */
     uint64_t clean_serial;
     uint64_t emptying;   /* The serial of the prepared segment that is being emptied, or 0. */
     uint64_t emptied_to; /* The offset up to which that segment is empty. */
@@ -59,7 +59,7 @@ struct log {
     uint8_t *write_buffer;
     bool writing;
     uint64_t write_max, write_first_index, writes;
-    struct log_append *waiting, **waiting_end; /* Requests with entries that are in no write yet. */
+    struct log_append *waiting, **waiting_end; /* Requests with entries not yet being written. */
     /* Requests whose last entry is in the write in progress. */
     struct log_append *written, **written_end;
     uint64_t next_index;       /* The index of the next appended entry. */
@@ -73,7 +73,7 @@ struct log {
     struct log_publish *publish; /* The request in progress, or NULL. */
     struct log_root publish_root;
     uint64_t publish_size;  /* Bytes to write for each copy of the manifest. */
-    uint64_t publish_after; /* The manifest is written after the append with this number. */
+    uint64_t publish_after; /* The manifest waits until this append request has finished. */
     uint64_t publish_removable_index;
     bool publish_begun;
     struct log_io manifest_io;
@@ -102,7 +102,7 @@ uint32_t log_seed(const struct log *log, const struct log_segment *segment);
 void log_stop(struct log *log, enum fatal_reason reason, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* log_recover.c: reads the segments and sets the fields of `log` that follow from them. */
+/* log_recover.c: reads the segments and restores the state of `log` from their content. */
 bool log_recover(struct log *log, uint64_t mark, struct log_failure *failure_out);
 
 /* Fills `failure_out` and returns false. */
@@ -126,7 +126,7 @@ void log_emptied(struct log *log);
 /* log_segment.c: called when the disk has finished `work_io`. */
 void log_segment_work_done(struct log_io *io);
 
-/* log_write.c: starts a write if appends wait and none is in progress. */
+/* log_write.c: starts a write if entries are waiting and no write is in progress. */
 void log_pump(struct log *log);
 
 /* log_publish.c: starts to write the manifest if all earlier appends are finished. */

@@ -1,5 +1,5 @@
-/* The leader notifies a member that the leader's log no longer has the entries that the member
- * needs next. Then the member needs a rebuild: it fetches another member's state. Thread: the loop.
+/* If a member needs entries that the leader's log no longer has, the leader notifies the member.
+ * The member then needs a rebuild: it fetches another member's state. Thread: the loop.
  */
 #include "common/assert.h"
 #include "notes.h"
@@ -11,9 +11,9 @@
  * ignores the note.
  *
  * The index is usually the start of the leader's log. But the member's log can extend to that start
- * and still be useless, for example if it ends with entries of a deposed leader. A member ignores
- * an index of up to its last entry plus one, so the leader sends an index that is at least two
- * above that entry. */
+ * and still be useless, for example if it ends with entries of a deposed leader. If the member's
+ * last entry has the index `last`, it would ignore a note with `last + 1` or less. So the leader
+ * sends at least `last + 2`. */
 enum { BEHIND_BYTES = 8 };
 
 void

@@ -4,10 +4,10 @@
  * layer does the actual work, using the log (log/log.h), a transport for messages
  * (links/transport.h), and a host for clocks, random numbers and threads (consensus/host.h).
  *
- * It keeps the contract that libraft relies on: it never calls back from inside a request. Appends
- * are reported in order, each when it and everything before it is durable. A truncation is durable
- * no later than the next append. Term and vote are durable on return. No request fails, because a
- * failing disk ends the process first (log/log.h).
+ * It keeps the contract that libraft relies on: it never calls back from inside a request. The
+ * callbacks of appends run in order, each once its append and all earlier ones are durable. A
+ * truncation is durable no later than the next append. Term and vote are durable on return. No
+ * request fails, because a failing disk ends the process first (log/log.h).
  *
  * Thread   the loop.
  * Memory   entries are borrowed from libraft until their callback; manifests are copied. Everything
@@ -29,8 +29,8 @@
 struct io;
 
 /* Creates the log of a member of a new cluster in an empty directory: term 1, no vote, and the
- * first configuration as entry 1, the same on every member. Blocks. After a failure or a crash the
- * directory is useless. */
+ * first configuration as entry 1, the same on every member. Blocks. If this fails or the process
+ * crashes, the directory may hold an incomplete log, which cannot be used. */
 bool io_create(const struct log_disk *disk, const struct log_shape *shape,
                const struct raft_configuration *first, struct log_failure *failure_out);
 

@@ -1,7 +1,7 @@
-/* The shim's rules for outgoing messages. Each rule works around a fault of libraft (shim.h). With
- * these rules, a follower acknowledges only entries that were compared with the leader's, a
- * candidate counts only entries that are on its disk, and messages have a limited size. Thread: the
- * loop. */
+/* The rules for outgoing messages in the shim, the layer between libraft and its disk and network
+ * (shim.h). Each rule works around a fault of libraft. With these rules, a follower acknowledges
+ * only entries that were compared with the leader's, a candidate counts only entries that are on
+ * its disk, and messages have a limited size. Thread: the loop. */
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "peek.h"
@@ -78,11 +78,12 @@ shim_sends_entry(const struct shim *shim, raft_index index, raft_term term)
 /* -- Rules for a message ----------------------------------------------------------------------- */
 
 /*
- * Rule clamp_acks: an acknowledgement covers only the entries that were received in, or compared
- * by, messages of the acknowledgement's term. Without this rule, a libraft follower acknowledges
- * its whole log. The log may end with entries that this leader has not sent and never compared. The
- * leader then counts copies that do not exist, and acknowledged writes are lost. An acknowledgement
- * of index 0 has no effect, except that it shows that the follower is alive.
+ * Rule clamp_acks: a follower acknowledges only entries that the leader of the acknowledgement's
+ * term has sent, or that this leader's messages have shown to match its log. Without this rule, a
+ * libraft follower acknowledges its whole log. The log may end with entries that this leader has
+ * not sent and never compared. The leader then counts copies that do not exist, and acknowledged
+ * writes are lost. An acknowledgement of index 0 has no effect, except that it shows that the
+ * follower is alive.
  */
 static void
 clamp_ack(struct shim *shim, struct raft_append_entries_result *ack)
@@ -115,8 +116,9 @@ name_stored_log(const struct shim *shim, struct raft_request_vote *request)
 
 /* Returns whether the member may get more entries. A member keeps entries in memory until they are
  * on its disk. If that disk is slower than the others for a long time, the entries would fill the
- * memory. So a leader sends entries in portions of half the default log size. A portion begins
- * after entry `mark`, and the next one begins only when the member has stored `mark`. */
+ * memory. So a leader sends entries in portions of QO_LOG_BYTES_MAX_DEFAULT / 2 bytes. `peer->mark`
+ * is the index of the last entry before the current portion. The next portion begins only when the
+ * member has stored that entry. */
 static bool
 stores_in_time(const struct shim *shim, struct shim_peer *peer, raft_index previous)
 {
@@ -129,11 +131,11 @@ stores_in_time(const struct shim *shim, struct shim_peer *peer, raft_index previ
 }
 
 /*
- * Rule windows: libraft sends all entries that it has, without a limit, and while it probes it
- * sends them again at every heartbeat. This function limits one message to QO_APPEND_BYTES_MAX, and
- * all messages in flight to one peer to QO_PEER_WINDOW_BYTES_MAX. The entries that are cut off are
- * sent later (shim_state.c). A message without entries is still a heartbeat. Returns the bytes of
- * the remaining entries.
+ * Rule windows: libraft sends all entries that it has, without a limit. While it probes (searches
+ * for the last matching entry in a follower's log), it sends them again at every heartbeat. This
+ * function limits one message to QO_APPEND_BYTES_MAX, and all messages in flight to one peer to
+ * QO_PEER_WINDOW_BYTES_MAX. The entries that are cut off are sent later (shim_state.c). A message
+ * without entries is still a heartbeat. Returns the bytes of the remaining entries.
  */
 static uint64_t
 trim_to_window(struct shim *shim, struct shim_peer *peer, struct raft_append_entries *message)
@@ -232,7 +234,7 @@ bool
 shim_report_failed_sends(struct shim *shim)
 {
     struct shim_send *send = shim->failed_first;
-    shim->failed_first = NULL; /* Failures that follow from these are reported in the next round. */
+    shim->failed_first = NULL; /* Sends that fail in the callbacks wait for the next call. */
     shim->failed_end = &shim->failed_first;
     bool any = send != NULL;
     while (send != NULL) {

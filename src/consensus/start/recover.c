@@ -1,8 +1,9 @@
 /*
- * See consensus/consensus.h: recovers a cluster whose majority is lost, from one member that is
- * left. The result is a new cluster with a new epoch and a new origin, a number that members
- * compare when they connect. So old members that start again cannot connect to it. Thread: main,
- * and for consensus_finish_recovery() the loop; blocks on disk.
+ * See consensus/consensus.h: recovers a cluster from one surviving member after the majority was
+ * lost. The result is a new cluster with a new epoch (include/PROTOCOL.md) and a new origin. The
+ * origin is a number that must be equal for two members to connect, so old members that start again
+ * cannot connect to the new cluster. Thread: main, except that consensus_finish_recovery() runs on
+ * the loop. All functions block on the disk.
  */
 #include <errno.h>
 #include <string.h>
@@ -76,9 +77,9 @@ consensus_recover(const char *directory, struct consensus_end *end_out, char *te
         sizeof identity.joined_origin) {
         return write_reason(text_out, "cannot get a random number: %s", strerror(errno));
     }
-    /* The identity is written before the log. After a crash in between, no other member accepts
-     * this node, because its origin is new. If the log came first, the node could lead alone under
-     * the origin of the old cluster. */
+    /* The identity, the file with this node's id and origin, is written before the log. After a
+     * crash in between, no other member accepts this node, because its origin is new. If the log
+     * came first, the node could lead alone under the origin of the old cluster. */
     if (!node_directory_set_identity(directory, &identity)) {
         return write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
     }

@@ -5,9 +5,9 @@
 #include "language/definition.h"
 #include "machine/machine.h"
 
-/* Reports whether the sender may use a rule, which has the conditions and actions of an event's
- * entry. This is allowed if the rule has no `roles` key, or lists one of the sender's roles.
- * Otherwise the function fills `refusal`. */
+/* Reports whether the sender may use a rule. A rule holds the conditions and actions of one entry
+ * of an event (a YAML map with `from`, `to` and so on). The sender may use it if it has no `roles`
+ * key, or lists one of the sender's roles. Otherwise the function fills `refusal`. */
 bool roles_admit_sender(const struct definition *definition, const struct definition_rule *rule,
                         const struct machine_sender *sender, struct machine_refusal *refusal);
 

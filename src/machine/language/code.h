@@ -35,10 +35,12 @@ enum code_type {
 /* Returns the type of an attribute's value. */
 enum code_type code_type_of(enum machine_type type);
 
-/* Returns the type of an operation without operands, except EXPRESSION_ATTRIBUTE. */
+/* Returns the result type of an operation without operands. Do not use it for EXPRESSION_ATTRIBUTE,
+ * whose type depends on the attribute. */
 enum code_type code_type_alone(enum expression_operation operation);
 
-/* Returns the type of an operation on two operands. For EXPRESSION_NOT, pass its operand twice. */
+/* Returns the result type of an operation on two operands. For EXPRESSION_NOT, pass its operand
+ * twice. */
 enum code_type code_type_after(enum expression_operation operation, enum code_type left,
                                enum code_type right);
 
@@ -56,7 +58,8 @@ code_is_nil(struct bytes code)
     return code.size == 1 && code.data[0] == EXPRESSION_NIL;
 }
 
-/* Whether the expression subtracts counts. If the result is below 0, the command is refused. */
+/* Whether the expression subtracts counts. Such an expression can fail: if a count falls below 0,
+ * the command is refused. */
 bool code_subtracts_counts(const struct definition *definition, struct bytes code);
 
 /* Whether the expression contains the operation. */

@@ -1,4 +1,5 @@
-/* See draft.h: the top level of a definition, and the names of its parts. Thread: any. */
+/* See draft.h: reads the top-level keys of a definition, and the names of its attributes, states
+ * and events. Thread: any. */
 #include "read.h"
 
 #include <stdlib.h>
@@ -72,8 +73,9 @@ read_heading(struct draft *draft, const struct pair *pairs)
 
 /* -- Names ----------------------------------------------------------------------------------- */
 
-/* Returns whether `key` differs from the first `count` names. If the name is invalid, adds an error
- * but still accepts the name, so that references to it cause no further errors. */
+/* Returns whether `key` is a new name: not one of the first `count` in `names`. If it is new but
+ * not a valid name, adds an error and still returns true, so that references to it cause no further
+ * errors. */
 static bool
 check_new_name(struct draft *draft, const struct draft_names *names, uint32_t count,
                const struct node *key, const char *what)
@@ -89,7 +91,8 @@ check_new_name(struct draft *draft, const struct draft_names *names, uint32_t co
     return true;
 }
 
-/* Reads the keys of `attributes`, `states` or `events`. Returns false if they are unusable. */
+/* Reads the keys of `attributes`, `states` or `events`. Returns false if the value is not a map, or
+ * has more than `max` keys. */
 static bool
 read_names(struct draft *draft, struct pair pair, const char *what, uint32_t max,
            struct draft_names *names)
@@ -213,7 +216,8 @@ draft_read(struct draft *draft, const struct node *root)
     }
     read_events(draft);
     draft->definition.rules_used =
-        /* The definition's own count is set only in draft_finish(). */
+        /* Uses the draft's rules, because draft_finish() has not yet copied them to the
+         * definition. */
         draft->creations_count > 0 ||
         definition_uses_rules(&draft->definition, draft->rules, draft->rules_count);
     return true;

@@ -1,6 +1,7 @@
-/* See read.h: the events of a definition. Each entry of an event (draft.h) adds an edge from each
- * state in its `from` to the state in its `to`. An edge is unknown if an error has prevented
- * reading it; checks that need all edges are then skipped. Thread: any. */
+/* See read.h: reads the events of a definition. An event consists of one or more entries, which are
+ * YAML maps with `from`, `to` and so on. Each entry adds an edge from each state in its `from` to
+ * the state in its `to`. An edge is unknown if an error has prevented reading it; checks that need
+ * all edges are then skipped. Thread: any. */
 #include "read.h"
 
 static const struct vocabulary entry_vocabulary = {"an event",
@@ -21,7 +22,7 @@ static void
 add_edge(struct draft *draft, const struct draft_edge *edge)
 {
     uint32_t count = draft->edges_count;
-    if ((count & (count - 1)) == 0) { /* The capacity is a power of two, so the array is full. */
+    if ((count & (count - 1)) == 0) { /* At 0 and at each power of two, the array is full. */
         struct draft_edge *more =
             arena_zalloc(draft->arena, (count == 0 ? 1 : 2 * (size_t)count) * sizeof more[0]);
         if (count > 0) {
@@ -86,8 +87,8 @@ read_edge(struct draft *draft, const struct node *node, struct draft_edge edge,
     return true;
 }
 
-/* Reads the keywords of an entry, and its rule. Returns their index in draft->entries and
- * draft->rules. */
+/* Reads the keywords of an entry into draft->entries, and its rule (its conditions and actions)
+ * into draft->rules. Returns the index, which is the same in both arrays. */
 static uint32_t
 read_entry_words(struct draft *draft, const struct node *map)
 {

@@ -2,14 +2,16 @@
  * runs: several small rows stored as one.
  *
  * Each row costs some microseconds when it is put, whatever its size, and again when the memtable
- * is flushed. Events, the rows of state lists, and deadlines are written in ascending order, many
- * in one log entry, and are rarely changed. So neighbouring items of the same entry are stored as
- * one row, a run, under the key of the first item. A run of events or list rows ends after about
- * RUN_BYTES. A run of list rows never crosses the boundary between two blocks, the ranges of seqs
- * that sweep.h deletes as a whole.
+ * is flushed. Three kinds of items (events, the rows that list the orders in a state, and the
+ * deadlines of timeouts) are written in ascending key order, many in one log entry, and are rarely
+ * changed. So neighbouring items of the same entry are stored as one row, a run, under the key of
+ * the first item. A run of events or list rows ends after about RUN_BYTES. sweep.h deletes list
+ * rows in blocks, which are ranges of seqs, so a run of list rows never spans two blocks.
  *
- *   event run  format { size:le32 event }*            seq = the key's + position, from 0
- *   list run   format { delta:le32 size:u8 id }*      entered_seq = the key's + delta, ascending
+ * Each run begins with one byte, `format`, followed by its items:
+ *
+ *   event run  format { size:le32 event }*            seq = key's seq + item's position, from 0
+ *   list run   format { delta:le32 size:u8 id }*      entered_seq = key's seq + delta, ascending
  *   due run    format { entered_version:le64 shard:u8 size:u8 id }*   all with the key's deadline
  *
  * An event that was removed can remain in its run as an empty item (removal.h).

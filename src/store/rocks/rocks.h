@@ -87,20 +87,21 @@ enum { ROCKS_GET_ORDERS_MAX = 64 };
 void rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count,
                       struct arena *arena, struct bytes *values_out);
 
-/* Iterates over rows of one family in order. A walk through `orders` first sorts the rows that are
- * not in files yet, which can take a second. */
+/* The rows of one family that a walk visits, in key order. A walk through `orders` first sorts the
+ * rows that are still in memtables, which can take a second. */
 struct rocks_range {
     enum family family;
     const struct rocks_snapshot *snapshot; /* If NULL, the walk shows the state at its start. */
     /* The first key after the range, or NULL for no limit. The walk copies the key. */
     const struct key *end;
-    bool passing; /* Do not keep the blocks in the cache. */
+    bool passing; /* If set, the blocks that the walk reads are not added to the block cache. */
 };
 struct rocks_walk;
 struct rocks_walk *rocks_walk(struct rocks *rocks, const struct rocks_range *range);
 void rocks_walk_end(struct rocks_walk *walk);
-/* Move the walk to the first row at or after `key`, to the last row at or before `key`, or to the
- * next row. Return false if there is no such row. */
+/* rocks_seek() moves the walk to the first row at or after `key`, rocks_seek_back() to the last row
+ * at or before `key`, and rocks_next() to the next row. They return false if there is no such
+ * row. */
 bool rocks_seek(struct rocks_walk *walk, const struct key *key);
 bool rocks_seek_back(struct rocks_walk *walk, const struct key *key);
 bool rocks_next(struct rocks_walk *walk);
@@ -120,8 +121,9 @@ void rocks_checkpoint(struct rocks *rocks, const char *directory);
 void rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
                    const struct key *end);
 
-/* Calls `each` with names and values: bytes of files, memtables, the cache and pending compactions,
- * estimated numbers of rows, and the number of flushes. */
+/* Calls `each` with the name and value of each statistic. The statistics are sizes in bytes (of
+ * files, memtables, the cache and pending compactions), estimated numbers of rows, and the number
+ * of flushes. */
 void rocks_sizes(struct rocks *rocks, void (*each)(void *context, const char *name, uint64_t bytes),
                  void *context);
 

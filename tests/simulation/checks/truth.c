@@ -28,8 +28,8 @@ struct known {
 static struct known *log_known; /* The committed entries, by log index. */
 static uint64_t head, capacity;
 static unsigned leaders[TERMS_MAX]; /* The leader of each term, or 0. */
-/* For each term, the highest index of an entry of that term that an answer to a client has
- * reflected. */
+/* Each answer to a client is based on the log up to some entry. This array has the highest index of
+ * such an entry, by the term of the entry. */
 static uint64_t answered_in_term[TERMS_MAX];
 static uint64_t answered;
 
@@ -128,8 +128,8 @@ majority_time_of(const struct raft_configuration *configuration)
 }
 
 /* Returns the latest time that the clocks of a majority have reached. During a change of members,
- * each member may lead with its own configuration, so the result is the latest time of any of these
- * configurations. */
+ * each member may lead with its own configuration, so this function computes that time for each
+ * member's configuration, and returns the latest. */
 static int64_t
 majority_time_us(void)
 {
@@ -156,8 +156,8 @@ truth_look_at_clocks(void)
     at_us = events_now_us();
 }
 
-/* Checks the time of an entry. It may be ahead of the clocks of a majority only by the error with
- * which a leader measures other clocks (clocks.h). */
+/* Checks that the time of an entry is not too far ahead of the clocks of a majority. The tolerance
+ * is the possible error in the leader's estimate of the other members' clocks (clocks.h). */
 static void
 check_time(unsigned id, uint64_t index, int64_t time_us)
 {

@@ -6,7 +6,7 @@
  * After a crash a database keeps the same writes that RocksDB would keep without a write-ahead log.
  * A flush begins at some write and completes some time later. A checkpoint is a flush that
  * completes before the call returns. A crash drops every write after the last completed flush, in
- * all column families. media_test.c compares this with RocksDB.
+ * all column families. media_test.c checks that RocksDB behaves in the same way.
  *
  * Thread: the simulator has only one.
  */
@@ -33,8 +33,9 @@ void media_orders(unsigned id, void (*each)(void *context, struct bytes record),
  * orders. Defined in media_care.c. */
 void media_look(unsigned id);
 
-/* These two replace a member's state during a rebuild. media_clear() deletes the state, and
- * media_fill() loads the new one from the files in `directory`. */
+/* These two functions replace a member's state with one that was fetched from another member (a
+ * rebuild). media_clear() deletes the state, and media_fill() loads the new one from the files in
+ * `directory`. */
 void media_clear(unsigned id);
 void media_fill(unsigned id, const char *directory);
 

@@ -1,5 +1,5 @@
-/* Random operations on a database, with which media_test.c compares RocksDB and its simulation. See
- * media_face.h. Thread: the test's. */
+/* Performs random operations on a database. media_test.c uses them to compare RocksDB with its
+ * simulation. See media_face.h. Thread: the test's. */
 #include "support/test.h"
 
 #include <stdio.h>
@@ -285,7 +285,8 @@ note_name(void *context, const char *name)
     there[name[0] - '0'] = true;
 }
 
-/* Makes a checkpoint, renames it to a name that may exist, and reads a random checkpoint. */
+/* Makes a checkpoint, tries to rename it to a random name, which may be taken already, and reads a
+ * random checkpoint. */
 static void
 act_on_checkpoint(struct face *face, uint64_t *prng, struct buf *out)
 {

@@ -1,7 +1,7 @@
 /*
  * media_face: the operations by which media_test.c compares two implementations of
  * src/store/rocks/rocks.h and directories.h. media_face.c is compiled twice: once to use RocksDB,
- * and once to use media.c, whose functions get the names in media_names.h. Both do the same
+ * and once to use media.c, whose functions are renamed by media_names.h. Both builds do the same
  * operations for the same seeds, and their output must be equal, byte for byte. Thread: the test's.
  */
 #ifndef SIMULATION_MEDIA_FACE_H

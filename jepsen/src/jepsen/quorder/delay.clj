@@ -1,6 +1,6 @@
 (ns jepsen.quorder.delay
-  "Delays the packets of nodes: with netem, or, for local nodes, with the script `local-delay`, because not every
-  kernel has netem."
+  "Delays the packets of nodes with netem. For nodes on the local machine, it uses the script `local-delay` instead,
+  because not every kernel has netem."
   (:require [clojure.java.shell :refer [sh]]
             [jepsen [control :as c]
                     [util :as util]]

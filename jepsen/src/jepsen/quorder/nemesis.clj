@@ -46,7 +46,7 @@
        (reduce +)))
 
 (defn- counting
-  "Returns a partitioner that reports the dropped packets of each cut when it ends."
+  "Wraps a partitioner. Each operation that ends a cut then reports how many packets the cut has dropped."
   [partitioner]
   (reify n/Nemesis
     (setup! [_ test] (counting (n/setup! partitioner test)))
@@ -120,7 +120,7 @@
   {:nemesis         (members/nemesis opts)
    :generator       (->> (fn [] {:type :info, :f (rand-nth [:leave :join :replace])})
                          (gen/stagger interval))
-   :final-generator (repeat 3 {:type :info, :f :join, :value :all}) ; Until all nodes are members.
+   :final-generator (repeat 3 {:type :info, :f :join, :value :all}) ; Adds all nodes again.
    :perf            #{{:name "members", :fs #{:leave :join :replace}, :color "#A0E0A0"}}})
 
 (defn- restore-package [{:keys [interval] :as opts}]
@@ -205,6 +205,6 @@
                :valid? (if (and (empty? missed) (pos? (:leaders counts))) true :unknown))))))
 
 (defn log-checker
-  "Checks that no node reports an error or ends by a signal, unless a fault explains it."
+  "Checks that no node reports an error or is terminated by a signal, unless a fault explains it."
   [nemesis]
   (checker/log-file-pattern (node-log/fault-pattern nemesis) "node.log"))

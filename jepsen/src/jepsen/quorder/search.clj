@@ -1,9 +1,9 @@
 (ns jepsen.quorder.search
-  "order.list and order.count return exactly the orders that match.
+  "Tests that order.list and order.count return exactly the orders that match.
 
   Clients create orders, and change their state and their indexed tag. Other clients list and count the orders
-  with a tag or in some states, in one page or in small ones. models/search.clj compares all answers with the list
-  of all events (log.clj).
+  with a tag or in some states, reading the list in one large page or in many small ones. models/search.clj compares
+  all answers with the list of all events (log.clj).
 
   A node updates its stored indexes only once every 4,096 events, and scans the newer events directly. Some writes
   change many orders at once, which produces enough events for the test to cover both paths."
@@ -103,7 +103,7 @@
     {:f :count, :value {}}))
 
 (defn- judge-size
-  "The result is :unknown if the log is too short for the nodes to have used their stored indexes."
+  "Returns :unknown as :valid? if the run had too few events for the nodes to have used their stored indexes."
   [history]
   (let [events (count (:events (logs/of history)))]
     {:valid? (if (< (* 2 4096) events) true :unknown), :events events}))

@@ -16,7 +16,8 @@
                                    [timers :as timers]]))
 
 (def models
-  "Maps workloads to their models. Elle, which also judges `append`, needs Jepsen."
+  "Maps workloads to their models. Real runs also check `append` with Elle, which is omitted here because it needs
+  Jepsen."
   {"append"    append/judge
    "feed"      feed/judge
    "once"      once/judge
@@ -28,8 +29,8 @@
    "timers"    timers/judge})
 
 (defn- history
-  "Returns a recorded history of this workload, from a correct server if `kind` is valid, or from a server with a
-  deliberate bug if it is invalid."
+  "Returns a recorded history of this workload, from a correct server if `kind` is \"valid\", or from a server with a
+  deliberate bug if it is \"invalid\"."
   [kind workload]
   (->> (slurp (io/file "histories" kind (str workload ".edn")))
        str/split-lines
@@ -40,7 +41,7 @@
           :let [history (history "valid" workload)]]
     (testing workload
       (is (true? (:valid? (judge history))))
-      (when-not (= "feed" workload) ; It has no final reads: its watchers read up to a last event.
+      (when-not (= "feed" workload) ; This workload has no final reads to check.
         (is (true? (:valid? (final/judge history)))))
       (testing "without any answer"
         (is (= :unknown (:valid? (judge (filter #(= :invoke (:type %)) history)))))))))

@@ -53,13 +53,14 @@ hash_shard(struct bytes id, uint32_t shards)
 struct digest {
     uint8_t bytes[16];
 };
-/* Extends a sequence of inputs, whose digest is `previous`, by `bytes`. Returns the new digest. */
+/* Adds `bytes` to a sequence of inputs whose digest so far is `previous`. Returns the new
+ * digest. */
 struct digest hash_digest(struct digest previous, struct bytes bytes);
 
 /* Writes lower-case hexadecimal and a NUL to `out`: 2 * bytes.size + 1 bytes. */
 void hash_hex(struct bytes bytes, char *out);
-/* Decodes hexadecimal text into `size` bytes. Returns false unless the text consists of exactly 2 *
- * `size` hexadecimal digits. */
+/* Decodes hexadecimal text into `size` bytes. Returns false unless the text consists of exactly two
+ * hexadecimal digits per byte. */
 bool hash_from_hex(struct bytes text, uint8_t *out, size_t size);
 
 #endif

@@ -21,9 +21,11 @@ struct host_work {
 
 struct host {
     void *context;
-    /* Returns a monotonic time. The value is cached, and stays the same during one event. */
+    /* Returns a monotonic time. The value is cached, and stays the same while the loop handles one
+     * event. */
     uint64_t (*now_ms)(void *context);
-    /* Updates the cached value of now_ms(). Call it if handling an event has taken long. */
+    /* Updates the cached value of now_ms(). Call it if the loop has spent a long time on the
+     * current event. */
     void (*freshen)(void *context);
     /* Returns the current time in microseconds since the Unix epoch. May jump. */
     int64_t (*wall_us)(void *context);

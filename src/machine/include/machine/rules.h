@@ -13,7 +13,7 @@
 struct machine_use {
     uint16_t kind;     /* The index of the kind in the machine. */
     struct bytes name; /* 1 to QO_RESOURCE_NAME_MAX bytes. */
-    int64_t count;     /* At least 1. Always 1 if the attribute has names instead of counts. */
+    int64_t count;     /* At least 1. Always 1 if the order only names the resource. */
 };
 struct machine_uses {
     const struct machine_use *list; /* Sorted by kind, then by name; no resource twice. */
@@ -30,20 +30,21 @@ struct machine_uses machine_supplies(const struct machine *machine, const struct
 /* Returns whether the step spends resources of this kind. If so, the resources that the order no
  * longer holds are removed from the capacity instead of becoming free. */
 bool machine_spends(const struct machine *machine, const struct machine_step *step, uint16_t kind);
-/* Finds the kinds whose resources the attribute names or counts. Set `*kind_out` to -1 before the
- * first call. Each call that returns true sets it to the next kind. */
+/* Iterates over the kinds of resources whose names or amounts an order stores in this attribute.
+ * Set `*kind_out` to -1 before the first call. Each call that returns true sets it to the next
+ * kind. */
 bool machine_names_resource(const struct machine *machine, uint16_t attribute, int32_t *kind_out);
 
-/* An event for one other order, or the creation of one. */
+/* An effect: sends an event to one other order, or creates another order. */
 struct machine_effect {
     bool optional; /* If the other order refuses it, the command continues without it. */
     struct bytes order;
     struct bytes event;      /* `create` for a creation. */
-    struct bytes machine;    /* The machine of the order to create; no data for an event. */
-    struct bytes attributes; /* A canonical list (common/attributes.h). */
-    /* Set if a sum that the effect sends to the other order is out of range. The effect is then
-     * refused as if the other order had refused it. `why` is the reason, and `at` names the
-     * attribute. */
+    struct bytes machine;    /* The machine of the order to create; BYTES_NONE for an event. */
+    struct bytes attributes; /* Sent to the other order; encoded as in common/attributes.h. */
+    /* Set if an addition or subtraction went out of range while `attributes` was computed. The
+     * effect is then refused as if the other order had refused it. `why` is the reason, and `at`
+     * names the attribute. */
     bool fails;
     enum machine_why why;
     struct bytes at;

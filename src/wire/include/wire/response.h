@@ -2,8 +2,8 @@
  * response: encodes and decodes responses and feed notifications.
  *
  * A node writes a response in two calls: wire_put_result(), then one function below for the result.
- * Lists are opened, filled and closed, so that the caller can stop when the message is nearly full.
- * A client decodes the same structs. It skips unknown keys and treats missing ones as nil.
+ * A list is written one element at a time, so that the caller can stop when the message is nearly
+ * full. A client decodes the same structs. It skips unknown keys and treats missing ones as nil.
  *
  * Thread: any, one at a time per buffer, reader or arena. Memory: decoded strings point into the
  * message; lists are in the arena.
@@ -49,9 +49,9 @@ void wire_put_ping(struct buf *buf, const struct wire_ping *ping);
 void wire_put_warning(struct buf *buf, uint32_t line, uint32_t column, struct bytes why);
 void wire_put_machine_put(struct buf *buf, const struct wire_machine *put);
 void wire_put_member_change(struct buf *buf, uint64_t id, bool changed);
-/* The result of member.join. `birth` is consensus_origin() in hex, a number that only members of
- * the same cluster share. `index` is the index of the last committed log entry. The state that the
- * new member fetches must include this entry. */
+/* The result of member.join. `birth` is the result of consensus_origin() in hex: a number that
+ * identifies the cluster and that only its members share. `index` is the index of the last
+ * committed log entry. The state that the new member fetches must include this entry. */
 void wire_put_joined(struct buf *buf, uint64_t id, struct bytes birth, uint64_t index);
 void wire_put_capacity(struct buf *buf, int64_t capacity, int64_t held);
 void wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq);
@@ -81,7 +81,7 @@ enum wire_list_kind {
     WIRE_LIST_GET_MANY,      /* wire_put_order(); more, applied_seq */
     WIRE_LIST_HISTORY,       /* wire_put_event(); more, applied_seq */
     WIRE_LIST_ORDERS,        /* order.list: wire_put_order(); cursor, applied_seq */
-    WIRE_LIST_MATCHES,       /* order.list with `match`: like WIRE_LIST_ORDERS, and complete */
+    WIRE_LIST_MATCHES,       /* order.list with `match`: as above, plus the field `complete` */
     WIRE_LIST_TAKEN,         /* order.take: wire_put_order() */
     WIRE_LIST_REFUSALS,      /* wire_put_refused(); cursor, applied_seq */
     WIRE_LIST_FORGOTTEN,     /* wire_put_text() with an id; cursor, applied_seq */
@@ -93,7 +93,7 @@ enum wire_list_kind {
     WIRE_LIST_DONE,          /* consumer.done: wire_put_batch_receipt(); replayed */
     WIRE_LIST_CONSUMERS,     /* wire_put_consumer() */
     WIRE_LIST_PARKED,        /* wire_put_parked(); cursor */
-    WIRE_LIST_MACHINES,      /* Each element is a WIRE_LIST_VERSIONS. */
+    WIRE_LIST_MACHINES,      /* Each element is a nested list, WIRE_LIST_VERSIONS. */
     WIRE_LIST_VERSIONS,      /* wire_begin_machine(): wire_put_machine_version() */
 };
 
@@ -167,7 +167,7 @@ bool wire_decode_answer(struct bytes message, struct wire_answer *answer_out);
  * known key has the wrong type. */
 bool wire_read_receipt(struct wire_reader *reader, struct wire_receipt *receipt_out);
 bool wire_read_event(struct wire_reader *reader, struct wire_event *event_out);
-/* `id` is BYTES_NONE if there is no order. */
+/* `order_out->id` is BYTES_NONE if there is no order. */
 bool wire_read_order(struct wire_reader *reader, struct arena *arena, struct wire_order *order_out);
 bool wire_read_failure(struct wire_reader *reader, struct arena *arena,
                        struct wire_failure *failure_out);
@@ -185,8 +185,8 @@ bool wire_read_page(struct wire_reader *reader, struct wire_page *page_out);
 
 /* -- Sentences -- */
 
-/* Describes a failure in one sentence: the problem and, if possible, the remedy. Does not read
- * `message`. Writes at most QO_ERROR_MESSAGE_MAX bytes and a NUL. */
+/* Describes a failure in one sentence: the problem and, if possible, the remedy. Ignores
+ * `failure->message`. Writes at most QO_ERROR_MESSAGE_MAX bytes and a NUL. */
 void wire_failure_sentence(const struct wire_failure *failure, char *out);
 
 #endif

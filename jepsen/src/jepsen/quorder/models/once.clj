@@ -1,8 +1,8 @@
 (ns jepsen.quorder.models.once
   "Checks idempotency: all requests with the same request id have one effect, and get the same receipt.
 
-  The answers to all copies of a request must agree with the events that have its id. The
-  test reads these events from the histories of the orders at the end.")
+  The answers to all copies of a request must agree with the events that have its request id. At the end of a run,
+  the test reads these events from the histories of the orders.")
 
 (defn- effect
   "Returns the fields that a receipt and its event share."

@@ -1,8 +1,9 @@
 (ns jepsen.quorder.models.search
-  "Lists and counts of orders are complete and correct.
+  "Checks that lists and counts of orders are complete and correct.
 
-  The log, the list of all events, shows the state and the tag of each order after each event. An answer names the
-  last event that it includes, which must not be older than the writes that were acknowledged before the request."
+  The log, the list of all events, shows the state and the tag of each order after each event. Each answer has the
+  seq of the last event that it reflects. That event must not be older than any write that was acknowledged before
+  the request."
   (:require [clojure.set :as set]
             [jepsen.quorder.models.log :as log]))
 
@@ -23,8 +24,8 @@
     id))
 
 (defn- right-list?
-  "Returns whether a paged list is correct. It must have every order that matched from the first page to the last,
-  and each page may have only orders that matched when the page was read."
+  "Returns whether a paged list is correct. It must have every order that matched during the whole time between
+  reading the first and the last page. Each page may have only orders that matched when the page was read."
   [history {:keys [got] :as value}]
   (let [at     (fn [seq] (set (matching value (history seq))))
         listed (set (mapcat :ids got))

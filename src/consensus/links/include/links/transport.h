@@ -2,9 +2,9 @@
  * transport: the interface that carries messages between members. Implemented by links.h and by the
  * simulation. It may lose and delay messages. Messages on one connection keep their order, but
  * those on a new connection may overtake those on the previous one. Each delivered message is
- * complete, and its sender is verified. Besides the messages of libraft there are notes, which are
- * small and may be lost (notes.h), and parcels, which are larger and arrive in order as long as the
- * link (the connection to the member) is up (consensus/parcels.h).
+ * complete, and its sender is verified. Besides the messages of libraft, it carries two other
+ * kinds. Notes are small and may be lost (notes.h). Parcels are larger, and arrive in order as long
+ * as the link (the connection to the member) is up (consensus/parcels.h).
  *
  * Thread: the loop. No function calls back from inside itself.
  */
@@ -38,12 +38,13 @@ struct transport_client {
      * with all parcels that had not arrived yet. */
     void (*linked)(void *context, uint32_t member, bool up);
     /* The process of this member has ended: its connection was reset or closed, and it immediately
-     * refused a new one. Called once for each process that has ended. A wrong report only causes an
-     * early election. */
+     * refused a new one. Called once for each process that has ended. If the process is in fact
+     * still running, the only harm is an early election. */
     void (*gone)(void *context, uint32_t member);
-    /* Member `by`, which knows the cluster's secret, reports that this process runs on a copy of
-     * its member's directory (`copied`), or that this member was removed from the cluster
-     * (`removed`). Only one of the two is called, and only once. */
+    /* Member `by` has rejected this node, and has proved that it knows the cluster's secret.
+     * `copied` means that this process is a duplicate: it runs on a copy of a member's data
+     * directory. `removed` means that this member was removed from the cluster. Only one of the two
+     * is called, and only once. */
     void (*copied)(void *context, uint32_t by);
     void (*removed)(void *context, uint32_t by);
 };

@@ -7,8 +7,9 @@
  * index is that of the entry before it plus 1. All disk operations go through struct log_disk
  * (log_disk.h), so that the same code runs on a simulated disk.
  *
- * Record: an entry in one of the log's files, which are called segments. Records have their own
- * rising numbers, `sequence`, because an index is used again after a truncation.
+ * Record: an entry in one of the log's files, which are called segments. Each record has a sequence
+ * number (its "sequence"), which only rises. The index of its entry could not serve as this number,
+ * because an index is used again after a truncation.
  *
  * Write: the records of all waiting entries, written in one piece. It starts at a block boundary
  * (blocks have 4 KiB) and fills its last block with zeros, so that a block with durable data is
@@ -23,8 +24,9 @@
  * Torn tail: the records of a write that was interrupted by a crash. Any part of the write may be
  * on the disk. None of these records was acknowledged.
  *
- * Mark: a sequence up to which records were acknowledged. log_tick() stores it from time to time,
- * so that a later log_open() can detect that the end of the log was lost.
+ * Mark: the sequence of a record that was acknowledged, like all records before it. log_tick()
+ * stores it from time to time, so that a later log_open() can detect that the end of the log was
+ * lost.
  *
  * Files                        content                              written
  *   segment-0000 ...           header, records                      see log_segment.h, log_record.h
@@ -42,11 +44,11 @@
  *
  * The end of the log (log_recover.c). A record is good if its checksum, its sequence and the
  * checksum of the record before it are right. Each record contains `durable`: the last sequence
- * that was durable when the record was written. A bad record k is a torn tail if no good later
- * record has durable >= k. Then the log ends before k, and the next record overwrites k. Otherwise
- * record k was once durable, so the log is damaged and log_open() fails. It also fails if the log
- * ends before the mark or the snapshot. A good record after a bad one proves nothing by itself: the
- * blocks of one write reach the disk in any order.
+ * that was durable when the record was written. A bad record with the sequence k begins a torn tail
+ * if no good later record has durable >= k. Then the log ends before k, and the next record
+ * overwrites k. Otherwise record k was once durable, so the log is damaged and log_open() fails. It
+ * also fails if the log ends before the mark or the snapshot. A good record after a bad one proves
+ * nothing by itself: the blocks of one write reach the disk in any order.
  *
  * Order: callbacks run in the order of the appends. Each runs after the entries of its append and
  * of all earlier appends are durable, and never inside the call that started the request.
@@ -91,7 +93,7 @@ struct log_failure {
     size_t fault_size; /* Bytes of `text` that describe the fault. The rest is the remedy. */
 };
 
-/* The start of a log whose first entry is not entry 1, and the vote of its node. */
+/* The initial state of a log that starts after a snapshot instead of at entry 1. */
 struct log_base {
     uint64_t term;              /* At least `index_term`. */
     uint64_t vote;              /* The member that got the vote in `term`, or 0. */
@@ -99,7 +101,7 @@ struct log_base {
     struct bytes manifest;
 };
 
-/* Properties that never change. */
+/* Properties of a log that are fixed when it is created. */
 struct log_shape {
     uint64_t salt; /* A random number, so that no client can write data that looks like records. */
     uint32_t segment_bytes;      /* A multiple of 4096. 0 means QO_LOG_SEGMENT_BYTES. */
@@ -121,9 +123,9 @@ bool log_read_vote(const struct log_disk *disk, uint64_t *term_out, uint64_t *vo
 /* Rules that a test can turn off, to show that it detects the resulting fault. Each comment
  * describes how the log behaves without the rule and, after the colon, the fault that follows. */
 enum log_without {
-    /* Every bad record is a torn tail: a flipped bit removes acknowledged entries. */
+    /* Every bad record is taken for a torn tail: a flipped bit removes acknowledged entries. */
     LOG_WITHOUT_DURABLE = 1,
-    /* Every good record after a bad one means damage: a node that crashed cannot start. */
+    /* Every good record after a bad one is taken for damage: a node that crashed cannot start. */
     LOG_WITHOUT_TEARING = 2,
     /* The checksum of the record before is not compared: leftover records of an old tail are read
      * as part of the new tail, and an outdated copy of a segment is accepted. */
@@ -135,8 +137,8 @@ enum log_without {
     /* A truncation keeps the old entries whose indexes are above those of the new entries: entries
      * of a former leader come back. */
     LOG_WITHOUT_DROPPING = 32,
-    /* Vote and manifest are written to one copy, alternately: a flipped bit brings an older vote
-     * back. */
+    /* Each new vote or manifest is written to only one copy, and the copies take turns: a flipped
+     * bit brings an older vote back. */
     LOG_WITHOUT_COPY = 64,
 };
 
@@ -187,8 +189,9 @@ struct log_append {
     struct log_append *next;
 };
 
-/* Appends `count` > 0 entries after the last one, or where the log was truncated. Calls `done` when
- * they and all entries before are durable, even if they were truncated in the meantime. */
+/* Appends `count` entries, at least one, after the last entry of the log, or at the index of a
+ * preceding log_truncate(). Calls `done` when they and all entries before are durable, even if they
+ * were truncated in the meantime. */
 void log_append(struct log *log, struct log_append *request, const struct log_entry *entries,
                 size_t count, void (*done)(struct log_append *request));
 
@@ -197,9 +200,9 @@ void log_append(struct log *log, struct log_append *request, const struct log_en
  * if the disk fails or is full. */
 bool log_append_now(struct log *log, const struct log_entry *entry);
 
-/* Removes all entries from `index` on, so the next entry gets that index. `index` is above the
- * snapshot, and at most one above the last entry. The removal becomes durable with the next entry,
- * not before. */
+/* Removes all entries from `index` on, so the next entry gets that index. `index` must be above the
+ * snapshot's index, and at most the last entry's index plus 1. The removal becomes durable with the
+ * next entry, not before. */
 void log_truncate(struct log *log, uint64_t index);
 
 /* Term and vote are durable on return. A new term has no vote, and a vote cannot change within a
@@ -226,12 +229,12 @@ void log_publish(struct log *log, struct log_publish *request, uint64_t index, u
                  void (*done)(struct log_publish *request));
 
 /*
- * Starts to erase from the disk all entries that it has now. This includes the old records in
- * recycled segments that have not been overwritten yet. To finish, the log needs one more append,
- * and then a snapshot that includes the appended entry. Until then, each new snapshot allows all
- * entries before it to be removed, regardless of `removable_index`. log_is_clean() returns whether
- * the erasure is complete. Calling log_clean() again restarts the erasure, which then also covers
- * the entries that were written in the meantime.
+ * Starts to erase all entries that are on the disk now. This includes the old records in recycled
+ * segments that have not been overwritten yet. The erasure can finish only after the caller has
+ * appended again, and has then published a snapshot that includes the appended entry. Until then,
+ * log_publish() ignores `removable_index` and allows all entries before the snapshot's index to be
+ * removed. log_is_clean() returns whether the erasure is complete. Calling log_clean() again
+ * restarts the erasure, which then also covers the entries that were written in the meantime.
  */
 void log_clean(struct log *log);
 bool log_is_clean(const struct log *log);

@@ -18,8 +18,9 @@ struct group {
     struct changes changes;
     struct versions *collisions; /* One for each operation. */
     uint32_t fingerprint;
-    /* Whether the order that group_find_request_id() looked up last exists. If the group has one
-     * operation, this is its order, whose record is in apply->record. */
+    /* Whether the order that group_find_request_id() looked up last exists. If the group has only
+     * one operation, that order is the operation's order. Its record is then still in
+     * apply->record, so group_decide() does not load it again. */
     bool exists;
 };
 
@@ -43,8 +44,9 @@ receipt_of_event(struct apply *apply, const struct event_record *event, struct o
     QO_ASSERT(outcome->receipt.definition != NULL && outcome->receipt.left != NULL);
 }
 
-/* Fills the outcomes with the receipts of the events from `first` on. Returns false if these events
- * do not belong to the orders of the command, which means that another command created them. */
+/* Answers a repeated command: fills the outcome of operation i with the receipt of the event whose
+ * seq is `first` + i. Returns false if such an event belongs to another order than the operation,
+ * which means that a different command created the events. */
 static bool
 group_receipts(struct apply *apply, struct group *group, uint64_t first)
 {
@@ -66,8 +68,8 @@ group_receipts(struct apply *apply, struct group *group, uint64_t first)
 
 /* Looks up the request id in the histories of all orders of the group. The group is a repeat if one
  * earlier command with the same content has used the id for all these orders. For VERDICT_REUSED,
- * fills `seq_out` with the seq of an event that has the id, and `index_out` with the index of the
- * first operation whose order does not have the id, or with 0 if all orders have it. */
+ * `seq_out` receives the seq of an event that has the request id. `index_out` receives the index of
+ * the first operation whose order has no such event, or 0 if every order has one. */
 static enum verdict
 group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_out,
                       uint64_t *seq_out)
@@ -174,7 +176,7 @@ group_decide(struct apply *apply, struct group *group, uint32_t index)
     change->id = operation->id;
     change->hash = prepared->hash;
     change->shard = prepared->shard;
-    change->is_effect = false; /* The memory is not zeroed. */
+    change->is_effect = false; /* group_begin() does not zero `decided`. */
     *outcome = (struct outcome){.error = QO_OK};
     if (!decide_operation(apply, operation, cause, exists, &apply->record, outcome, change)) {
         QO_POST(outcome->error != QO_OK);

@@ -1,4 +1,5 @@
-/* Reads the newest record of an order, and moves its timeout without an event. Thread: state. */
+/* Reads the newest record of an order, and changes the deadline of an order's timeout without
+ * recording an event. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"
@@ -69,14 +70,14 @@ order_deadline_given_at(const struct machine *machine, const struct order_record
     uint16_t event;
     QO_PRE(record->deadline != 0);
     if (machine_has_rules(machine)) {
-        /* The deadline may have been set later, but this function may return an earlier time
-         * (state.h). */
+        /* The deadline may have been set after the order entered its state. That does not matter:
+         * the result is allowed to be too early (state.h). */
         return record->entered_at;
     }
     bool has = machine_state_timeout(machine, record->state, &after_us, &event);
     QO_ASSERT(has);
-    /* If machine_deadline() has limited the deadline, the result is earlier than the real time,
-     * which is allowed too. */
+    /* If machine_deadline() has capped the deadline at INT64_MAX, this result is too early, which
+     * is also allowed. */
     return record->deadline - after_us;
 }
 
@@ -85,7 +86,8 @@ order_move_deadline(struct apply *apply, struct bytes id, const struct prepared_
                     struct order_record *record, int64_t deadline)
 {
     QO_PRE(record->deadline != 0 && (deadline == 0 || deadline > apply->applied.time));
-    QO_PRE(apply->group_orders.count == 0); /* A record in the overlay would hide the new record. */
+    /* order_load() looks in `group_orders` first, so a record there would hide the new one. */
+    QO_PRE(apply->group_orders.count == 0);
     const struct machine *machine = order_definition(apply, record)->machine;
     store_leave_deadline(apply->store, record->deadline, order_deadline_given_at(machine, record));
     record->deadline = deadline;

@@ -1,4 +1,5 @@
-/* See pages.h. Thread: any; pure. */
+/* Encodes and searches pages, which store fingerprints (short hashes) of an order's older request
+ * ids. See pages.h. Thread: any; pure. */
 #include "pages.h"
 
 #include "common/assert.h"
@@ -43,7 +44,7 @@ page_begin(struct buf *out, uint64_t number)
     buf_put_le64(out, number);
 }
 
-/* The version before the first one of block `index`. */
+/* Returns the order's version just before the first version that block `index` covers. */
 static uint64_t
 block_before(struct bytes page, uint32_t index)
 {
@@ -112,8 +113,8 @@ page_block_read(struct bytes page, uint32_t index, struct page_block *block_out)
     }
 }
 
-/* Reports whether any slot contains the fingerprint. Slots that are not set count as 0. The loop
- * has no branch, so that the compiler compares several slots at a time. */
+/* Reports whether any slot contains the fingerprint. Unused slots contain 0, so they match the
+ * fingerprint 0. The loop has no branch, so that the compiler compares several slots at a time. */
 static bool
 block_may_hold(const uint8_t *block, uint32_t fingerprint)
 {
@@ -135,7 +136,7 @@ page_find(struct bytes page, uint32_t fingerprint, uint64_t *versions_out)
         struct page_block block;
         page_block_read(page, index, &block);
         for (uint32_t i = 1; i <= QO_FINGERPRINTS_MAX; i++) {
-            uint32_t slot = i % QO_FINGERPRINTS_MAX; /* Slot 0 is the last version. */
+            uint32_t slot = i % QO_FINGERPRINTS_MAX; /* Slot 0 has the block's newest version. */
             if ((block.set >> slot & 1) != 0 && block.fingerprints[slot] == fingerprint) {
                 if (versions_out != NULL) {
                     versions_out[count] = page_block_version(&block, slot);

@@ -6,17 +6,17 @@
  * in the store. A fingerprint is only a hint: if it matches, the event is read and the whole
  * request id is compared.
  *
- * Pages   Before the first slot is used again, all slots are written as one block to a page
- *         (pages.h): one put for 32 versions. Pages share the cache with the records. A page that
- *         is not in the cache costs one get, for 512 versions.
+ * Pages   When all slots are full, they are copied as one block to a page (pages.h), and are then
+ *         reused. This costs one RocksDB put per 32 versions. Pages share the cache with the
+ *         records. A page covers 512 versions, and costs one get if it is not in the cache.
  * Rows    A page is overwritten after PAGES_VERSIONS further versions. Before that, its
  *         fingerprints move to rows:
  *           (order, fingerprint)         one version whose request id has the fingerprint
  *           (order, fingerprint + 2^32)  all such versions, if there are two or more
- *         The first kind of row is overwritten without being read, so it has the latest such
- *         version that has moved out of a page. The second kind is written when a new request id
- *         has the same fingerprint as an older one of the same order. request_id_find() has then
- *         already read all versions that belong in this row.
+ *         A row of the first kind is overwritten without being read. So if several versions with
+ *         the fingerprint have moved out of pages, it has only the latest. A row of the second kind
+ *         is written when a new request id has the same fingerprint as an older one of the same
+ *         order. request_id_find() has then already read all versions that belong in this row.
  * Costs   The first QO_FINGERPRINTS_MAX versions of an order cost nothing. The next PAGES_VERSIONS
  *         versions cost one put per 32 versions, and each new request id needs a search through at
  *         most QO_FINGERPRINT_PAGES pages. After that, each version costs one more put, and each
@@ -44,7 +44,8 @@ request_fingerprint(struct bytes request_id)
     return (uint32_t)hash_xxh64(request_id);
 }
 
-/* Returns the key of a row in the overlay: the fingerprint (plus 2^32 for the second kind of row),
+/* Returns the key of a row in the overlay `apply->spilled`, which keeps the rows that have been put
+ * but are not in the store yet. The key is the fingerprint (plus 2^32 for the second kind of row),
  * then the id of the order. */
 static struct bytes
 spilled_key(struct apply *apply, struct bytes id, uint64_t row)
@@ -87,17 +88,17 @@ spilled_put(struct apply *apply, const struct change *change, uint64_t row, stru
     store_put_spilled(apply->store, change->id, change->shard, row, rows.list, rows.count);
 }
 
-/* The newest version whose fingerprint has moved to a page or row.
- * Fingerprints of later versions are in the record only. */
+/* For an order at `version`, returns the newest version whose fingerprint has moved to a page or
+ * row. Fingerprints of later versions are in the record only. */
 static uint64_t
 spilled_to(uint64_t version)
 {
     return (version - 1) / QO_FINGERPRINTS_MAX * QO_FINGERPRINTS_MAX;
 }
 
-/* The key of a page in the cache. It is the order's id followed by the page's place (pages.h) as
- * one byte. This byte is a control character, which ids never contain, so the key differs from
- * every order id. */
+/* The key of a page in the cache. It is the order's id followed by one byte with the page's place:
+ * its position among the order's QO_FINGERPRINT_PAGES pages (pages.h). This byte is a control
+ * character, which ids never contain, so the key differs from every order id. */
 static struct bytes
 page_key(struct bytes id, uint32_t place, uint8_t key[CACHE_KEY_MAX])
 {
@@ -108,8 +109,8 @@ page_key(struct bytes id, uint32_t place, uint8_t key[CACHE_KEY_MAX])
 }
 
 /* Returns the page at `place` from the cache, and reads it from the store first if necessary. The
- * result is valid until the page is put again. `version` is the newest version that the page can
- * contain. */
+ * result is valid until the next cache_put() of this page. `version` is the newest version that the
+ * page can contain. */
 static struct bytes
 page_load(struct apply *apply, struct bytes id, uint32_t shard, uint32_t place, uint64_t version)
 {
@@ -242,7 +243,8 @@ request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
         }
     }
     if (hints.count >= QO_FINGERPRINT_SHARED_MAX) {
-        /* With 0 operations no command can match, so the caller refuses the id as reused. */
+        /* Too many request ids of this order share the fingerprint. Reports a use with 0
+         * operations, which matches no command, so the caller refuses the id as reused. */
         *hit_out = (struct request_use){.seq = event.seq};
         return true;
     }
@@ -294,7 +296,7 @@ spill_page(struct apply *apply, const struct change *change, struct bytes page)
     }
 }
 
-/* Adds `spill`, the fingerprints that are leaving the record, to their page. */
+/* Adds `change->spill`, the fingerprints that are leaving the record, to their page. */
 static void
 spill_block(struct apply *apply, const struct change *change)
 {
@@ -336,8 +338,8 @@ request_id_spill(struct apply *apply, const struct change *change)
     }
 }
 
-/* Reports whether two versions in the record share a fingerprint. Then there may be a row of all
- * versions that have it. */
+/* Reports whether two versions in the record share a fingerprint. If so, the store may have a row
+ * that lists all versions with that fingerprint. */
 static bool
 has_shared_fingerprint(const struct order_record *record)
 {

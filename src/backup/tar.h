@@ -1,6 +1,7 @@
 /*
- * tar: the file headers of a tar archive (ustar, POSIX.1-1988). For each file, only one header is
- * valid, so that every changed byte is detected. Thread: any. No side effects.
+ * tar: the file headers of a tar archive (ustar, POSIX.1-1988). The reader accepts only the exact
+ * bytes that the writer produces, so it detects every changed byte of a header. Thread: any. No
+ * side effects.
  */
 #ifndef BACKUP_TAR_H
 #define BACKUP_TAR_H
@@ -24,7 +25,7 @@ void tar_write_head(const struct tar_file *file, uint8_t out[TAR_BLOCK]);
 /* Returns false if tar_write_head() would not write these bytes. */
 bool tar_read_head(const uint8_t head[TAR_BLOCK], struct tar_file *file_out);
 
-/* Returns the number of zeros between the file and the next block. */
+/* Returns the number of zero bytes that pad a file of `size` bytes to a multiple of TAR_BLOCK. */
 static inline uint32_t
 tar_padding(uint64_t size)
 {

@@ -15,10 +15,10 @@ enum {
     HEARTBEAT_MS_DEFAULT = 50,
     ELECTION_MS_DEFAULT = 500,
     /* The interval at which libraft asks for a snapshot to send to a member that is behind. libraft
-     * never gets one: see get_snapshot() in shim.c. */
+     * never gets such a snapshot: see get_snapshot() in shim.c. */
     INSTALL_TIMEOUT_MS = 60000,
-    /* Before a member gets a vote it must catch up within these limits. libraft's defaults (10
-     * rounds of 5 s) are too short for a member that is far behind. */
+    /* A member becomes a voter only if it catches up with the leader within these limits. libraft's
+     * defaults (10 rounds of 5 s) are too short for a member that is far behind. */
     CATCH_UP_ROUNDS = 100,
     CATCH_UP_ROUND_MS = 50000,
 };
@@ -80,9 +80,9 @@ log_was_loaded(void *context, const struct shim_loaded *loaded)
 {
     struct consensus *consensus = context;
     check_applied(consensus, loaded);
-    /* Delivery starts after the entries that libraft does not apply. These are the entries in the
-     * snapshot or, if there is no snapshot, entry 1: the first configuration, which is the same on
-     * all members. */
+    /* Committed entries are delivered to the engine for execution. Delivery skips the entries that
+     * libraft does not apply. These are the entries in the snapshot or, if there is no snapshot,
+     * entry 1: the first configuration, which is the same on all members. */
     consensus->delivered_index = loaded->snapshot_index != 0 ? loaded->snapshot_index : 1;
     consensus->snapshots.counted_index = consensus->delivered_index;
 }
@@ -195,8 +195,8 @@ consensus_start(struct consensus *consensus, uint64_t applied_index, uint64_t ap
 
 /* -- Proposals --------------------------------------------------------------------------------- */
 
-/* Returns the proposal to the free list. The proposer learns the outcome from `deliver` or
- * `leadership`. */
+/* Returns the proposal to the free list. The proposer learns the outcome from its callbacks
+ * `deliver` and `leadership` (struct consensus_client). */
 static void
 release_proposal(struct raft_apply *request, int status, void *result)
 {
@@ -208,8 +208,8 @@ release_proposal(struct raft_apply *request, int status, void *result)
     consensus->free_proposals = proposal;
 }
 
-/* Copies the entry and pads it with zeros to a multiple of 8 bytes: libraft cannot read back other
- * lengths. */
+/* Copies the entry and pads it with zeros to a multiple of 8 bytes: libraft cannot read an entry of
+ * any other length. */
 static struct raft_buffer
 copy_padded(struct bytes entry)
 {

@@ -1,5 +1,6 @@
 /*
- * bounds: sizes and timeouts of a rebuild; common/limits.h explains them.
+ * bounds: sizes and timeouts of a rebuild, in which one member copies the state of another.
+ * common/limits.h explains the values.
  *
  * The simulator (tests/simulation) compiles this module with small values (QO_SMALL_BOUNDS). The
  * state of a simulated member has only a few tens of kilobytes, and copying it should still take

@@ -50,8 +50,8 @@ check_receiver(const struct receiver *receiver)
     QO_ASSERT(QO_IMPLIES(state == RECEIVER_LISTING, receiver->number == 0));
     QO_ASSERT(
         QO_IMPLIES(has_file, receiver->number >= 1 && receiver->number <= receiver->files_count));
-    /* No piece is requested between two transfers. Otherwise its answer could be mistaken for a
-     * piece of the next transfer. */
+    /* A transfer fetches the listing or one file. Between two transfers, no request for a piece may
+     * be pending, because its answer could be mistaken for a piece of the next transfer. */
     QO_ASSERT(QO_IMPLIES(receiver_has_pieces(receiver, PIECE_REQUESTED), transfers));
     QO_ASSERT(receiver->working == (state == RECEIVER_FINISHING || state == RECEIVER_CHECKING) ||
               state == RECEIVER_COMPARING);
@@ -123,8 +123,8 @@ try_next_sender(struct receiver *receiver, const char *reason)
     receiver->retry_ms = receiver_now_ms(receiver) + QO_REBUILD_RETRY_MS;
 }
 
-/* Stops the rebuild after an error of this member, such as a full disk: another sender would not
- * help. After PAUSE_MS, receiver_begin() can start it again. */
+/* Stops the rebuild after a local error, such as a full disk: another sender would not help. After
+ * PAUSE_MS, receiver_begin() can start it again. */
 static void
 pause_after_error(struct receiver *receiver, const char *action, int error)
 {
@@ -378,8 +378,8 @@ find_in_listing(const struct receiver *receiver, const struct store_file *local)
     return NULL;
 }
 
-/* Looks for files that an earlier round or process has fetched. Keeps those that are in the
- * listing, and deletes the others. */
+/* Looks for files that were fetched in an earlier round or before a restart. Keeps those that are
+ * in the listing, and deletes the others. */
 static void
 run_comparing(struct host_work *work)
 {
@@ -466,9 +466,9 @@ finish_transfer(struct receiver *receiver)
 
 /* -- The complete state ------------------------------------------------------------------------ */
 
-/* Opens the database to check the state. This changes its files, so its directory is renamed during
- * the check. If the process ends before the check does, the next process does not find the changed
- * files, and fetches everything again. */
+/* Opens the database to check the state. Opening it changes its files, so its directory has another
+ * name during the check. If the process ends during the check, the restarted member therefore does
+ * not reuse the changed files, but fetches everything again. */
 static void
 run_checking(struct host_work *work)
 {

@@ -1,4 +1,5 @@
-/* Rows of consumers: see store/consumer.h. Thread: the header names it for each function. */
+/* Reads and writes the rows in which consumers keep their state. See store/consumer.h.
+ * Thread: depends on the function, as stated in that header. */
 #include "common/assert.h"
 #include "rows.h"
 #include "store/consumer.h"
@@ -58,7 +59,8 @@ store_consumer_rows_begin(struct store *store, struct store_view *view,
 bool
 store_consumer_rows_next(struct consumer_rows *rows, struct bytes *key_out, struct bytes *value_out)
 {
-    /* The previous call did not move the walk, since its row had to stay valid until this call. */
+    /* The previous call did not advance the iterator, because the row that it returned had to stay
+     * valid until now. */
     if (rows->given) {
         rows->stands = rocks_next(rows->walk);
     }

@@ -2,9 +2,9 @@
  * fetchers: threads that help the state thread to read the orders of a log entry from the store.
  *
  * Within one call, RocksDB reads blocks one after the other, but a disk serves several parallel
- * reads almost as fast as a single one. So the state thread divides the orders into parts, and
- * reads them together with the fetchers. The state thread continues when all parts are read, and
- * writes nothing in the meantime. Therefore the records are the same as without fetchers.
+ * reads almost as fast as a single one. So the state thread divides the orders into parts, which it
+ * and the fetchers read in parallel. The state thread continues when all parts are read, and writes
+ * nothing in the meantime. Therefore the records are the same as without fetchers.
  *
  * Thread: the state thread calls these functions. Memory: each fetcher has an arena for the records
  * that it has read in the last call.

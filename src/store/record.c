@@ -9,17 +9,21 @@
  *   body    flags:u8 kind:u8 shard:u8 operation:le16 operations:le16 epoch:le32 definition:le16
  *           event:le16 from:le16 to:le16 version:le64 at:le64 prev:le64 jump:le64 entered_seq:le64
  *           entered_at:le64 deadline:le64 content:16 id_size:u8 request_id_size:u8 trace_size:le16
- *           id request_id trace, and with the flag 4: principal:bytes8
+ *           id request_id trace, then principal:bytes8 if `flags` has EVENT_FLAG_PRINCIPAL
  *   personal  actor_size:le32 reason_size:le32 attributes_size:le32 held_size:le32
  *           actor reason attributes held; a size of 2^32 - 1 means absent
  *
- * `personal` has the fields that can contain data about a person. It includes `held`, a copy of all
- * attributes of the order, because `held` repeats values from earlier events.
+ * `chain` is a hash that links the event to the previous event of its order. `personal` has the
+ * fields that can contain data about a person. It includes `held`, a copy of all attributes of the
+ * order, because `held` repeats values from earlier events.
  *
- * An event with a cause, resources or refused effects has format 2. Its body ends with
+ * The layout above is format 1. An event has format 2 if another order's event caused it, if it
+ * changed resources, or if some of its optional effects were refused. Its body ends with
  * `cause_seq:le64 cause_size:u8 cause`, and its personal part has two more fields with their sizes:
- * `resources` and `not_done`. An amendment (order.amend) has format 3, which is format 2 with
- * `left:le16` at the end of the body. `left` is the definition to which the state `from` belongs.
+ * `resources` and `not_done` (the refused effects). An amendment (order.amend) has format 3, which
+ * is format 2 with `left:le16` at the end of the body. An amendment can move the order to another
+ * definition, and `left` is the definition that the order had before. The state `from` belongs to
+ * that one.
  */
 #include "store/record.h"
 
@@ -277,8 +281,9 @@ event_chain_hash(uint64_t seq, const struct sha256 *previous, struct bytes body,
     return hash_sha256(bytes_make(input, (size_t)(at - input)));
 }
 
-/* Appends the encoded event, and returns its chain hash. If `previous` is NULL, this is
- * event->chain. Otherwise the hash is computed from `previous`. */
+/* Appends the encoded event, and returns its chain hash. The hash is computed from `previous`, the
+ * chain hash of the order's previous event. If `previous` is NULL, event->chain is used
+ * unchanged. */
 static inline struct sha256
 event_encode(const struct event_record *event, const struct sha256 *previous, struct buf *out)
 {

@@ -21,7 +21,8 @@
 
 /* -- Opening ------------------------------------------------------------------------------- */
 
-/* The row 'I' of the family `meta` (keys.h): format shards:le32 cluster_id. */
+/* Writes the row 'I' of the column family `meta` (keys.h). Its value is format:u8 shards:le32
+ * cluster_id. */
 static void
 put_identity(struct store *store, const char *cluster_id)
 {
@@ -69,8 +70,8 @@ identity_check(struct store *store, const struct store_options *options)
     buf_free(&value);
 }
 
-/* Reads all definitions, the rows 'M' of the family `meta`: format at:le64 compiled:bytes32
- * source:bytes32. */
+/* Reads all definitions, the rows 'M' of the family `meta`. Each value is format:u8 at:le64
+ * compiled:bytes32 source:bytes32. */
 static void
 registry_load(struct store *store)
 {
@@ -325,8 +326,9 @@ store_put_definition(struct store *store, const struct definition *definition)
     store->definitions_put = true;
 }
 
-/* The row 'A' of the family `meta`: format index:le64 term:le64 entry_index:le64 seq:le64 time:le64
- * epoch:le32 digest:16, then 16 bytes for each shard. If the level is above 1, level:u8 follows. */
+/* Puts the row 'A' of the family `meta`. Its value is format:u8 index:le64 term:le64
+ * entry_index:le64 seq:le64 time:le64 epoch:le32 digest:16, then a digest of 16 bytes for each
+ * shard. If the level is above 1, level:u8 follows. */
 static void
 put_applied(struct store *store, const struct applied_point *applied)
 {
@@ -374,8 +376,8 @@ close_list_run(struct store *store, const struct listed_row *first)
     row_put(store, FAMILY_INDEX, &key, buf_bytes(&store->list_run));
 }
 
-/* Puts the collected list rows into the open batch. Several neighbouring list rows are stored as
- * one row, a run (lists/runs.h). */
+/* Each state has a list of its orders. Puts the list items that store_put_list() has collected into
+ * the write batch. Neighbouring items share one RocksDB row, called a run (lists/runs.h). */
 static void
 put_listed(struct store *store)
 {
@@ -447,8 +449,9 @@ store_commit(struct store *store, const struct applied_point *applied)
     put_applied(store, applied);
     store->keep_put = false;
     if (store->definitions_put) {
-        /* New definitions are published before the write, so that a view that shows an order finds
-         * its definition. This is not too early, because the log has accepted the definitions. */
+        /* New definitions become visible to other threads before the write, so that a reader that
+         * sees an order also finds its definition. This is safe, because the definitions are
+         * already committed in the log. */
         registry_publish(store->registry);
         store->definitions_put = false;
     }

@@ -1,6 +1,7 @@
 /* See wire_content_of_operation() in wire/request.h. Thread: any; pure.
  *
- * The content of a request is a hash of its method and parameters in canonical form. The history of
+ * The "content" of a request is a hash of its method and parameters. They are hashed in a canonical
+ * encoding, with sorted keys for example, so that equal requests have equal hashes. The history of
  * an order stores this hash, so that members can recognise a repeated request. The encoding in this
  * file must therefore never change. Otherwise, members would reject repeats of earlier requests
  * with `request_id_reused`. tests/unit/wire/content_test.c checks it against known digests. */

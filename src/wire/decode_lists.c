@@ -24,8 +24,8 @@ read_number(struct decoding *d, struct bytes field, uint64_t max, uint64_t *valu
 }
 
 /* Checks that the value is an array with a valid number of elements. has_objects() in request.c has
- * checked that the message contains all of them. So the caller can safely allocate memory for
- * `token->count` elements. */
+ * already checked that the message really contains as many elements as the array declares. So the
+ * caller can safely allocate memory for `token->count` elements. */
 static bool
 check_list(struct decoding *d, const struct wire_param *param, const struct wire_token *token,
            const char *unit)

@@ -67,8 +67,8 @@ failure(int fd, bool sync)
     return strcmp(how, "EIO") == 0 || (sync && strcmp(how, "EIO-sync") == 0) ? EIO : 0;
 }
 
-/* Returns -1 with errno from the calling function if the test has requested a failure. Otherwise
- * returns the result of `call`, the real function of the C library. */
+/* If the test has requested a failure, sets errno and makes the enclosing function return -1.
+ * Otherwise that function returns the result of `call`, the real function of the C library. */
 #define OR_FAIL(fd, sync, call)                                                                    \
     int error = failure(fd, sync);                                                                 \
     if (error != 0) {                                                                              \

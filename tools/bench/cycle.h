@@ -1,10 +1,10 @@
 /*
  * cycle: the event that quorder-bench sends to an order in each state of its machine.
  *
- * The events lead an order through its states forever. A machine is suitable if its orders can be
- * created without attributes, and if each state that they reach has an event that leads to another
- * state. The event must accept the string attribute `note`, and require no other attribute. The
- * built-in machine is cluster/machines/bench.yaml.
+ * These events move an order from state to state in an endless cycle. A machine is suitable if its
+ * orders can be created without attributes, and if each state that they reach has an event that
+ * leads to another state. That event must accept the string attribute `note`, and must not require
+ * any other attribute. The built-in machine is cluster/machines/bench.yaml.
  *
  * Thread: main.
  */

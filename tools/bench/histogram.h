@@ -2,10 +2,10 @@
  * histogram: counts values of many orders of magnitude with a precision of 1 %.
  *
  * The buckets are log-linear, as in HdrHistogram, which is not used because Debian 12 does not
- * package it. Each power of two has HISTOGRAM_SUB equal buckets, so the width of a bucket is at
- * most 1/128 of its values. Recording needs only the position of the leading bit and one increment.
- * Values up to 255 are exact. Values above HISTOGRAM_MAX (4.9 hours in nanoseconds) count as
- * HISTOGRAM_MAX.
+ * package it. The range between two powers of two is divided into HISTOGRAM_SUB equal buckets, so
+ * the width of a bucket is at most 1/128 of any value in it. Recording needs only the position of
+ * the leading bit and one increment. Values up to 255 are exact. Values above HISTOGRAM_MAX (4.9
+ * hours in nanoseconds) count as HISTOGRAM_MAX.
  *
  * Thread: any, one at a time. Memory: the struct, 38 KiB.
  */
@@ -22,7 +22,7 @@ enum {
 };
 #define HISTOGRAM_MAX ((UINT64_C(1) << HISTOGRAM_VALUE_BITS) - 1)
 
-/* Empty if all members are zero. */
+/* A zeroed struct is an empty histogram. */
 struct histogram {
     uint64_t counts[HISTOGRAM_BUCKETS];
     uint64_t total;

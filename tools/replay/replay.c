@@ -72,7 +72,7 @@ send_numbered_request(struct replay *replay, const struct qo_request *request, u
     replay->in_flight++;
     enum qo_code code =
         qo_call_async(replay->options->client, request, pending_complete, &call->pending);
-    QO_ASSERT(code == QO_CODE_OK); /* A client accepts more requests than WORKERS_MAX. */
+    QO_ASSERT(code == QO_CODE_OK); /* libquorder's limit of requests is above WORKERS_MAX. */
 }
 
 /* Waits for a result, at most until `until_us`. Returns NULL if none has arrived. The caller frees
@@ -91,8 +91,9 @@ next_result(struct replay *replay, int64_t until_us, uint32_t *number_out)
     return call->pending.result;
 }
 
-/* Gives up after more consecutive failures than --workers, the number of requests in flight. Each
- * of these requests was repeated for the whole --timeout, so further requests would fail too. */
+/* Gives up once the number of consecutive failures exceeds --workers (the number of requests in
+ * flight). Each failed request was repeated for the whole --timeout, so further requests would fail
+ * too. */
 static void
 count_failures(struct replay *replay, bool is_decided, const struct qo_failure *failure)
 {
@@ -121,7 +122,7 @@ send_step(struct replay *replay, uint32_t number)
     (void)snprintf(event, sizeof event, "%.*s", BYTES_FORMAT(step_event(machine, step)));
     struct qo_attributes *attributes = plan_step_attributes(
         machine, &step->plan, replay->rows->items[step->row].attributes, 0, why);
-    QO_ASSERT(attributes != NULL); /* The attributes are short strings and times. */
+    QO_ASSERT(attributes != NULL); /* Cannot fail: these are short strings and times. */
     const struct qo_request request = {.method =
                                            is_creation ? QO_METHOD_CREATE : QO_METHOD_TRANSITION,
                                        .id = id,
@@ -269,7 +270,8 @@ print_replay_progress(struct replay *replay)
     }
 }
 
-/* Returns the time from which --rate allows the next step, or 0 if there is no limit. */
+/* Returns the earliest time at which --rate allows the next step to be sent, or 0 if there is no
+ * limit. */
 static int64_t
 next_step_us(const struct replay *replay)
 {

@@ -1,5 +1,6 @@
 /*
- * replay: sends the events of all rows, then reads every order to check the result.
+ * replay: sends the events of recorded orders to a cluster, then reads every order to check the
+ * result.
  *
  * A row is one order of the input (rows.h). A step is one event that a row implies (steps.h).
  *
@@ -28,8 +29,8 @@ struct order_state {
     uint32_t first, last;  /* The queue of steps that wait for the one in flight, or STEP_NONE. */
     uint64_t version, seq; /* From the last receipt, or 0. */
     char state[QO_NAME_MAX + 1];
-    /* The order existed before the first receipt: an earlier run has created it, or libquorder has
-     * repeated the request. */
+    /* The first receipt showed that the order existed already. Either an earlier run had created
+     * it, or libquorder had to repeat the request that created it. */
     bool existed;
     bool is_wrong;          /* An answer contradicts another one; `why` describes both. */
     bool is_read;           /* The final order.get has returned the order or `not_found`. */

@@ -9,8 +9,8 @@
 #include "link_state.h"
 #include "tls/stream.h"
 
-/* After this many dials without a link that lived for QO_LINK_STEADY_MS, a lost link is no longer
- * dialled again immediately. */
+/* When a link is lost, the member is normally dialled again immediately. But if this many dials in
+ * a row have not produced a link that lasted QO_LINK_STEADY_MS, the next dial is delayed. */
 enum { IMMEDIATE_MAX = 3 };
 
 struct peer *
@@ -111,8 +111,8 @@ links_retry_ms(uint32_t tries, uint64_t random)
     return most - random % (most / 2 + 1);
 }
 
-/* Dials a peer that has neither a link nor a dial in progress. Does so immediately if there were
- * fewer than `immediate` tries, otherwise after links_retry_ms(). */
+/* Dials a peer that has neither a link nor a dial in progress. Dials at once if `peer->tries` is
+ * below `immediate`, otherwise after the delay from links_retry_ms(). */
 static void
 dial_again(struct peer *peer, uint32_t immediate)
 {
@@ -213,7 +213,8 @@ links_ended(struct conn *conn, int status)
         dial_failed(peer, refused);
         place_dial(peer);
     } else if (peer != NULL && uv_is_active((uv_handle_t *)&peer->retry) == 0) {
-        dial_again(peer, 1); /* A dial may have been closed in favour of this connection. */
+        /* This node may have closed its own dial because it expected `conn` to become the link. */
+        dial_again(peer, 1);
     }
 }
 

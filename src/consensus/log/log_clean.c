@@ -1,6 +1,8 @@
-/* Erases old entries from the disk; see log_clean() in log.h. A segment is stale if it may contain
- * records from before log_clean(). New records go to the active segment; prepared segments are
- * those that wait to be used after it (log_segment.h). Thread: the loop. */
+/* Erases old entries from the disk; see log_clean() in log.h. A segment (a file of the log) is
+ * stale if it may contain records that were written before log_clean() was called. New records go
+ * to the active segment. Prepared segments wait to be used after it (log_segment.h). They can be
+ * stale too, because segments are recycled. Such a segment is emptied by overwriting it with zeros.
+ * Thread: the loop. */
 #include <string.h>
 
 #include "common/assert.h"
@@ -30,7 +32,7 @@ log_is_stale(const struct log *log, const struct log_segment *segment)
 bool
 log_is_clean(const struct log *log)
 {
-    /* The segment that is being removed counts as stale. It is not in `segments` any more. */
+    /* A segment whose file is being removed is no longer in `segments`, but counts as stale. */
     bool stale = (log->has_blank && log_is_stale(log, &log->blank)) || log->work == LOG_WORK_REMOVE;
     for (uint32_t i = 0; i < log->count; i++) {
         stale = stale || log_is_stale(log, &log->segments[i]);

@@ -145,9 +145,9 @@ struct walk {
      * is none. */
     uint32_t bad;
     uint64_t bad_at;
-    /* Describes the records with a valid checksum that follow the bad one: the highest value of
-     * their field `durable`, and whether there are any. A record's `durable` is the last sequence
-     * that was durable when the record was written. */
+    /* Records with a valid checksum may follow the bad one. `any_seen` is true if there are such
+     * records, and `durable_seen` is the highest value of their field `durable`. A record's
+     * `durable` is the last sequence that was durable when the record was written. */
     uint64_t durable_seen;
     bool any_seen;
 };
@@ -164,7 +164,7 @@ next_block(uint64_t at)
     return (at + LOG_BLOCK - 1) / LOG_BLOCK * LOG_BLOCK;
 }
 
-/* Returns whether there is a good record at `at` that follows the last one. */
+/* Returns whether offset `at` has a good record that is the successor of the last record read. */
 static bool
 is_next_record(const struct walk *walk, uint64_t at, struct log_record *record_out)
 {
@@ -192,7 +192,8 @@ keep_entry(struct walk *walk, const struct log_record *record)
     }
 }
 
-/* Adds a good record to the log. Returns false if its index does not fit the records before. */
+/* Adds a good record to the log. Returns false if its index is impossible after the earlier
+ * records. */
 static bool
 accept_record(struct walk *walk, uint32_t segment, uint64_t at, const struct log_record *record)
 {
@@ -231,9 +232,9 @@ accept_record(struct walk *walk, uint32_t segment, uint64_t at, const struct log
     return true;
 }
 
-/* Called where no good record follows. Searches the rest of the segment for records of later
- * writes, and remembers their highest `durable`. Each write starts at a block boundary, so only
- * these offsets are checked. */
+/* Called with the offset `at` at which the good records of a segment end. Searches the rest of the
+ * segment for records of later writes, and remembers their highest `durable`. Each write starts at
+ * a block boundary, so only these offsets are checked. */
 static void
 scan_later_records(struct walk *walk, uint32_t segment, uint64_t at)
 {
@@ -259,7 +260,8 @@ walk_log_segment(struct walk *walk, uint32_t segment)
     uint64_t at = LOG_BLOCK;
     struct log_record record;
     for (;;) {
-        /* The next record follows immediately, or on the next block if another write begins. */
+        /* The next record follows immediately. If it belongs to a later write, it starts at the
+         * next block boundary. */
         if (!is_next_record(walk, at, &record)) {
             uint64_t aligned = next_block(at);
             if (aligned == at || !is_next_record(walk, aligned, &record)) {
@@ -381,9 +383,9 @@ reuse_leftover(struct log *log, const struct leftover *leftover, struct log_fail
     return true;
 }
 
-/* A header has two copies. If one of them is invalid or outdated, writes both again. Otherwise, a
- * crash during the next write of the header could leave only the outdated copy, whose serial may
- * belong to another segment by then. */
+/* Each segment has two copies of its header. If one of them is invalid or outdated, this function
+ * writes both again. Without this repair, a crash during the next write of the header could leave
+ * only the outdated copy, whose serial number may belong to another segment by then. */
 static bool
 repair_headers(struct log *log, struct log_failure *failure_out)
 {

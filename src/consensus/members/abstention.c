@@ -67,8 +67,8 @@ consensus_abstains(const struct consensus *consensus)
 /* -- At the leader ----------------------------------------------------------------------------- */
 
 /* Called when a majority has confirmed that this node leads (QO_OK), or when the leadership has
- * ended. The member that has asked for the index of the last entry abstains, so it is not part of
- * this majority. */
+ * ended. After a confirmation, sends the index of the leader's last entry to the abstaining member
+ * that asked for it. Because that member abstains, it is not part of the majority. */
 static void
 leadership_confirmed(void *context, enum qo_error status, uint64_t index)
 {
@@ -139,8 +139,8 @@ abstention_receive(struct consensus *consensus, uint32_t from, uint8_t kind, str
     }
 }
 
-/* The abstention ends when this node's disk has all entries up to `end_index`, and they have been
- * compared with the leader's log. */
+/* The abstention ends when this node's disk has all entries up to `end_index`, the index that the
+ * leader has reported, and these entries are known to match the leader's log. */
 void
 abstention_settle(struct consensus *consensus)
 {

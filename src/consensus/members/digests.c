@@ -31,8 +31,8 @@ send_mark(const struct digests *digests, uint32_t to, uint8_t kind, const struct
     transport->note(transport->context, to, kind, bytes_make(body, sizeof body));
 }
 
-/* Called when `theirs` differs from this node's digest. Ends the process if a majority of the
- * voters have sent `theirs`. */
+/* Called when another member's digest, `theirs`, differs from this node's. Ends the process if a
+ * majority of the voters have sent that same digest. */
 static void
 end_process_if_wrong(const struct digests *digests, const struct digests_mark *mark,
                      const struct digest *theirs)
@@ -113,8 +113,9 @@ digests_executed(struct digests *digests, uint64_t index, const struct digest *d
     uint64_t before = digests->executed_index;
     QO_PRE(index > before);
     digests->executed_index = index;
-    /* Only the first entry at or above a multiple of QO_DIGEST_ENTRIES is compared. After a start
-     * (`before` is 0), it is unknown whether this is such an entry. */
+    /* Digests are compared each time the executed index reaches or passes a multiple of
+     * QO_DIGEST_ENTRIES. The first entry after a start is skipped: the index before it is unknown
+     * (`before` is 0). */
     if (before == 0 || before / QO_DIGEST_ENTRIES == index / QO_DIGEST_ENTRIES) {
         return;
     }

@@ -6,7 +6,8 @@
  *
  * The level of this node's build is in consensus_options. Each member sends its level to the others
  * every QO_LEVEL_TELL_MS and when a link comes up. A member that has not sent its level lately
- * counts as level 1, because nodes of the first release send none. Thread: the loop.
+ * counts as level 1, because it may run the first release, which never sends a level. Thread: the
+ * loop.
  */
 #ifndef CONSENSUS_MEMBERS_LEVELS_H
 #define CONSENSUS_MEMBERS_LEVELS_H

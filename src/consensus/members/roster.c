@@ -1,11 +1,11 @@
 /*
  * The roster is the list of members to which this node connects, and with which it compares clocks,
  * digests and levels (state.h). libraft does not report changes of its configuration, so the roster
- * checks for them after every event.
+ * checks for them after every tick, message and completed I/O request.
  *
  * A member that is removed receives no more entries, not even the one that removes it, and would
  * ask for votes forever. So the others close their links to it, and when it connects again, they
- * report the removal to it (links/links.h). Thread: the loop.
+ * notify it that it was removed (links/links.h). Thread: the loop.
  */
 #include <stdio.h>
 #include <string.h>
@@ -151,7 +151,8 @@ roster_check_directory(const char *directory)
     }
 }
 
-/* Ignores the report if this node has not been a member yet: it is still waiting to be added. */
+/* Called when member `by` reports that this node was removed. Ignores the report if this node has
+ * never been a member, because then it is still waiting to be added. */
 void
 roster_removed(void *context, uint32_t by)
 {
@@ -198,9 +199,9 @@ roster_handle_removal(struct consensus *consensus)
  *
  * When a member moves, its new address is in a log entry, and takes effect when the entry is
  * executed. A member that is behind does not know the address yet and rejects the moved member,
- * although it may need that member's entries to catch up. Until it has executed the entry, it
- * uses the address from its address book (address_book.h), or from a member that has executed more
- * entries. */
+ * although it may need that member's entries to catch up. So until it has executed that entry, the
+ * member that is behind takes the address from its own address book (address_book.h), or from a
+ * member that has executed more entries. */
 
 static uint64_t
 executed_index(const struct consensus *consensus)
@@ -244,7 +245,8 @@ roster_start(struct consensus *consensus, uint64_t last_index)
     }
 }
 
-/* Drops the newer addresses once this node's state has caught up with them. */
+/* Drops the addresses that came from the address book or from another member, once this node has
+ * executed the log far enough to know them itself. */
 static void
 drop_old_addresses(struct consensus *consensus)
 {

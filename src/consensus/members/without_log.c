@@ -1,7 +1,8 @@
 /*
  * Runs a member that has no log, because it has just joined or its log is damaged (state.h). The
  * member connects to the others and waits until it has fetched the state of one of them
- * (src/rebuild/). After the next start it has a log and takes part in Raft. Thread: the loop.
+ * (src/rebuild/). Then it restarts, installs that state with a new log, and takes part in Raft.
+ * Thread: the loop.
  */
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /*
  * See state.h: snapshots keep the log within a limit of bytes and entries. When enough entries have
- * been delivered, libraft may take a snapshot. The snapshot does not contain the state, only a
- * manifest: the engine's description of a checkpoint of the store. The manifest is wrapped in this
- * format: magic, CRC-32C of the rest, applied index, size, manifest, zero padding to a multiple of
- * 8.
+ * been delivered for execution, libraft may take a snapshot. The snapshot does not contain the
+ * state, only a manifest: the engine's description of a checkpoint of the store. The manifest is
+ * wrapped in this format: magic, CRC-32C of the rest, applied index, size, manifest, zero padding
+ * to a multiple of 8.
  *
  * Each time libraft applies an entry, it compares the number of entries since the last snapshot
  * with a threshold. This file keeps the threshold at UINT_MAX until the log has enough bytes or
@@ -70,7 +70,8 @@ entry_bytes(const struct raft_entry *entry)
     return entry->buf.len + ENTRY_OVERHEAD_BYTES;
 }
 
-/* The limit of entries grows in proportion to the limit of bytes. */
+/* Returns the limit for the number of entries. It grows in proportion to the configured limit for
+ * their size, `bytes_max`. */
 static uint64_t
 entries_max(const struct snapshots *snapshots)
 {
@@ -78,8 +79,8 @@ entries_max(const struct snapshots *snapshots)
     return QO_LOG_ENTRIES_MAX * (times > 1 ? times : 1);
 }
 
-/* Returns how many entries up to `index` to keep after the snapshot: as many of the latest entries
- * as make up `bytes_max` bytes, but at most entries_max(). */
+/* Returns how many entries the log keeps although the snapshot at `index` covers them. It keeps the
+ * latest `bytes_max` bytes of entries, but at most entries_max() entries. */
 static unsigned
 count_trailing(const struct consensus *consensus, uint64_t index)
 {
@@ -96,9 +97,10 @@ count_trailing(const struct consensus *consensus, uint64_t index)
 }
 
 /* Only records the index of the snapshot. create_checkpoint() does the rest later, because this
- * node may not have executed the entry at this index yet. Rule settled_snapshots: libraft would
- * store an uncommitted configuration in the snapshot, and would treat it as committed at the next
- * start. So there is no snapshot until the configuration is committed. */
+ * node may not have executed the entry at this index yet. `settled_snapshots` (shim.h) works around
+ * a libraft bug: libraft would store an uncommitted configuration in the snapshot, and would treat
+ * it as committed at the next start. So there is no snapshot until the configuration is
+ * committed. */
 static int
 begin_snapshot(struct raft_fsm *fsm, struct raft_buffer *buffers[], unsigned *count)
 {
@@ -207,8 +209,8 @@ consensus_describe_start(const struct consensus *consensus, uint64_t index, uint
     if (!consensus->started || shim->committed_at > index ||
         (uncommitted != 0 && uncommitted <= index)) {
         /* The members at `index` are not known. Either a later configuration has replaced them, or
-         * this node has restarted and its state contains a change of members that libraft has not
-         * committed again yet. */
+         * this node has restarted and libraft does not know yet that a membership change in its
+         * state is committed. */
         return false;
     }
     const struct raft_snapshot end = {

@@ -1,10 +1,11 @@
 /*
  * discarded_state: a damaged store that an operator has set aside (`quorderd rebuild`). The member
- * then behaves as if its log were damaged: it does not take part until it has fetched the state of
- * another member (install.h), and abstains until it has caught up (abstention.h).
+ * then behaves as if its log were damaged: it does not take part in Raft until it has fetched the
+ * state of another member (install.h), and then does not vote until it has caught up
+ * (abstention.h).
  *
  * The store is kept as DIRECTORY/store.damaged until the new state is installed, so nothing is lost
- * if no member can provide one.
+ * if no other member can provide a state.
  */
 #ifndef CONSENSUS_START_DISCARDED_STATE_H
 #define CONSENSUS_START_DISCARDED_STATE_H

@@ -1,4 +1,5 @@
-/* See install_steps.h. Thread: the loop's, before the loop runs. */
+/* The steps that replace a member's state and log with a state that it has fetched from another
+ * member. See install_steps.h. Thread: the loop's, before the loop runs. */
 #include "install_steps.h"
 
 #include "common/log.h"
@@ -31,7 +32,8 @@ install_read_old_log(const struct log_options *options, bool abstains, struct ol
     return true;
 }
 
-/* Decodes where the new log starts. The manifest in the result points into `start`. */
+/* Decodes where the new log starts. `manifest` in the result, the description of the log's
+ * snapshot, points into `start`. */
 static struct log_base
 read_log_base(struct bytes start)
 {
@@ -71,7 +73,7 @@ void
 install_run_steps(const struct install_actions *actions)
 {
     void *context = actions->context;
-    /* The old log has the vote, so it is replaced last. */
+    /* The old log is replaced last, because it stores the member's term and vote. */
     if (actions->is_ready(context, INSTALL_STATE) && !actions->is_ready(context, INSTALL_LOG) &&
         !prepare_new_log(actions)) {
         actions->put_back(context);

@@ -9,12 +9,12 @@
  *   log/          entries, term, vote and snapshots (log/log.h). The log's random number `salt` is
  *                 also the incarnation of this directory
  *
- * Other parts of this module add: `members` (address_book.h), `reported` (members/news.c),
- * `committed` (committed.h), `silent` (abstention.h), `removed` (roster.c), `incoming` and `reborn`
- * (fetched_state.h), and `store.damaged` (discarded_state.h). Orders and all other executed state
- * are in `store` (store/store.h).
+ * Other parts of consensus/ add these files and directories: `members` (address_book.h), `reported`
+ * (members/news.c), `committed` (committed.h), `silent` (abstention.h), `removed` (roster.c),
+ * `incoming` and `reborn` (fetched_state.h), and `store.damaged` (discarded_state.h). Orders and
+ * all other executed state are in `store` (store/store.h).
  *
- * Thread: any that runs no loop; blocks on disk.
+ * Thread: any that is not running an event loop, because the functions block on disk.
  */
 #ifndef CONSENSUS_START_NODE_DIRECTORY_H
 #define CONSENSUS_START_NODE_DIRECTORY_H

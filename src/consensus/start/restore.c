@@ -59,6 +59,6 @@ consensus_end_restore(const char *directory, const struct consensus_identity *id
 void
 consensus_cancel_restore(const char *directory)
 {
-    /* If files remain, consensus_directory_is_free() ignores them. */
+    /* A failure is harmless: consensus_directory_is_free() ignores the remaining files. */
     (void)fetched_state_remove(directory);
 }

@@ -1,11 +1,12 @@
 /*
- * held: computes the attributes that an order in a state has, whichever events led there.
+ * held: computes from a definition which attributes an order is sure to have in each state,
+ * whichever events led there.
  *
  * An order has the attributes that are required, and those that its earlier events required or set.
  * If an event lists an attribute under `accepts`, a command can remove the attribute by sending
- * nil. held_solve() ignores such removals, because they cannot violate `has`: at run time, an event
- * is refused if the order would not have an attribute that the next state lists under `has`.
- * held_solve_kept() takes the removals into account.
+ * nil. held_solve() ignores such removals. They cannot take away an attribute that the next state
+ * demands with `has`, because such a command is refused at run time. held_solve_kept() takes the
+ * removals into account.
  *
  * Thread: any; pure.
  */
@@ -14,16 +15,16 @@
 
 #include "language/draft.h"
 
-/* Fills the tables of the draft that the other functions need. Call it after all events have been
- * read. */
+/* Fills the tables that the other functions need in the draft, the definition that is being
+ * compiled. Call it after all events have been parsed. */
 void held_prepare(struct draft *draft);
 
 /* The attributes with `required: true`. */
 struct attribute_set held_required(const struct draft *draft);
 
-/* Returns the attributes that an order has after an event, if it had `before`. An event has one or
- * more entries: maps with `from`, `to` and other keywords. `entry` is the index of the entry that
- * applies, in draft->entries. */
+/* Returns the attributes that an order has after an event, given the attributes `before` the event.
+ * In the definition, an event has one or more entries: YAML maps with `from`, `to` and other
+ * keywords. `entry` is the index of the entry that applies, in draft->entries. */
 struct attribute_set held_after(const struct draft *draft, uint32_t entry,
                                 struct attribute_set before);
 

@@ -1,5 +1,6 @@
-/* See parts.h: warns about conflicts with the other machines of the cluster, and with live orders
- * (those that have not ended). Thread: any. */
+/* Warns if a new definition conflicts with the other machines of the cluster, or with live orders
+ * (those that have not ended). See parts.h. An effect sends an event to another order, or creates
+ * one. A rule is the conditions and actions of one transition or creation. Thread: any. */
 #include <inttypes.h>
 
 #include "language/code.h"
@@ -23,7 +24,8 @@ sends_attribute(const struct definition *definition, const struct definition_eff
 }
 
 /* Returns an attribute that the other machine's rule requires and the effect does not send, or -1.
- * `rule` is NULL for a machine without `create`. */
+ * `rule` is NULL if the effect creates an order and the other definition has no `create`
+ * section. */
 static int32_t
 missing_for_rule(const struct definition *definition, const struct definition_effect *effect,
                  const struct definition *other, const struct definition_rule *rule)
@@ -41,8 +43,9 @@ missing_for_rule(const struct definition *definition, const struct definition_ef
     return -1;
 }
 
-/* Returns -1 if the other machine has a rule that requires only attributes that the effect sends.
- * Otherwise returns an attribute that is missing. */
+/* Checks the other machine's rules for the event or creation that the effect causes. Returns -1 if
+ * the effect sends all attributes that at least one of these rules requires. Otherwise returns a
+ * missing attribute. */
 static int32_t
 missing_for_all_rules(const struct definition *definition, const struct definition_effect *effect,
                       const struct definition *other, int32_t event)
@@ -123,9 +126,10 @@ warn_of_effect(struct draft *draft, const struct definition_effect *effect, stru
     }
 }
 
-/* An effect that creates an order names the other machine. An effect that sends an event names only
- * the attribute with the order's id. If this attribute has the name of a machine, the order
- * probably belongs to that machine. */
+/* Checks each effect against the machine of the receiving order. An effect that creates an order
+ * specifies that machine. An effect that sends an event specifies only the attribute that holds the
+ * order's id. If this attribute has the name of a machine, the order probably belongs to that
+ * machine. */
 static void
 warn_of_effects(struct draft *draft)
 {
@@ -148,8 +152,9 @@ warn_of_effects(struct draft *draft)
 
 /* -- Orders of older versions ---------------------------------------------------------------- */
 
-/* Whether orders of the previous version hold resources of the kind in the state. If that version
- * does not have the state, returns whether they do so in any state. */
+/* Returns whether orders of `before`, the previous version of the machine, hold resources of `kind`
+ * while they are in `state`. If that version has no such state, returns whether they hold them in
+ * any state. */
 static bool
 held_in_version(const struct definition *before, struct bytes kind, struct bytes state)
 {
@@ -165,8 +170,8 @@ held_in_version(const struct definition *before, struct bytes kind, struct bytes
     return false;
 }
 
-/* Warns if a state holds resources that live orders of older versions do not hold there. Warns at
- * most once about each kind of resource. */
+/* Warns if the new definition makes orders hold a resource in some state, but the live orders of
+ * older versions do not hold it in that state. Warns at most once about each kind of resource. */
 static void
 warn_of_live_orders(struct draft *draft)
 {

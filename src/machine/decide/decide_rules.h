@@ -10,9 +10,10 @@
 #include "language/definition.h"
 #include "machine/machine.h"
 
-/* See machine_create() and machine_transition(). An event can have several edges out of the order's
- * state, one for each entry in the definition (language/definition.h). `edges` points to the first
- * of them, as machine_edge() returns it; the others follow in the table. */
+/* These implement machine_create() and machine_transition() for such definitions. A definition can
+ * list several alternative transitions (edges) for the same state and event
+ * (language/definition.h). `edges` points to the first of them, as machine_edge() returns it. The
+ * others follow it in the same array. */
 enum qo_error rules_create(const struct machine *machine, const struct machine_command *command,
                            struct machine_step *step_out, struct machine_refusal *refusal_out);
 enum qo_error rules_transition(const struct machine *machine, const struct machine_command *command,

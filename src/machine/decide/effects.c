@@ -1,4 +1,5 @@
-/* See effects.h. Thread: any; pure. */
+/* Computes effects: the events that an order sends to other orders, and the orders that it creates.
+ * See effects.h. Thread: any; pure. */
 #include "effects.h"
 
 #include <inttypes.h>
@@ -54,10 +55,10 @@ effects_name_orders(const struct machine *machine, const struct definition_rule 
     }
 }
 
-/* Computes the attributes that an effect sends to the other order. An attribute whose value is
- * absent is omitted, unless the definition says `nil`: then nil is sent. If a sum is out of range,
- * the command continues as if the other order had refused the effect (`fails` in
- * machine/rules.h). */
+/* Computes the attributes that an effect sends to the other order. An attribute whose expression
+ * has no value is omitted. Only the literal `nil` in the definition sends nil. If an expression
+ * computes a sum that is out of range, the command continues as if the other order had refused the
+ * effect (`fails` in machine/rules.h). */
 static void
 collect_attributes(struct evaluation *evaluation, const struct definition_effect *effect,
                    struct machine_effect *made)
@@ -80,7 +81,7 @@ collect_attributes(struct evaluation *evaluation, const struct definition_effect
     made->at = evaluation->at;
 }
 
-/* Returns the number of orders that the value names. */
+/* Returns the number of order ids in the value, which is nil, one id or a list of ids. */
 static uint32_t
 count_targets(struct value value)
 {
@@ -88,8 +89,8 @@ count_targets(struct value value)
     return value.type == VALUE_NIL ? 0 : value.type == VALUE_LIST ? wire_read_array(&reader) : 1;
 }
 
-/* Adds an effect for each order that `target`, an id or a list of ids, names. A list item that is
- * not a string becomes an empty id, which no order has. */
+/* Adds an effect for each order id in `target`, which is one id or a list of ids. A list item that
+ * is not a string becomes an empty id, which no order has. */
 static void
 collect_effect(struct evaluation *evaluation, const struct definition_effect *effect,
                struct value target, struct machine_effect *effects, uint32_t *count)

@@ -5,8 +5,8 @@
 #include "names.h"
 #include "opened.h"
 
-/* Returns how many different resources an attribute counts or names. If its value is a list, fills
- * `names`. */
+/* Returns how many different resources an attribute refers to. Its value is the name of one
+ * resource, a list of names, or a map from names to quantities. For a list, also fills `names`. */
 static uint32_t
 count_resources(const struct attribute *attribute, struct names *names)
 {
@@ -18,8 +18,7 @@ count_resources(const struct attribute *attribute, struct names *names)
     return attribute->type == VALUE_MAP ? counts_begin(attribute->value).left : 1;
 }
 
-/* Adds to `uses` the resources that one attribute counts or names. `name` is the attribute's
- * name. */
+/* Finds the attribute `name` in `attributes`, and appends its resources to `uses`. */
 static void
 add_uses(uint16_t kind, struct bytes attributes, struct bytes name, struct arena *arena,
          struct machine_uses *uses)

@@ -1,11 +1,12 @@
-/* See value.h. Thread: any; pure. */
+/* Checks the types of attribute values, and builds lists of attributes. See value.h. Thread: any;
+ * pure. */
 #include "value.h"
 
 #include "counts.h"
 #include "opened.h"
 
-/* Returns whether a binary64 can hold the integer exactly. It can if there are at most 53 bits from
- * the integer's first 1 to its last 1. */
+/* Returns whether a double can hold the integer exactly. It can if the integer's highest and lowest
+ * set bits span at most 53 bits. */
 static bool
 is_exact_as_number(int64_t integer)
 {

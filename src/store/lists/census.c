@@ -1,4 +1,5 @@
-/* See census.h. Thread: the header names it for each function. */
+/* Counts the orders in each state; see census.h. Thread: the state thread changes the counters, and
+ * any thread may read them. */
 #include "census.h"
 
 #include "common/assert.h"
@@ -58,8 +59,8 @@ census_add(struct store *store, uint16_t machine, uint16_t state, int64_t more)
     }
 }
 
-/* Returns NULL if the page of this state does not exist, because no order was in any of the page's
- * states since the store was opened. */
+/* Returns the page that has the counters of this state. A page covers CENSUS_PAGE consecutive
+ * states. Returns NULL if no order has been in any of them since the store was opened. */
 static const struct census_page *
 find_census_page(const struct store *store, uint16_t machine, uint16_t state)
 {
@@ -139,8 +140,8 @@ put_census_rows(struct store *store, struct batch *batch, uint64_t seq)
 bool
 census_commit(struct store *store, uint64_t seq)
 {
-    /* If the batch removes old orders, the rows are due too, since no event shows which orders were
-     * removed. */
+    /* Readers bring the stored counts up to date from later events, but the removal of old orders
+     * creates no event. So a batch that removes orders must also store the counts. */
     bool due = seq / CENSUS_EVERY != store->census.written_seq / CENSUS_EVERY || store->keep_put;
     if (due) {
         put_census_rows(store, &store->batch, seq);
@@ -148,7 +149,7 @@ census_commit(struct store *store, uint64_t seq)
     return due;
 }
 
-/* Calls `add` for each state in the machine's row. */
+/* Reads the stored counts of the machine, and calls `add` with the count of each state. */
 static void
 read_census_row(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint16_t machine,
                 void (*add)(void *context, uint16_t machine, uint16_t state, int64_t more),

@@ -1,4 +1,5 @@
-/* See left.h. Thread: the one that opens the store. */
+/* Allocates the table that records which orders have recently left a state. See left.h. Thread: the
+ * one that opens the store. */
 #include "left.h"
 
 #include "common/bytes.h"

@@ -1,4 +1,5 @@
-/* See runs.h. Thread: any; pure. */
+/* Encodes and decodes runs: several items that share one RocksDB row. See runs.h. Thread: any;
+ * pure. */
 #include "runs.h"
 
 #include "common/assert.h"

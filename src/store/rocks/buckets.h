@@ -1,11 +1,12 @@
 /*
- * buckets: lets a flush of the family `orders` read the rows in sorted order.
+ * buckets: lets a flush of the column family `orders` read the rows in sorted order.
  *
  * The memtable of `orders` is a hash table of short lists, the fastest way to put and get by key.
  * But a flush has to sort it, by inserting each row into a skip list. If the rows come in random
- * order, this takes 2 to 3 us per row, a quarter of a node's work (measured). The skip list is fast
- * for a row that follows the last one, so rows should come in the order of their keys. A flush
- * reads them bucket by bucket, so the goal is that the buckets are in the order of the keys, too.
+ * order, this takes 2 to 3 us per row, a quarter of a node's work (measured). Inserting is fast if
+ * the row sorts directly after the previously inserted one, so rows should come in the order of
+ * their keys. A flush reads them bucket by bucket, so the goal is that the buckets are in the order
+ * of the keys, too.
  *
  * RocksDB selects the bucket of a key by hashing the key's prefix, and scaling the hash to the
  * number of buckets. We cannot change the hash function, but we supply the function that extracts

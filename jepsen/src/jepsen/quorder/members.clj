@@ -13,11 +13,11 @@
 ;; `places` maps each node to its membership status:
 ;;   {:id ID}                 the node is member ID
 ;;   {:id ID, :leaving true}  its removal was requested, but the outcome is unknown
-;;   :joining                 it joins the cluster
+;;   :joining                 it is joining the cluster
 ;;   nil                      it is not a member
 
 (defn- change!
-  "Changes a member. Returns :done, :refused, or, if the outcome is not known, :unknown. After :unknown, the
+  "Sends the request member.change. Returns :done, :refused or :unknown. If the outcome is :unknown, the
   same call can be repeated."
   [{:keys [nodes]} params]
   (let [nodes (mapv rpc/node (shuffle nodes))]
@@ -80,7 +80,8 @@
       (first members)))
 
 (defn nemesis
-  "Handles :leave, :replace and :join. With the value :all, all nodes that are not members join."
+  "Handles :leave, :replace and :join. If the :value of the operation is :all, every node that is not
+  a member joins."
   [{:keys [db nodes]}]
   (let [places (atom (zipmap nodes (for [id (rest (range))] {:id id})))]
     (reify

@@ -90,8 +90,8 @@ buf_bytes(const struct buf *buf)
     return (struct bytes){buf->data, buf->size};
 }
 
-/* Numbers are little-endian, except in the keys of the store: there they are big-endian, so that
- * the keys sort by number. */
+/* Quorder encodes numbers as little-endian, except in the keys of the store: there they are
+ * big-endian, so that the keys sort by number. */
 static inline void
 buf_put_u8(struct buf *buf, uint8_t value)
 {
@@ -197,7 +197,7 @@ cursor_bytes(struct cursor *cursor, size_t size)
 struct bytes cursor_bytes8(struct cursor *cursor);
 struct bytes cursor_bytes16(struct cursor *cursor);
 struct bytes cursor_bytes32(struct cursor *cursor);
-/* Returns whether all data was read successfully. */
+/* Returns whether the cursor is at the end of the data and no read has failed. */
 bool cursor_done(const struct cursor *cursor);
 
 /* Each of these appends a length and then the bytes, in the format that cursor_bytes8(), 16 or 32

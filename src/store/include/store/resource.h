@@ -26,8 +26,8 @@ struct resource_record {
     int64_t capacity;
     bool has_own_capacity; /* Otherwise `capacity` is that of the kind. */
     int64_t held;          /* Can exceed `capacity`, which may have been lowered since. */
-    /* Only for kinds of names: orders that hold the resource, in the sequence of their claims. An
-     * order that claims it while the list is full is not listed. */
+    /* Only for kinds of names: orders that hold the resource, earliest claim first. An order that
+     * claims the resource while this array is full holds it too, but is not listed. */
     uint32_t holders_count;
     struct bytes holders[QO_RESOURCE_HOLDERS_MAX];
 };
@@ -56,7 +56,7 @@ void store_put_resource(struct store *store, uint16_t kind, struct bytes name, s
 void store_delete_resource(struct store *store, uint16_t kind, struct bytes name);
 bool store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct buf *out);
 
-/* Thread: the view's. */
+/* Thread: the one that began the view. */
 bool store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes name,
                              struct buf *out);
 /* Iterates over the resources of a kind, sorted by name. Starts after the name `after`, or at the

@@ -24,7 +24,7 @@
  * votes, acks and notes. The second carries AppendEntries and TimeoutNow. The third carries
  * parcels.
  *
- * Part: a piece of a message or parcel that is larger than QO_LINK_PART_BYTES.
+ * Part: a message or parcel that is larger than QO_LINK_PART_BYTES is sent in several parts.
  *
  * Protocol. Sessions of clients and links both begin with a MessagePack-RPC request. The method
  * distinguishes them:
@@ -39,18 +39,19 @@
  * A side that does not accept the other one sends a refusal, with a reason code and an explanation
  * that both sides log, and closes the connection.
  *
- * Place. Data directories can be copied, and a process on the copy knows everything that its member
- * knows. But the other members do not reach it at the address of that member. So A accepts D only
- * if D is the process that answered when A last dialled D's address. Otherwise, A dials D's address
- * immediately, and D waits for the result. This costs one more hello for the first link of each
- * process. Every hello is answered immediately, so two members that check each other at the same
- * time both succeed. The check can fail in two ways:
+ * Place: the check that D really runs at its member's address. A data directory can be copied, and
+ * a process that runs on the copy knows everything that the real member knows. The only difference
+ * is that it does not answer at the member's address. So A accepts D only if D is the process that
+ * answered when A last dialled D's address. Otherwise, A dials D's address immediately, and D waits
+ * for the result. This costs one more hello for the first link of each process. Every hello is
+ * answered immediately, so two members that check each other at the same time both succeed. The
+ * check can fail in two ways:
  *   - Another process answers at the address, and proves that it knows the secret: D runs on a
  *     copy. A sends its own proof and then refuses D with the reason `copy`, which ends D's node
  *     (transport.h). The proof ensures that only a real member can end a node in this way.
  *   - No process answers at the address as that member: D is refused with `place` and continues to
  *     dial. D may be the real member, which has moved to a new address.
- * D is refused only because of a dial that started after D had connected. An older dial may have
+ * A bases a refusal only on a dial that it started after D had connected. An older dial may have
  * reached the previous process of D's member, before a restart. A member that was removed from the
  * cluster is refused like a copy, but with the reason `removed`.
  *
@@ -72,16 +73,16 @@
  * does so only after it has read the `open` of a newer one. So these rules never leave two members
  * without a link for longer than a dial takes.
  *
- * Broken links. An end that has not noticed that its link is broken learns it when it sends: the
- * data is rejected, or not acknowledged for QO_LINK_SILENCE_MS. Both ends may have such a broken
- * link at the same time, each a different one.
+ * Broken links. A member notices a broken link at the latest when it sends: the data is rejected,
+ * or not acknowledged for QO_LINK_SILENCE_MS. Until then, two members may each regard a different
+ * broken connection as their link.
  *
- * Order: each lane is in order. Between two parts of a large message, data from lanes of higher
- * priority may be sent. AppendEntries never overtake each other: a heartbeat that refers to entries
- * which have not arrived yet would be rejected, and the leader would send all of them again. So
- * while AppendEntries wait, each heartbeat is sent twice. One copy waits behind them. The other
- * copy is sent immediately, to show that the leader is alive, and refers to no entry
- * (prev_log_index 0, leader_commit 0).
+ * Order: each lane delivers its data in the order in which it was sent. Between two parts of a
+ * large message, data from lanes of higher priority may be sent. AppendEntries never overtake each
+ * other: a heartbeat that refers to entries which have not arrived yet would be rejected, and the
+ * leader would send all of them again. So while AppendEntries wait, each heartbeat is sent twice.
+ * One copy waits behind them. The other copy is sent immediately, to show that the leader is alive,
+ * and refers to no entry (prev_log_index 0, leader_commit 0).
  *
  * Failures: send() always succeeds. Its callback reports RAFT_NOCONNECTION (no link, or it broke
  * before everything was written), RAFT_BUSY (QO_LINK_QUEUE_BYTES_MAX or QO_LINK_MESSAGES_MAX
@@ -91,29 +92,31 @@
  *
  * Gone: if the other side closes or resets a link, and refuses a new connection within
  * QO_LINK_GONE_MS, its process has ended. The callback `gone` (transport.h) reports this, once per
- * lost link. If the member's address is a name, all of its IP addresses that this host can dial
- * must refuse.
+ * lost link. If the member's address is a host name, the member counts as gone only if the
+ * connection is refused at every IP address of that name that this host can dial.
  *
  * Secret: the opening proves that the other side knows the cluster's secret. While the secret is
  * being replaced, members know both the old and the new one. The side that accepts the connection
  * accepts a proof with either secret, and uses the same secret for its own proof. After a refusal,
  * the side that dialled uses its other secret for the next dial.
  *
- * TLS: frames have checksums, not MACs, so the secret alone keeps out stray and foreign nodes, but
- * not an attacker who can change packets. A member with a certificate dials with TLS. Certificates
- * are not checked, because the cluster must not lose its majority when certificates expire.
- * Instead, the proofs cover a secret of the TLS connection (link_stream_binding()). A man in the
- * middle would have a TLS connection to each side, with different secrets, so the proofs would not
- * match. If the other side answers without TLS, it has no certificate or an older release. Then it
- * is dialled without TLS, unless TLS is required.
+ * TLS: frames have checksums, not MACs, so without TLS the secret keeps out misconfigured nodes and
+ * those of other clusters, but not an attacker who can change packets. A member with a certificate
+ * dials with TLS. Certificates are not checked, because the cluster must not lose its majority when
+ * certificates expire. Instead, the HMAC of each proof also covers a secret that only the two ends
+ * of the TLS connection know (link_stream_binding()). A man in the middle would have a TLS
+ * connection to each side, with different secrets, so the proofs would not match. If the other side
+ * answers without TLS, it has no certificate or an older release. Then it is dialled without TLS,
+ * unless TLS is required.
  *
- * Thread: the loop. No function calls back from inside itself.
+ * Thread: the loop. No function invokes a callback before it returns.
  *
  * Signals: the node must ignore SIGPIPE (consensus_prepare_process()), which libuv's writes can
  * raise.
  *
- * Memory: per member at most QO_LINK_QUEUE_BYTES_MAX of messages, including borrowed entries, and
- * QO_LINK_PARCELS_BYTES_MAX of parcels; one message and one parcel that are being received.
+ * Memory: the queues for one member hold at most QO_LINK_QUEUE_BYTES_MAX of messages and
+ * QO_LINK_PARCELS_BYTES_MAX of parcels. Log entries count too, although they are borrowed, not
+ * copied. In addition, one message and one parcel from each member are buffered while they arrive.
  */
 #ifndef CONSENSUS_LINKS_H
 #define CONSENSUS_LINKS_H
@@ -153,7 +156,7 @@ struct links_options {
     uint32_t opening_ms; /* Timeout for a whole opening. 0 means QO_LINK_OPENING_MS. */
 };
 
-/* Creates the links. They carry nothing before transport.start(). */
+/* Creates the object that manages all links. It carries nothing before transport.start(). */
 struct links *links_open(const struct links_options *options);
 
 /* Returns the interface for the rest of consensus. Valid until links_close(). */
@@ -163,8 +166,8 @@ struct transport links_transport(struct links *links);
  * that is not a member now was removed. Its connections are refused with `removed`. */
 void links_removed(struct links *links, uint32_t last_id);
 
-/* Returns whether a connection with these first bytes is a link. With fewer than
- * LINKS_PREFIX_BYTES, returns whether it may become one: a short request of a client may begin with
+/* Returns whether a connection with these first bytes is a link. If fewer than LINKS_PREFIX_BYTES
+ * have arrived, true means only that it may be a link, because a client's request can begin with
  * the same bytes. Thread: any. */
 enum { LINKS_PREFIX_BYTES = 15 };
 bool links_may_be_opening(struct bytes first);

@@ -94,7 +94,8 @@ read_zeros(struct reader *reader, size_t size)
 
 /* -- Files ------------------------------------------------------------------------------------- */
 
-/* Checks the result of a callback of the sink. */
+/* Returns `done`, the result of a callback of `reader->sink`. If it is false, reports that the file
+ * cannot be written. */
 static bool
 check_sink(struct reader *reader, bool done)
 {

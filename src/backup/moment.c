@@ -39,8 +39,8 @@ read_fraction(const char *at, int64_t *us_out)
     return at;
 }
 
-/* Reads `Z`, an offset such as `+02:00`, or nothing. Returns the rest of the text, or NULL if it is
- * invalid. */
+/* Reads `Z`, an offset such as `+02:00`, or nothing. Returns the rest of the text, or NULL if the
+ * offset is invalid. */
 static const char *
 read_offset(const char *at, int64_t *seconds_out)
 {

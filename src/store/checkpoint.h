@@ -28,12 +28,13 @@ enum {
 #define CHECKPOINT_FOR_MEMBER "given"
 #define CHECKPOINT_FOR_BACKUP "backup"
 
-/* Writes the path `directory`/`name` and a NUL. Ends the node if the path is too long. */
+/* Writes the path `directory`/`name` and a NUL. Ends the process if the path is too long. */
 void checkpoint_path(char path_out[CHECKPOINT_PATH_MAX], const char *directory, const char *name);
 /* Creates the directory for checkpoints, and removes the temporary checkpoints and copies that are
  * left over from before the restart. */
 void checkpoint_prepare(const char *directory);
-/* Makes all earlier writes to the store durable, by creating a checkpoint and removing it. */
+/* Makes all earlier writes to the store durable, by creating a checkpoint, which makes RocksDB
+ * flush, and then removing it. */
 void checkpoint_flush(struct store *store);
 
 #endif

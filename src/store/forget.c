@@ -1,7 +1,8 @@
 /* See store/forget.h. Thread: the header names it for each function.
  *
- * The rows of orders that wait to be forgotten ('G' 0) and of forgotten orders ('G' 1), with the
- * values after their format byte (keys.h):
+ * To forget an order means to erase its personal data. The table shows the key and the value of two
+ * kinds of rows: 'G' 0 for an order that waits to be forgotten, and 'G' 1 for a forgotten order.
+ * Each value begins with a format byte (keys.h), which is not shown.
  *
  *   'G' 0 id   next_version:le64 actor:bytes16 reason:bytes16
  *   'G' 1 id   version:le64 seq:le64 at:le64 refusals:le64
@@ -69,8 +70,8 @@ take_replacement(struct replacing *replacing, uint64_t seq)
     return found;
 }
 
-/* Rewrites the row that contains the next replaced event. Such a row is a run, which has several
- * neighbouring events (lists/runs.h). */
+/* Rewrites the row that contains the next event to be replaced. One row stores several consecutive
+ * events, and is called a run (lists/runs.h). */
 static void
 rewrite_run(struct store *store, struct rocks_walk *events, struct replacing *replacing)
 {
@@ -242,7 +243,7 @@ store_forgets_begin(struct store_view *view, enum store_forget_kind kind, struct
 bool
 store_forgets_next(struct store_forgets *forgets, struct bytes *id_out)
 {
-    /* The previous call did not move the walk, since its id had to stay valid until this call. */
+    /* The previous call did not advance the iterator, so that the id it returned stayed valid. */
     if (forgets->given) {
         forgets->stands = rocks_next(forgets->rows);
     }

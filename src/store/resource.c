@@ -2,11 +2,11 @@
  *
  *   record  capacity:le64 held:le64 count:u8 (holder:bytes8)*
  *
- * `count` is the number of holders. The initial capacity is 1 for kinds of names, and 0 for
- * countable kinds. If `capacity` equals the initial capacity, this normally means that the resource
- * has no capacity of its own, and that the capacity of its kind applies. But a resource may have
- * its own capacity that happens to equal the initial one, while its kind has a different capacity.
- * The highest bit of `count` marks this case.
+ * `count` is the number of holders. A resource has either its own capacity or that of its kind. In
+ * the second case, `capacity` contains a placeholder, the initial capacity: 0 if orders hold the
+ * kind in quantities (3 mugs), and 1 if they hold it by name (driver d-7). A resource's own
+ * capacity may happen to equal the placeholder. If the kind has a different capacity, the highest
+ * bit of `count` is then set, to show that `capacity` is a real value.
  */
 #include "store/resource.h"
 
@@ -17,7 +17,7 @@
 enum { OWN_CAPACITY = 0x80 };
 static_assert(QO_RESOURCE_HOLDERS_MAX < OWN_CAPACITY, "the highest bit of the count is free");
 
-/* The capacity of a kind without a row. */
+/* Returns the capacity that a kind has as long as no other one is stored for it. */
 static int64_t
 initial_capacity(const struct resource_kind *kind)
 {
@@ -137,7 +137,8 @@ bool
 store_resources_next(struct store_resources *resources, struct bytes *name_out,
                      struct bytes *record_out)
 {
-    if (resources->given) { /* Until this call, the caller could still use the previous row. */
+    /* The previous call did not advance the iterator, so that its results stayed valid. */
+    if (resources->given) {
         resources->stands = rocks_next(resources->rows);
     }
     resources->given = resources->stands;

@@ -109,7 +109,8 @@ new_context(const SSL_METHOD *method)
     context->ssl = SSL_CTX_new(method);
     QO_ASSERT(context->ssl != NULL);
     int ok = SSL_CTX_set_min_proto_version(context->ssl, TLS1_3_VERSION) == 1;
-    /* A resumed session would skip the check of the client's certificate. */
+    /* Turns session tickets off: a resumed session would skip the check of the client's
+     * certificate. */
     ok = ok && SSL_CTX_set_num_tickets(context->ssl, 0) == 1;
     QO_ASSERT(ok);
     (void)SSL_CTX_set_session_cache_mode(context->ssl, SSL_SESS_CACHE_OFF);

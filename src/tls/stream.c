@@ -57,7 +57,7 @@ control(BIO *bio, int command, long number, void *pointer)
     (void)bio;
     (void)number;
     (void)pointer;
-    return command == BIO_CTRL_FLUSH; /* Does nothing. Other commands are not supported. */
+    return command == BIO_CTRL_FLUSH; /* Flush is a no-op; all other commands fail. */
 }
 
 static BIO_METHOD *method;
@@ -98,8 +98,8 @@ tls_accept(const struct tls_context *context)
     return stream;
 }
 
-/* Requires that the certificate contains the host. A host name is also sent to the server (SNI),
- * which may have a certificate for each of its names. */
+/* Makes the handshake fail unless the server's certificate is issued for `host`. A host name is
+ * also sent to the server (SNI), which may have a certificate for each of its names. */
 static void
 expect_host(struct tls_stream *stream, const char *host)
 {

@@ -23,7 +23,9 @@
 
 /* Why a value is invalid. */
 struct canonical_fault {
-    char predicate[80]; /* Follows the value's name: "must not contain a newline". */
+    /* The part of the error message after the value's name, such as "must not contain a
+     * newline". */
+    char predicate[80];
     bool has_limit;
     int64_t limit;
     /* Set by canonical_attributes(): the name of the invalid attribute, or BYTES_NONE if the fault
@@ -48,9 +50,9 @@ bool canonical_value(struct wire_decoder *decoder, struct wire_reader *reader,
                      enum value_type *type_out, struct canonical_fault *fault);
 
 /* From LEVEL_4 on, converts the last value in decoder->values, which begins at `start`, to an
- * integer if it is a float that equals one. That is safe even if the machine declares the attribute
- * as a `number`. For that type both forms mean the same value, and such an attribute is never
- * unique, so no unique index depends on its encoding. */
+ * integer if it is a float that equals one. For example, 3.0 becomes 3. That is safe even if the
+ * machine declares the attribute as a `number`. That type treats 3 and 3.0 as the same value, and
+ * it cannot be declared `unique`, so no unique index depends on the encoding. */
 void canonical_make_whole(struct wire_decoder *decoder, size_t start, enum value_type *type);
 
 /* Reads a map of `pairs` attributes into a canonical list in the arena. */

@@ -104,8 +104,8 @@ reject_canonical(struct decoding *d, const struct wire_param *param,
 
 /* -- Values -- */
 
-/* Reads the next token of a value. From LEVEL_4 on, a float that equals an integer becomes that
- * integer, because no parameter that is read here is a float. */
+/* Reads the next token of a value. From LEVEL_4 on, a float such as 3.0 is converted to the integer
+ * 3. This loses nothing, because no parameter that is read here takes floats. */
 static bool
 read_token(struct decoding *d, struct wire_token *token)
 {
@@ -255,7 +255,7 @@ compare_names(const void *a, const void *b)
     return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
-/* Sorts the names and removes duplicates. Returns the number that remains. */
+/* Sorts the names and removes duplicates. Returns how many names remain. */
 static uint32_t
 make_set(struct bytes *names, uint32_t count)
 {
@@ -358,8 +358,8 @@ decode_attributes(struct decoding *d, const struct wire_param *param,
            reject_canonical(d, param, &fault);
 }
 
-/* Reads the attributes by which orders are searched. Rejects nil, because no index finds orders
- * that do not have an attribute. */
+/* Reads the attributes by which orders are searched. Rejects nil, because an index cannot find the
+ * orders in which an attribute is absent. */
 static bool
 decode_match(struct decoding *d, const struct wire_param *param, const struct wire_token *token,
              struct bytes *at)
@@ -390,8 +390,8 @@ are_names(struct wire_reader list, uint32_t count)
     return right;
 }
 
-/* Returns whether all elements of the list are maps. The state machine checks the counts
- * in them. */
+/* Returns whether all elements of the list are maps. The state machine checks later that they are
+ * valid counts, such as {mug: 2}. */
 static bool
 are_maps(struct wire_reader list, uint32_t count)
 {
@@ -418,9 +418,10 @@ are_lists_of_names(struct wire_reader list, uint32_t count)
     return right;
 }
 
-/* Checks the candidates in `first_of`, from which the cluster chooses the first possible value of
- * an attribute. They must be 1 to QO_FIRST_OF_MAX names of resources. From LEVEL_5 on, they may
- * also be lists of names, or maps of counts. */
+/* Checks the list in the parameter `first_of`. It has 1 to QO_FIRST_OF_MAX candidate values for one
+ * attribute, and the order gets the first one whose resources are available. Each candidate is the
+ * name of a resource. From LEVEL_5 on, the candidates may instead be lists of names, or maps of
+ * counts. */
 static bool
 check_choices(struct decoding *d, struct bytes field, struct bytes value)
 {

@@ -100,7 +100,8 @@ wire_is_text(struct bytes text)
 bool
 wire_is_name(struct bytes text)
 {
-    /* The characters - . 0-9 : A-Z _ a-z. Bit c % 32 of word c / 32 is set if c is allowed. */
+    /* A bitmap of the allowed characters: letters, digits, `-`, `.`, `:` and `_`. Bit c % 32 of
+     * word c / 32 is set if c is allowed. */
     static const uint32_t allowed[8] = {0, 0x07ff6000, 0x87fffffe, 0x07fffffe, 0, 0, 0, 0};
     if (text.size == 0 || text.size > QO_NAME_MAX) {
         return false;

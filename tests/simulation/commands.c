@@ -93,9 +93,9 @@ operation_of(const struct wish *wish)
     return operation;
 }
 
-/* Returns a value for the parameter `trace`, which the log stores with the command. The value
- * begins with `copy`, the number of this copy of the request. It is padded, so that the entries of
- * one disk write often need more than one block. */
+/* Returns a value for the parameter `trace`, which the log stores with the command. A client may
+ * send a request several times, and `copy` numbers these attempts. The value begins with that
+ * number. It is padded, so that the entries of one disk write often need more than one block. */
 static struct bytes
 trace_of(const struct request *request, uint32_t copy)
 {

@@ -12,7 +12,8 @@ struct event {
     int64_t at_us;
     uint64_t order; /* Sorts events that are due at the same time. */
     unsigned owner;
-    /* The owner's member_life() when the event was planned. It changes with each crash. */
+    /* The value of member_life(owner) when the event was planned. That value changes when the
+     * member crashes, and the event is then dropped. */
     uint64_t life;
     event_fn run;
     void *context;

@@ -18,17 +18,17 @@
  * also tear a write that is in progress.
  *
  * Writes to a file opened with O_DSYNC, like the Raft log, are durable when they return. The
- * library rejects the kernel's asynchronous I/O, as containers do, so a node falls back to writing
- * its log from threads. The library does not see writes through stdio (fopen) and mmap, which nodes
- * do not use.
+ * library makes the kernel's asynchronous I/O unavailable, as it is in some containers, so a node
+ * falls back to writing its log from threads. The library does not see writes through stdio (fopen)
+ * and mmap, which nodes do not use.
  *
  * QO_LOST_DELAY_US is the maximum random delay before a write to an O_DSYNC file. The delay makes
  * it likely that a process is killed between the start of a write and its completion. Then the
- * write never happens. The next start reports the size of all such writes, which for a node are
- * writes to its Raft log. While the file DIR.held exists, no write to an O_DSYNC file begins, so a
- * kill loses all of them.
+ * write never happens. At the next start, the library reports the total size of these writes. In a
+ * node, they are writes to the Raft log. While the file DIR.held exists, no write to an O_DSYNC
+ * file begins, so a kill loses all of them.
  */
-#undef _FORTIFY_SOURCE /* With it, headers would define the functions of this file. */
+#undef _FORTIFY_SOURCE /* It makes libc's headers define functions that this file replaces. */
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -505,9 +505,9 @@ size_now(int fd)
     return path_of(fd) != NULL && fstat(fd, &st) == 0 ? st.st_size : -1;
 }
 
-/* Records a change of the size, which is durable immediately. If the size stays the same, nothing
- * is recorded. A record would make the current size durable, although that size may be the result
- * of unsynced writes, which must be lost. */
+/* Makes `call` and records the file's new size, which is durable immediately. If the call has not
+ * changed the size, nothing is recorded: the file may have reached this size through unsynced
+ * writes, and a record would wrongly make it durable. */
 #define CHANGE_SIZE(fd, call)                                                                      \
     off_t before = size_now(fd);                                                                   \
     int status = (call);                                                                           \

@@ -21,8 +21,9 @@ median_of(uint32_t *values, uint32_t count)
     return values[count / 2];
 }
 
-/* Returns the median duration of this member's recent appends, or the age of a stalled append if
- * that is higher. Returns 0 until there have been enough appends. */
+/* Returns the median duration of this member's recent appends, in milliseconds. If an append has
+ * stalled and has already taken longer than the median, returns its duration so far. Returns 0
+ * until there have been enough appends. */
 static uint32_t
 own_duration(const struct fitness *fitness)
 {

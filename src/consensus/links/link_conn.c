@@ -298,8 +298,8 @@ stream_ended(void *context, int status)
 }
 
 /* Records why a dial has failed. A refused connection suggests that the peer's process has ended.
- * But if the peer's name has several addresses, that holds only if all of them refuse, so any other
- * error takes precedence. */
+ * But if the peer's host name has several addresses, this conclusion is valid only if all of them
+ * refuse. So any other error takes precedence over UV_ECONNREFUSED. */
 static void
 note_failure(struct conn *conn, int status)
 {
@@ -374,8 +374,8 @@ conn_accept(struct links *links, int fd, struct tls_stream *tls)
 }
 
 /* Returns whether a dial failed because this host has no address of the same family as the peer, or
- * no route. This does not mean that the peer refuses: names often have an IPv6 address that is
- * useless on a host without IPv6. */
+ * no route. Such an error reveals nothing about the peer: host names often have an IPv6 address,
+ * which a host without IPv6 cannot use. */
 static bool
 cannot_be_tried(int status)
 {
@@ -417,7 +417,8 @@ conn_dial(struct peer *peer)
     conn->state = CONN_LOOKUP;
     int status = link_look_up(conn);
     if (status < 0 || (status == 1 && !conn_dial_next(conn))) {
-        /* Fails in the next loop iteration, so that there is no callback inside this call. */
+        /* A deadline of 0 ms reports the failure in the next loop iteration, so that no callback
+         * runs inside this call. */
         conn_limit(conn, 0);
     }
     return conn;

@@ -27,8 +27,8 @@
  */
 size_t message_bytes(const struct raft_message *message);
 
-/* Appends the encoded message up to where the data of its entries begins. The caller sends that
- * data afterwards, unchanged. */
+/* Appends the encoded message, but without the data of its entries, which comes last. The caller
+ * sends that data afterwards, unchanged. */
 void message_put_head(const struct raft_message *message, struct buf *out);
 
 /* Returns how many zeros follow an entry of this size. */

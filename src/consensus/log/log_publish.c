@@ -38,8 +38,9 @@ finish_publish(struct log *log)
     struct log_publish *request = log->publish;
     log->root = log->publish_root;
     log->publish = NULL;
-    /* Normally the caller decides how many entries before the snapshot are kept. While log_clean()
-     * is erasing old entries, all entries before the snapshot's last one may be removed instead. */
+    /* Normally the caller decides how many entries before the snapshot are kept. But while
+     * log_clean() is erasing old entries, the caller's choice is ignored, and all entries below the
+     * snapshot's index may be removed. */
     log->removable_index =
         log_is_clean(log) ? log->publish_removable_index : log->root.snapshot_index - 1;
     log_segments_release(log);

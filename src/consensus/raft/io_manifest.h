@@ -1,13 +1,13 @@
 /*
- * io_manifest: encodes libraft's snapshot as the bytes that the log stores for it, which the log
- * calls a manifest. The snapshot has only the members and a description of the state, not the state
- * itself.
+ * io_manifest: converts between libraft's snapshot and its manifest, which is the form in which the
+ * log stores a snapshot. The snapshot has only the members and a description of the state, not the
+ * state itself.
  *
  *   offset  bytes
  *   0       8      index of the configuration
  *   8       4      number of members
  *   12      each   id (8), role (1), length of the address (2), address
- *           rest   the manifest of the replicated state: see `checkpoint` in consensus.h
+ *           rest   the description of the state, from the callback `checkpoint` in consensus.h
  *
  * The log itself stores the snapshot's index and term, and a checksum. Thread: any.
  */
@@ -22,8 +22,8 @@
 
 void io_manifest_encode(const struct raft_snapshot *snapshot, struct buf *buf);
 
-/* Returns a snapshot with one buffer, in libraft's memory, which libraft takes over. Returns NULL
- * if the manifest is invalid. */
+/* Returns a snapshot with one buffer. Both come from libraft's allocator, and libraft takes
+ * ownership of them. Returns NULL if the manifest is invalid. */
 struct raft_snapshot *io_manifest_decode(struct bytes manifest, uint64_t index, uint64_t term);
 
 #endif

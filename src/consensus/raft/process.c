@@ -12,7 +12,7 @@
 #include "state.h"
 
 /* The minimum size of libuv's pool. A checkpoint occupies one thread while it flushes the store,
- * and must not delay the periodic scans of the store and name lookups. */
+ * and must not delay name lookups or the periodic scans of the store. */
 enum { POOL_THREADS_MIN = 8 };
 
 /* Returns zeroed memory, because libraft does not initialize the 8 bytes of a barrier entry before

@@ -15,9 +15,10 @@
 /* -- After every event ------------------------------------------------------------------------- */
 
 /*
- * Rule end_transfers: libraft keeps a transfer of the leadership for an election timeout, even if
- * this node no longer leads. If it is elected again in that time, it cannot propose anything and
- * cannot start its term.
+ * Rule end_transfers: libraft treats a transfer of the leadership as in progress for a whole
+ * election timeout, even if this node no longer leads. If the node is elected again in that time,
+ * it cannot propose anything, not even the first entry of its term. So the shim ends the transfer
+ * as soon as the node is no longer the leader.
  */
 static void
 end_old_transfer(const struct shim *shim)
@@ -46,9 +47,9 @@ shim_settle(struct shim *shim)
         return; /* The outer event will call this function when it is done. */
     }
     shim->settling = true;
-    /* This loop terminates: each pass reports postponed completions. Any new requests that libraft
-     * makes in response must wait for the disk or the network, so they do not complete inside this
-     * loop. */
+    /* Each pass reports postponed completions to libraft, which may respond with new requests. The
+     * loop still terminates, because those requests must wait for the disk or the network, and so
+     * cannot complete inside it. */
     bool more = true;
     while (more) {
         more = shim_begin_term(shim);
@@ -217,12 +218,13 @@ put_snapshot(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put 
     return 0;
 }
 
-/* libraft wants a snapshot to send to a member that needs entries which the log no longer holds.
- * This function returns none, because libraft's snapshots contain no state: the receiver would
- * acknowledge entries that it does not have. libraft also has faults while a member installs a
- * snapshot: the member can be elected, lose data in a crash, or get the snapshot again and again.
- * So the member fetches a state instead (src/rebuild/). libraft asks again after its timeout. The
- * callback only frees the request. */
+/* libraft calls this to get a snapshot for a member that needs entries which the log no longer
+ * holds. This function always reports that there is no snapshot. In Quorder, libraft's snapshots do
+ * not contain the store's data, so the receiver would acknowledge entries that it does not have.
+ * libraft also has faults while a member installs a snapshot: the member can be elected, lose data
+ * in a crash, or get the snapshot again and again. So the member fetches a state instead
+ * (src/rebuild/). libraft asks again after its timeout. libraft's callback only frees the request,
+ * so it is safe to call it at once. */
 static int
 get_snapshot(struct raft_io *io, struct raft_io_snapshot_get *request,
              raft_io_snapshot_get_cb callback)
@@ -247,8 +249,9 @@ random_between(struct raft_io *io, int min, int max)
     return shim->below->random(shim->below, min, max);
 }
 
-/* Keeps the work until shim_begin_work(). It is always a checkpoint, which must wait until this
- * node has executed all entries that the snapshot replaces. */
+/* Implements async_work: saves the request, which shim_begin_work() starts later. libraft's only
+ * such request is to create the checkpoint for a snapshot. That must wait until this node has
+ * executed all entries that the snapshot replaces. */
 static int
 postpone_work(struct raft_io *io, struct raft_io_async_work *request,
               raft_io_async_work_cb callback)

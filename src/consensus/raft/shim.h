@@ -29,7 +29,7 @@
  * For a full explanation, search this folder for "Rule" and the flag's name. All flags are on,
  * except in tests that show a fault. */
 struct shim_rules {
-    /* An acknowledged write is on one disk only. */
+    /* A follower acknowledges entries that this leader never sent, so writes are lost. */
     bool clamp_acks;
     /* A committed entry of an older term is overwritten. */
     bool own_entry_first;
@@ -52,8 +52,8 @@ struct shim_rules {
     bool probe_from_end;
     /* Entries that are already compacted are appended again, and libraft turns itself off. */
     bool skip_committed;
-    /* A member with a longer log and one with a higher term refuse each other's pre-votes
-     * forever. */
+    /* Two members refuse each other's pre-votes forever if one has the longer log and the other the
+     * higher term. */
     bool learn_terms;
     /* The leader offers only snapshots to a member whose acknowledgements were lost. */
     bool believe_refusals;
@@ -84,16 +84,17 @@ struct shim_rules {
     bool restore_members;
     /* A new voter that does not know of its promotion yet refuses a vote that a candidate needs. */
     bool vote_by_log;
-    /* A member that loses its vote starts no elections, although it may be the only member whose
-     * log is long enough to win. */
+    /* A voter that is being demoted or removed starts no elections, although it may be the only
+     * member whose log is long enough to win. */
     bool stand_voteless;
-    /* After a crash, a sole voter writes entries that differ from those which its followers have
-     * from the same term. */
+    /* After a crash, a sole voter reuses its term. Its new entries can then have the same index and
+     * term as different entries on its non-voting followers. */
     bool own_term_alone;
-    /* After many changes of members, former members occupy all of `peers`, and the rules do not
-     * apply to new ones. */
+    /* After many changes of members, former members occupy all of `peers`, so the rules that need a
+     * slot there do not work for new members. */
     bool reuse_slots;
-    /* Two changes rely on different majorities, and two leaders commit different entries. */
+    /* Two membership changes rely on different majorities, and two leaders commit different
+     * entries. */
     bool change_in_own_term;
 };
 extern const struct shim_rules shim_rules_all;
@@ -102,7 +103,7 @@ extern const struct shim_rules shim_rules_all;
 struct shim_loaded {
     uint64_t snapshot_index, snapshot_term; /* 0 if there is no snapshot. */
     uint64_t start_index;
-    const struct raft_entry *entries; /* Valid until return. */
+    const struct raft_entry *entries; /* Valid until hooks.loaded returns. */
     uint64_t entries_count;
 };
 
@@ -190,7 +191,7 @@ struct shim {
     struct raft_io_async_work *work;
     raft_io_async_work_cb work_done;
 
-    /* Messages that were not sent, and whose callbacks have not run yet. */
+    /* Messages that could not be sent, and whose callbacks have not run yet. */
     struct shim_send *failed_first, **failed_end;
     struct shim_send *unsent; /* Sends with entries in flight, newest first. */
     struct shim_peer peers[SHIM_PEERS_MAX];
@@ -215,7 +216,8 @@ void shim_init(struct shim *shim, struct raft_io *below, const struct shim_hooks
 void shim_enter(struct shim *shim);
 void shim_leave(struct shim *shim);
 
-/* Does the work after an event. Call it after raft_start() too: a sole voter leads at once. */
+/* Does the work that follows each event ("settle" at the top of this file). Call it after
+ * raft_start() too, because a sole voter becomes the leader inside that call. */
 void shim_settle(struct shim *shim);
 
 /* Starts the work that libraft passed to async_work(), if any. Must not be called from inside

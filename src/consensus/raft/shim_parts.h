@@ -1,5 +1,5 @@
-/* shim_parts: the functions that the files of the shim call in each other. shim.h explains the
- * shim, its rules, and `below`, the layer that does the actual I/O. Thread: the loop. */
+/* shim_parts: the functions that are shared between the source files of the shim. shim.h explains
+ * the shim, its rules, and `below`, the layer that does the actual I/O. Thread: the loop. */
 #ifndef CONSENSUS_RAFT_SHIM_PARTS_H
 #define CONSENSUS_RAFT_SHIM_PARTS_H
 
@@ -17,22 +17,24 @@ shim_raft(const struct shim *shim)
     return shim->io.data; /* Set by raft_init(). */
 }
 
-/* -- shim_state.c: used by all others ---------------------------------------------------------- */
+/* -- shim_state.c: used by all other files ----------------------------------------------------- */
 
 /* Returns the slot of a member. A new member gets a free slot, or that of a former member. Returns
  * NULL if all are in use. */
 struct shim_peer *shim_peer(struct shim *shim, raft_id id);
 /* Passes a message to libraft. */
 void shim_pass(struct shim *shim, struct raft_message *message);
-/* Call this when libraft has accepted the append request that is being received. Records that this
- * log equals the leader's up to the end of that request. */
+/* Call this when libraft has accepted the AppendEntries message that the shim is passing to it.
+ * Records that this log equals the leader's up to the last entry of that message. */
 void shim_note_verified(struct shim *shim);
 
 /* -- shim_lead.c: the start of a term ---------------------------------------------------------- */
 
-/* Proposes the first entry of a new term. Returns false if this node does not lead a new term. */
+/* If this node has just become the leader, proposes the first entry of its term and returns
+ * true. */
 bool shim_begin_term(struct shim *shim);
-/* Holds an acknowledgement back while the first entry of the term is not stored. */
+/* Withholds the index in a follower's acknowledgement from libraft, until the leader has stored the
+ * first entry of its term. */
 void shim_hold_ack(struct shim *shim, struct raft_message *message);
 /* Passes on the acknowledgements that were held back. Returns whether there were any. */
 bool shim_release_acks(struct shim *shim);
@@ -49,10 +51,10 @@ void shim_receive(struct shim *shim, struct raft_message *message);
 /* Sends as raft_io.send does; `sent` is called when `below` has finished. */
 void shim_send(struct shim *shim, struct raft_io_send *request, const struct raft_message *message,
                raft_io_send_cb callback, raft_io_send_cb sent);
-/* Reports to libraft that a message was sent, or could not be sent. Returns the shim that has sent
- * it. */
+/* Reports to libraft that a message was sent, or could not be sent. Returns the shim to which the
+ * request `below` belongs. */
 struct shim *shim_finish_send(struct raft_io_send *below, int status);
-/* Reports the messages that were not sent. Returns whether there were any. */
+/* Reports to libraft the messages that could not be sent. Returns whether there were any. */
 bool shim_report_failed_sends(struct shim *shim);
 /* Returns whether this entry is in a message that is being sent. */
 bool shim_sends_entry(const struct shim *shim, raft_index index, raft_term term);
@@ -66,7 +68,8 @@ int shim_truncate(struct raft_io *io, raft_index index);
 void shim_append(struct shim *shim, struct raft_io_append *request,
                  const struct raft_entry entries[], unsigned n, raft_io_append_cb callback,
                  raft_io_append_cb stored);
-/* Records that the entries of an append are durable. Returns its shim. */
+/* Records that the entries of an append are durable. Returns the shim to which the request `below`
+ * belongs. */
 struct shim *shim_finish_append(struct raft_io_append *below, int status);
 /* Reports durable appends to libraft, as far as rule pace_completions allows. Returns whether there
  * were any. */

@@ -23,14 +23,14 @@ shim_may_not_stand(const struct shim *shim)
 }
 
 /*
- * Rule late_votes: a node that has just started does not know that it was following a leader, and
- * would vote against one that its peers still follow. So it grants no vote within one election
+ * Rule late_votes: a node that has just restarted has forgotten its leader, and would vote for a
+ * candidate although its peers still follow that leader. So it grants no vote within one election
  * timeout after its start, unless the cluster has never had a leader.
  *
  * During a transfer of the leadership, the target's requests for votes have the flag
- * `disrupt_leader`. A vote for the target may depose a working leader. If the target does not win
- * then, another member must be able to win. So a node that may not stand for election itself now
- * (rule stored_candidacy) does not vote for the target.
+ * `disrupt_leader`. Such a vote may depose a working leader, and the target may still lose the
+ * election. Another member must then be able to take over. So a node votes for the target only if
+ * it could stand for election itself at this moment (rule stored_candidacy).
  */
 static bool
 refuses_vote(const struct shim *shim, const struct raft_request_vote *request)
@@ -71,12 +71,12 @@ drops_message(const struct shim *shim, const struct raft_message *message)
 
 /*
  * Rule learn_terms: libraft's answer to a request for a pre-vote has the term of the request, so a
- * candidate never learns that others are terms ahead. A member with the longer log and the lower
- * term, and one with the shorter log and the higher term, then refuse each other forever. With this
- * rule, a node that knows no leader adopts the term of a member that asks for a pre-vote, as it
- * would from any other message. (That term is one less than the term in the request.) To achieve
- * this, the shim passes libraft a request for a vote in that term from a candidate with an empty
- * log. libraft adopts the term and refuses the vote.
+ * candidate never learns that others are terms ahead. If member A has the longer log and member B
+ * the higher term, each then refuses the other's pre-votes forever. With this rule, a node that
+ * knows no leader adopts the term of a member that asks for a pre-vote, as it would from any other
+ * message. That term is one less than the term in the request. To make libraft adopt it, the shim
+ * passes libraft a request for a vote in that term from a candidate with an empty log. libraft
+ * adopts the term and refuses the vote.
  */
 static void
 learn_term(struct shim *shim, const struct raft_message *message)
@@ -99,8 +99,8 @@ learn_term(struct shim *shim, const struct raft_message *message)
  * of a majority have expired. With this rule, a follower that has received nothing from its leader
  * for one election timeout forgets the leader when it is asked for a vote (Ongaro's thesis, 4.2.3:
  * the minimum timeout, not the randomized one). Only the leader's AppendEntries, which restart the
- * timer, count as a sign of life. Its other messages do not, because the candidate may be the old
- * leader itself.
+ * timer, count as a sign of life. Its other messages do not, because the old leader may have
+ * stepped down and be asking for votes itself.
  */
 static void
 forget_lost_leader(struct shim *shim)
@@ -144,8 +144,9 @@ cut_entries(struct raft_append_entries *message, unsigned count)
  * Rule skip_committed: libraft compares a message only with entries that its log still holds. A
  * message may start before them, for example if a leader probes from index 1 after a failed send.
  * Then libraft treats all entries of the message as new, appends them at the end, and turns itself
- * off. Committed entries are the same in the log of every leader that this node can follow, so they
- * are removed from the message, which then starts after them.
+ * off. So the shim removes from the message all entries up to this node's commit index. They need
+ * no comparison, because committed entries are the same in the log of every leader that this node
+ * can follow.
  */
 static void
 skip_committed(const struct shim *shim, struct raft_append_entries *message)
@@ -171,20 +172,20 @@ skip_committed(const struct shim *shim, struct raft_append_entries *message)
 
 /*
  * Rule spare_unstored: when a write ends, libraft increments `last_stored` for each written entry
- * whose term matches the log in memory. If entries were truncated during their write, and the
- * leader of their term has sent them again, they are written and counted twice. From then on this
- * node acknowledges and executes entries that are not on its disk, and commits nothing if it is
- * elected. So the shim prevents truncations while a write is in progress: it cuts the message off
- * before the first entry that differs from the log. The leader sends the rest again after one of
- * its next heartbeats. The fault needs a second leader that does not have the first one's entries,
- * and a third that has them. So it needs a cluster of five voters, or of three voters and another
- * member.
+ * whose term matches the log in memory. If entries are truncated while they are being written, and
+ * then arrive again from a leader, they are written and counted twice. From then on this node
+ * acknowledges and executes entries that are not on its disk, and commits nothing if it is elected.
+ * So the shim prevents truncations while a write is in progress: it cuts the message off before the
+ * first entry that differs from the log. The leader sends the rest again after one of its next
+ * heartbeats. The fault takes three leaders in a row: the first sends the entries, the second does
+ * not have them and truncates them, and the third sends them again. That is possible only in a
+ * cluster of five voters, or of three voters and another member.
  */
 static void
 spare_unstored(const struct shim *shim, struct raft_append_entries *message)
 {
     unsigned equal = 0;
-    raft_term term = 0; /* In this log, at the index that is compared. */
+    raft_term term = 0; /* The term of this log's entry at the index being compared. */
     if (!shim->rules.spare_unstored || shim->writes_first == NULL) {
         return;
     }
@@ -200,11 +201,12 @@ spare_unstored(const struct shim *shim, struct raft_append_entries *message)
 }
 
 /*
- * Rule spare_unsent: libraft counts references to an entry by its index and term. If this node, as
- * a former leader, is still sending entries that were truncated in the meantime, and receives them
- * again, both copies share one count, and one copy is freed while it is in use. So the shim cuts
- * the message off before the first entry that is still being sent. The fault needs two more
- * elections while a send is waiting, and a send waits at most until its connection is closed.
+ * Rule spare_unsent: libraft counts references to an entry by its index and term. A former leader
+ * may still be sending an entry that has since been truncated from its log. If it receives the same
+ * entry again, both copies share one count, and one copy is freed while it is in use. So the shim
+ * cuts the message off before the first entry that is still being sent. The fault occurs only if
+ * two elections take place while one send is pending. A send is pending at most until its
+ * connection is closed.
  */
 static void
 spare_unsent(const struct shim *shim, struct raft_append_entries *message)
@@ -236,8 +238,9 @@ prepare_entries(struct shim *shim, struct raft_append_entries *message)
     shim->message_term = message->term;
     shim->message_end = message->prev_log_index + message->n_entries;
     if (shim->rules.windows && message->leader_commit > shim->message_end) {
-        /* libraft would commit up to `leader_commit` or the end of its log, including entries that
-         * no message has compared with the leader's log. */
+        /* Rule windows shortens messages, so `leader_commit` may be beyond the end of this one.
+         * libraft would then also commit later entries of its own log, which have not been compared
+         * with the leader's log. */
         message->leader_commit = shim->message_end;
     }
     QO_POST(!shim->rules.windows || message->leader_commit <= shim->message_end);
@@ -245,9 +248,9 @@ prepare_entries(struct shim *shim, struct raft_append_entries *message)
 
 /* -- Answers ----------------------------------------------------------------------------------- */
 
-/* Reports that a member needs a rebuild, which means fetching another member's state. Its log ends
- * with `last`, and this log no longer has the next entry. The member cannot find that out by
- * itself. Logs this once per term. */
+/* Reports that a member needs a rebuild, which means fetching another member's state. The member's
+ * log ends at index `last`, and the leader's log no longer has the next entry. The member cannot
+ * find that out by itself. The warning is logged once per term. */
 static void
 report_behind(struct shim *shim, raft_id id, raft_index last)
 {
@@ -263,9 +266,9 @@ report_behind(struct shim *shim, raft_id id, raft_index last)
     }
 }
 
-/* A member needs a rebuild too if its log already differs from this one at the first entry that
- * this log still holds. This happens if the member was a leader that was deposed long ago, and
- * still has its uncommitted entries. */
+/* A member also needs a rebuild if its log conflicts with the oldest entry that the leader's log
+ * still holds. This happens if the member was a leader that was deposed long ago, and still has its
+ * uncommitted entries. */
 static void
 check_common_entries(struct shim *shim, raft_id id, const struct raft_append_entries_result *answer)
 {
@@ -285,8 +288,8 @@ check_common_entries(struct shim *shim, raft_id id, const struct raft_append_ent
  * acknowledged entry. If the leader's log no longer holds that entry, libraft offers a snapshot and
  * sends no entries as long as this node leads, although the log has all entries that the member
  * needs. So if libraft wants to send a snapshot, the shim makes it probe at the end of the member's
- * log instead. One such answer arrives per heartbeat, so a member that really needs older entries
- * causes no flood of messages.
+ * log instead. A member that really needs older entries causes no flood of messages, because it
+ * sends only one rejection per heartbeat.
  */
 static void
 believe_refusal(struct shim *shim, raft_id id, const struct raft_append_entries_result *answer)
@@ -308,11 +311,11 @@ believe_refusal(struct shim *shim, raft_id id, const struct raft_append_entries_
 
 /*
  * Rule step_back: to find the last entry that two logs have in common, libraft goes back one entry
- * per heartbeat. But a deposed leader can have QO_PROPOSALS_MAX uncommitted entries and the first
- * entry of its term. So if a member rejects an index that its log has, the shim makes the next
- * probe go back by that many entries at once. Some entries may be sent that the member has already,
- * which is always safe. The probe never goes back beyond the start of the leader's log, because
- * libraft would then want to send a snapshot.
+ * per heartbeat. That is slow, because a deposed leader can have QO_PROPOSALS_MAX + 1 uncommitted
+ * entries: its proposals and the first entry of its term. So if a member rejects an index that its
+ * log has, the shim makes the next probe go back by that many entries at once. Some entries may be
+ * sent that the member has already, which is always safe. The probe never goes back beyond the
+ * start of the leader's log, because libraft would then want to send a snapshot.
  */
 static void
 step_back(struct shim *shim, raft_id id, struct raft_append_entries_result *answer)

@@ -19,8 +19,8 @@ open_file(const struct consensus *consensus, int flags)
     return open(path, flags | O_CLOEXEC, 0600);
 }
 
-/* Reads the index from the file. Ignores the index if libraft or the engine has already applied
- * that entry. */
+/* Reads the commit index that was saved in the file `committed` before the restart. Ignores the
+ * index if libraft or the engine has already applied that entry. */
 static void
 read_file(struct consensus *consensus)
 {
@@ -75,8 +75,8 @@ consensus_may_lack_entries(const struct consensus *consensus)
 {
     uint64_t last_unknown = consensus->committed.last_unknown;
     uint64_t last = peek_last_index(&consensus->raft);
-    /* If a new leader has removed the command `last_unknown` from the log, the log's last entry
-     * counts instead. */
+    /* A new leader may have truncated the log before `last_unknown`. Then this node only has to
+     * apply the entries up to the end of the log. */
     last = last < last_unknown ? last : last_unknown;
     return last_unknown != 0 && consensus->client.applied(consensus->client.context) < last;
 }
@@ -89,7 +89,7 @@ encode_index(struct committed *committed, uint64_t index)
     committed->written = index;
 }
 
-/* Ignores errors: a full disk has its own warning, and an old index is safe. */
+/* Ignores errors: a full disk is reported elsewhere, and an outdated index in the file is safe. */
 static void
 write_file(struct consensus *consensus)
 {
@@ -146,7 +146,8 @@ consensus_stop(struct consensus *consensus)
     if (consensus->environment.directory == NULL || !consensus->started) {
         return;
     }
-    /* Waits for a write in progress. Never unlocked, because the process ends after this write. */
+    /* Taking the lock waits for a background write that is in progress. The lock is never released,
+     * because the process ends after the final write below. */
     pthread_mutex_lock(&committed->lock);
     encode_index(committed, consensus->committed_seen);
     write_file(consensus);

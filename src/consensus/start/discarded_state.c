@@ -47,7 +47,8 @@ have_others_a_majority(const char *directory, const struct consensus_identity *i
                         directory);
 }
 
-/* A member that does not know its vote could vote twice in a term. */
+/* Checks that the term and vote can still be read from the log. Without them, the member could vote
+ * twice in a term. */
 static bool
 is_vote_readable(const char *directory, char *text_out)
 {

@@ -26,8 +26,9 @@ static const uint32_t boot_magic = 0x31425151; /* "QQB1" */
 
 /* -- Creating ---------------------------------------------------------------------------------- */
 
-/* If this file exists in a directory without an identity, a process is creating the directory, or
- * was killed while it did so and has left useless files. The creating process locks this file. */
+/* A process creates and locks this marker file while it sets up a node directory. If the marker
+ * exists but the file `identity` does not, the setup is either still in progress, or was killed and
+ * has left useless files. */
 static const char unfinished_name[] = "being-born";
 
 /* The files that create_files() makes, and their temporary names. */
@@ -47,8 +48,8 @@ is_one_of(const char *name, const char *const *names, size_t count)
 bool
 consensus_directory_is_free(const char *directory)
 {
-    /* These names exist in a new file system, or belong to a restore that has failed or is in
-     * progress. */
+    /* A directory still counts as empty if it has these entries. They exist in every new file
+     * system, or belong to a restore that has failed or is in progress. */
     static const char *const ignored[] = {".", "..", "lost+found", INCOMING_DIRECTORY,
                                           READY_DIRECTORY};
     DIR *listing = opendir(directory);
@@ -310,7 +311,8 @@ node_directory_open(const char *directory, struct consensus_identity *identity_o
     if (!consensus_read_identity(directory, identity_out)) {
         qo_fatal(FATAL_CORRUPT, "%s/identity is damaged", directory);
     }
-    /* A process that is killed after it has written the identity may leave this file behind. */
+    /* Removes the marker file, which remains if the process that created this directory was killed
+     * just after it wrote the identity. */
     path_in(directory, unfinished_name, path);
     (void)unlink(path);
     count_boot(directory, identity_out);

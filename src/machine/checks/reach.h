@@ -1,7 +1,7 @@
 /*
  * reach: finds out which states lead to which others, over any number of events.
  *
- * Thread: any. Memory: the arena's.
+ * Thread: any. Memory: allocated in the arena that is passed to reach_make().
  */
 #ifndef MACHINE_CHECKS_REACH_H
 #define MACHINE_CHECKS_REACH_H

@@ -44,8 +44,8 @@ warn_of_unused_kinds(struct draft *draft)
 
 /* In a state with `holds`, an order holds the resource that one of its attributes names. Warns if
  * an order may be in such a state without this attribute. There is no warning for an absent
- * attribute of type counts or list, because it is normal for an order to use none of these
- * resources. */
+ * attribute of type counts or list, because such an attribute names any number of resources, and
+ * zero is normal. */
 static void
 warn_of_absent_names(struct draft *draft, const struct attribute_set *held)
 {
@@ -66,8 +66,8 @@ warn_of_absent_names(struct draft *draft, const struct attribute_set *held)
     }
 }
 
-/* Warns if an entry of an event spends a kind of resources that none of the states in its `from`
- * holds. */
+/* Warns if a transition has a kind of resource in `spends`, but none of its `from` states holds
+ * that kind. */
 static void
 warn_of_empty_spends(struct draft *draft)
 {

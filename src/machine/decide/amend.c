@@ -13,7 +13,8 @@ struct amendment {
     struct machine_refusal *refusal;
 };
 
-/* The command may remove an attribute if the order's current machine or the new one declares it. */
+/* Checks the attributes that the command removes by setting them to nil. Each must be declared by
+ * the order's current machine (`before`) or by its new one (`machine`). */
 static bool
 check_removed(const struct amendment *amendment)
 {
@@ -29,7 +30,8 @@ check_removed(const struct amendment *amendment)
     return true;
 }
 
-/* Reads the attributes that the order would have afterwards, and checks each value by itself. */
+/* Checks each value in `held` against its declaration, and converts it to the declared type. `held`
+ * has the attributes that the order would have after the correction. */
 static bool
 convert_values(struct amendment *amendment, struct bytes held)
 {

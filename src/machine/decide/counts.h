@@ -18,8 +18,8 @@ struct counts {
     int64_t count;
 };
 
-/* Whether the canonical map is valid counts: at most QO_COUNTS_MAX names, each with a count from 1
- * to QO_COUNT_MAX. */
+/* Returns whether a MessagePack map is a valid value of type `counts`: it has at most QO_COUNTS_MAX
+ * names, each with a count from 1 to QO_COUNT_MAX. */
 bool counts_valid(struct bytes map);
 
 /* Starts to iterate over a valid map, in the order of the names. */
@@ -27,8 +27,8 @@ struct counts counts_begin(struct bytes map);
 /* Returns false at the end. */
 bool counts_next(struct counts *counts);
 
-/* Iterates over two maps at the same time. Visits every name that is in either map, with its count
- * in both. */
+/* Iterates over two maps at the same time. Visits every name that is in either map, and gives its
+ * count in each of them. */
 struct counts_pair {
     struct counts a, b;
     bool has_a, has_b;

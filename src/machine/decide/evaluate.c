@@ -19,7 +19,8 @@ struct operand {
     bool boolean;
     int64_t integer;
     double number;
-    struct bytes text; /* The characters of a string. For nil, the name of the absent value. */
+    /* The characters of a string. For nil, the name of the absent attribute, or "actor". */
+    struct bytes text;
     /* The value in MessagePack. Always set for lists and maps. For other types, set only if the
      * value was loaded from an attribute. */
     struct bytes encoded;
@@ -336,8 +337,8 @@ run_code(struct evaluation *evaluation, struct bytes code)
     return stack.items[0];
 }
 
-/* Runs the code. If a sum is out of range, the refusal must name an attribute: sets
- * `evaluation->at` to the first one in the expression. */
+/* Runs the code. If a sum is out of range, the error for the client must name an attribute, so this
+ * function sets `evaluation->at` to the first attribute in the expression. */
 static struct operand
 run_and_locate(struct evaluation *evaluation, struct bytes code)
 {

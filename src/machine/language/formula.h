@@ -12,14 +12,15 @@
 
 #include "words.h"
 
-/* Each of these functions compiles the value of `pair`, a key of the YAML with its value. After an
- * error, the function returns empty code. */
+/* Each of these functions compiles the expression in `pair`, which is a YAML key and its value.
+ * After an error, the function returns empty code. */
 
 /* A condition. */
 struct bytes formula_condition(struct draft *draft, struct pair pair);
 /* A new value for an attribute. */
 struct bytes formula_value(struct draft *draft, struct pair pair, uint16_t attribute);
-/* A value for an attribute of another order, whose type only the other machine knows. */
+/* A value for an attribute of another order. Any type is accepted, because that attribute is
+ * declared by the other order's machine. */
 struct bytes formula_any(struct draft *draft, struct pair pair);
 
 /* Returns the code of an expression that consists only of the attribute. */

@@ -9,7 +9,8 @@ is_digit(uint8_t c)
     return c >= '0' && c <= '9';
 }
 
-/* Parses a duration from `least` to `most` microseconds. */
+/* Parses a duration such as `15m`. Returns false unless it is between `least` and `most`
+ * microseconds. */
 static bool
 parse_duration(struct bytes text, int64_t least, int64_t most, int64_t *us_out)
 {
@@ -112,8 +113,9 @@ quantity_integer(struct bytes text, int64_t *integer_out)
     return true;
 }
 
-/* Divides the digits, read as a whole number, by a power of ten. A binary64 holds both exactly. So
- * only the division rounds, and it does so in the same way on every processor. */
+/* Reads the digits as a whole number and divides it by a power of ten: 1.25 is 125 / 100. A
+ * binary64 holds both operands exactly. So only the division rounds, and it does so in the same way
+ * on every processor. */
 bool
 quantity_number(struct bytes text, double *number_out)
 {

@@ -1,7 +1,7 @@
 /*
  * census: the number of orders in each state of each machine.
  *
- * Each order that enters or leaves a state changes a counter in memory, which costs a transition
+ * Each order that enters or leaves a state changes a counter in memory, so a transition costs only
  * two additions. The counters are written to the store once every CENSUS_EVERY events. A reader
  * takes the stored counters from its view (a snapshot), and adjusts them for the events since they
  * were written. So the result is exact for this view, and the time to compute it does not depend on
@@ -25,7 +25,7 @@
 struct store;
 
 enum {
-    CENSUS_PAGE = 256, /* States in a page; most machines need one. */
+    CENSUS_PAGE = 256, /* The number of states per page. Most machines need only one page. */
     CENSUS_PAGES = 65536 / CENSUS_PAGE,
 };
 
@@ -55,8 +55,9 @@ struct census {
 bool census_open(struct store *store);
 void census_close(struct store *store);
 void census_add(struct store *store, uint16_t machine, uint16_t state, int64_t more);
-/* Adds the rows to the batch that is about to be written, if they are due. They are due once every
- * CENSUS_EVERY events, and when old orders are removed. Returns whether they were due. */
+/* Adds the rows with the counters to the batch that is about to be written, if they are due. They
+ * are due once every CENSUS_EVERY events, and when old orders are removed. Returns whether they
+ * were due. */
 bool census_commit(struct store *store, uint64_t seq);
 
 #endif

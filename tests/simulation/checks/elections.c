@@ -7,7 +7,7 @@
 #include "events.h"
 #include "media/disk.h"
 #include "member.h"
-#include "state.h" /* Of consensus. */
+#include "state.h" /* The private header of src/consensus. */
 #include "story.h"
 
 /* This duration is shorter than an election timeout, even on a clock that drifts. */
@@ -29,8 +29,8 @@ static struct {
     int64_t at_us;
 } heard[MEMBERS_MAX + 1];
 
-/* When each member voted last. After a vote, a member waits for its candidate as long as it would
- * wait for a leader. */
+/* When each member voted last. Granting a vote restarts the member's election timer, just as a
+ * message from its leader does. */
 static int64_t voted_us[MEMBERS_MAX + 1];
 
 /* The last log entry that each candidate has named in a request for a vote, once check_stored() has

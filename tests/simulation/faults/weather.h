@@ -5,16 +5,17 @@
  *
  *   network   The network is cut in one direction, around one member, or between two groups.
  *             Messages are lost, duplicated, delayed and reordered, also across restarts. Links
- *             break and lose parcels, Quorder's ordered messages (links/transport.h). A deposed
- *             leader receives old answers late.
+ *             break, which loses parcels (messages that are delivered in order, see
+ *             links/transport.h). A deposed leader receives old answers late.
  *   members   A random member, the leader or all members crash, sometimes in the middle of storing
- *             a vote, creating a checkpoint, or a slow write. Members get true and false hints that
- *             a process has ended. Leadership is transferred, members pause, clocks drift, and wall
- *             clocks jump.
+ *             a vote, creating a checkpoint, or a slow write. Members are notified, sometimes
+ *             wrongly, that another member's process has ended. Leadership is transferred, members
+ *             pause, clocks drift, and wall clocks jump.
  *   disks     Disks are slow or full, or a write fails. A crash loses everything that was not
- *             durable. Bits flip in the log of a minority of the voters while a member is down.
- *             Then the member must reject its log, unless the flip has no effect. The last write is
- *             spared if a flip in it would look like a torn write (disk.h).
+ *             durable. While a member is down, a bit may flip in its log, but only a minority of
+ *             the voters is ever affected. The member must then reject its log, unless the flip has
+ *             no effect. No bit flips in the last write if the damage would look like a torn write
+ *             (disk.h).
  *   load      Queues and logs are small, and up to sixty entries are pending. Requests are lost, or
  *             a second copy arrives up to 15 s late.
  *   rebuilds  When a member fetches the state of another one, either of them can crash at any step.
@@ -31,15 +32,17 @@
 #include "member.h"
 
 struct climate {
-    struct members_options members; /* run.c sets `old` and `rules`. */
-    int64_t changes_us; /* The longest time between two changes of members, or 0 for no changes. */
+    struct members_options members; /* run.c sets its fields `old` and `rules`. */
+    int64_t changes_us; /* The longest time between two membership changes, or 0 for no changes. */
     unsigned clients_count;
-    int64_t think_us;
+    int64_t think_us;  /* The longest pause between two requests of a client. */
     int64_t faults_us; /* How long the phase with faults lasts. */
     int64_t gap_us;    /* The longest time between two faults. */
     int64_t delay_us;  /* The longest delay of a message without faults. */
     int64_t sync_us;   /* The longest duration of a disk operation. */
     uint32_t kinds;    /* A bit mask of the kinds of faults that can happen. */
+    /* Two probabilities: that a member crashes at a point where a crash is simulated, and that a
+     * write to the store starts a flush. */
     uint32_t deaths_permille, flush_permille;
     bool clocks_jump;
     enum scene scene; /* The scripted fault at the end of the run (scenes.h). */

@@ -21,7 +21,8 @@ enum {
     STATES_MAX = 8, /* Enough for the machine that the simulation uses (model.c). */
 };
 
-/* The numbers of orders and deadlines, counted in the records. */
+/* How many orders the store has, and how many of them have a deadline, according to the orders' own
+ * records. */
 struct expected {
     uint32_t orders, deadlines;
 };

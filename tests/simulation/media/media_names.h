@@ -1,6 +1,8 @@
-/* Renames the functions of media.c and media_files.c, so that media_test.c can use them together
- * with the real ones. The compiler option -include in CMakeLists.txt adds this header to both
- * files, and to the variant of media_face.c that calls them. */
+/* media.c and media_files.c simulate the store's functions for RocksDB and files, under the same
+ * names. This header renames the simulated functions, so that media_test.c can link both versions
+ * and compare them. The compiler option -include in CMakeLists.txt adds it to both files.
+ * media_face.c is compiled twice: with this header it calls the simulation, and without it the real
+ * functions. */
 #ifndef SIMULATION_MEDIA_NAMES_H
 #define SIMULATION_MEDIA_NAMES_H
 

@@ -4,10 +4,11 @@
  *
  * Delivering a batch of events to a worker takes two commands. First, the leader searches for
  * events in its store (consumers/choose.h) and proposes a lease, which reserves them for one worker
- * for a limited time. The command has the seqs of the events, and the value that `changes` of
- * struct consumer_shard had during the search. If the consumer's state in this shard has changed
- * since, the lease is refused, and the leader searches again. So an outdated search has no effect.
- * The second command is the worker's `done`, which advances the consumer's position in the shard.
+ * for a limited time. The command contains the seqs of the events. It also contains the shard's
+ * change counter (`changes` in struct consumer_shard) as the search saw it. If the counter has
+ * changed by the time the command is executed, the lease is refused, and the leader searches again.
+ * So an outdated search has no effect. The second command is the worker's `done`, which advances
+ * the consumer's position in the shard.
  *
  * In the structs below, the comment of a field names the actions that use it.
  *
@@ -31,8 +32,8 @@ enum consumer_action {
     CONSUMER_RETRY = 6,
     CONSUMER_SKIP = 7,
     CONSUMER_LEASE = 8,
-    CONSUMER_EXPIRE =
-        9, /* Ends a lease whose time is over, because another worker needs the shard. */
+    /* Ends a lease whose time is over, because another worker needs the shard. */
+    CONSUMER_EXPIRE = 9,
     CONSUMER_RENEW = 10,
     CONSUMER_DONE = 11,
 };
@@ -45,7 +46,7 @@ struct consumer_command {
     bool has_from_seq;                     /* PUT */
     uint64_t from_seq;                     /* PUT, RESET */
     struct bytes reason;                   /* STOP */
-    bool all;                              /* RETRY: all failed events. */
+    bool all;                              /* RETRY: retries all failed events. */
     struct bytes seqs;                     /* RETRY, SKIP: the events, each as its seq:le64. */
     /* LEASE, EXPIRE: the number of the consumer, the shard, and the value of `changes` in struct
      * consumer_shard when the leader proposed the command. */
@@ -78,8 +79,8 @@ struct consumer_move {
     struct bytes id;
     uint64_t after; /* The event after which the search began. */
     /* The order's next event, or 0 if it has caught up with its shard. If `resumes` is set, the
-     * search is incomplete. The filters accept none of the order's events up to `seq`, and the next
-     * search continues after `seq`. */
+     * search is incomplete. It has examined the order's events up to `seq` without finding one that
+     * the consumer's filters accept, and the next search continues after `seq`. */
     uint64_t seq, version;
     bool resumes;
 };

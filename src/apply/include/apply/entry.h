@@ -1,15 +1,15 @@
 /*
  * entry: a log entry, encoded by the leader and decoded by the state thread of every member.
  *
- * An entry is a header and commands. The fields of a command are tagged. A command that this build
- * does not understand is never skipped. If it has an unknown kind or tag, or the entry has a level
- * above LEVEL_NEWEST, the node ends (FATAL_LEVEL). A remark such as LEVEL_4 below names the lowest
- * level of the cluster (common/level.h) at which a command or field is used. An optional field of
- * type struct bytes is absent if its `data` is NULL.
+ * An entry is a header and commands. Each field of a command is encoded with a tag that identifies
+ * it. A node never skips a command that it does not understand: the process exits (FATAL_LEVEL) if
+ * the command has an unknown kind or tag, or if the entry has a level above LEVEL_NEWEST. A remark
+ * such as LEVEL_4 below names the lowest level of the cluster (common/level.h) at which a command
+ * or field is used. An optional field of type struct bytes is absent if its `data` is NULL.
  *
  *   header  magic:le32 format:u8 level:u8 reserved:le16 length:le32 crc:le32 node:le32 count:le32
  *           incarnation:le64 counter:le64 term:le64 time:le64
- *   length  the size of the entry without its padding: zeros up to a multiple of 8 bytes
+ *   length  the size of the entry before it is padded with zeros to a multiple of 8 bytes
  *   crc     CRC-32C over all other bytes of the entry, without the padding
  *
  * Thread: any; pure. Memory: a decoded entry points into the bytes from which it was decoded.
@@ -37,7 +37,7 @@ struct entry_header {
     uint64_t term; /* The term in which the entry was proposed. */
     int64_t time;  /* The leader's clock, in microseconds. */
     uint32_t count;
-    /* The level that a member must support to execute the entry. entry_end() writes 0 as
+    /* The level that a member must support to execute the entry. If it is 0, entry_end() writes
      * LEVEL_1. */
     uint8_t level;
 };
@@ -56,15 +56,16 @@ struct operation {
      * version at this point of the log, and an amendment keeps the order's version. */
     uint32_t machine_version;
     struct bytes event; /* transition */
-    /* For amend: the new state. If it is absent, the order gets the state with the same name as its
-     * current state. For create, from LEVEL_5 on: the state in which the order is created directly.
-     * If it is absent, the machine decides the state. */
+    /* For amend: the new state. If it is absent, the order stays in the state of the same name,
+     * even if its machine version changes. For create, from LEVEL_5 on: the state in which the
+     * order is created directly. If it is absent, the machine decides the state. */
     struct bytes state;
     bool has_expect_version;
     uint64_t expect_version;
     struct bytes expect_state;  /* data NULL: none */
     struct bytes actor, reason; /* data NULL: none */
-    /* A canonical list (common/attributes.h). A nil removes the attribute. */
+    /* A list of attributes in the format of common/attributes.h, called a canonical list. A nil
+     * value removes the attribute from the order. */
     struct bytes attributes;
     /* LEVEL_4: optional. A canonical list with a single attribute, which selects resources. The
      * value of this attribute is a list of choices. A choice is a string, or from LEVEL_5 on also a
@@ -102,7 +103,7 @@ enum member_change {
     MEMBER_GONE = 3,  /* A member has left the cluster. */
 };
 
-/* Sends an event to the oldest orders in a state, at most `limit`. */
+/* Takes up to `limit` of the oldest orders in a state, by sending `event` to each of them. */
 struct take {
     struct bytes machine, state, event;
     /* An optional canonical list. Only orders that have all these attribute values are taken. */
@@ -126,7 +127,8 @@ struct caller {
     struct bytes token;
     uint8_t right; /* The right that the command needs (common/right.h). */
     /* Method and target for the audit record, which is written if the command succeeds. If `method`
-     * is absent, no record is written. For COMMAND_DEFINITION, the target is the definition. */
+     * is absent, no record is written. COMMAND_DEFINITION ignores `target`, and records
+     * machine@version instead. */
     struct bytes method, target;
 };
 
@@ -160,8 +162,8 @@ struct forget {
 };
 
 enum keep_action {
-    KEEP_REMOVE = 1,  /* Removes the data of a machine before `seq`. */
-    KEEP_HOLD = 2,    /* Adds a hold, or moves it. */
+    KEEP_REMOVE = 1,  /* Removes a machine's events before `seq`, and old ended orders. */
+    KEEP_HOLD = 2,    /* Adds a hold, or changes its `seq`. */
     KEEP_RELEASE = 3, /* Removes a hold. */
 };
 
@@ -227,7 +229,7 @@ struct command {
  * Commands may also be encoded into another buffer first and appended as bytes. */
 void entry_begin(struct buf *buf);
 void entry_add(struct buf *buf, const struct command *command);
-/* Fills the header with the checksum, and adds the padding. */
+/* Writes the header, including the checksum, and adds the padding. */
 void entry_end(struct buf *buf, const struct entry_header *header);
 
 struct arena;
@@ -236,8 +238,8 @@ struct arena;
  * caller must check the level before it reads the commands. */
 bool entry_open(struct bytes entry, struct entry_header *header_out, struct cursor *commands_out);
 /* Reads the next command; its operations are in `arena`. Call it header.count times. Returns false
- * if the command is malformed or of an unknown kind. The node cannot execute such an entry and must
- * end. */
+ * if the command is malformed or of an unknown kind. The node cannot execute such an entry, and the
+ * caller must terminate the process. */
 bool entry_next(struct cursor *commands, struct arena *arena, struct command *command_out);
 
 #endif

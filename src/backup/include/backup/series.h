@@ -4,13 +4,13 @@
  *
  *   *.tar                              saved states of the store (archive.h)
  *   CLUSTER.EPOCH.FIRST-LAST.log       entries of the log, by first and last index (journal.h)
- *   CLUSTER.EPOCH.FIRST.log            the last entries; this file grows
+ *   CLUSTER.EPOCH.FIRST.log            the growing segment, to which new entries are appended
  *   CLUSTER.followed                   the mark, which names the last durable entry:
  *                                      `EPOCH INDEX TIME CHECKSUM`
  *
- * To restore a later state, the entries after a saved state are executed again. Entries up to the
- * mark are durable: if one is missing or incomplete, the backup is damaged. After the mark, a crash
- * may leave an incomplete entry.
+ * A restore starts from a saved state, and executes the entries after it to reach a later moment.
+ * Entries up to the mark are durable: if one is missing or incomplete, the backup is damaged. After
+ * the mark, a crash may leave an incomplete entry.
  *
  * Thread: any; blocks on the disk. On failure, functions with a `why_out` (ARCHIVE_WHY_MAX bytes)
  * return false and write the reason there.
@@ -75,7 +75,7 @@ bool series_verify(const struct series *series, char *why_out);
 struct segment {
     char directory[QO_PATH_MAX + 1], cluster_id[QO_CLUSTER_ID_MAX + 1];
     uint64_t epoch, first;
-    uint64_t next; /* The index after its last entry, or 0 if the log has not been followed yet. */
+    uint64_t next; /* The index of the next entry to append, or 0 if it is not known yet. */
     uint64_t size;
     uint64_t synced_next, synced_size; /* `next` and `size` at the last successful sync. */
     int fd;                            /* -1 before segment_begin(). */
@@ -96,10 +96,11 @@ bool segment_begin(struct segment *segment);
 bool segment_resume(struct segment *segment, const struct series *series);
 /* Appends complete entries. The last one has the index `last`. */
 bool segment_append(struct segment *segment, struct bytes entries, uint64_t last);
-/* Makes all entries durable, then moves the mark to their end. The entries must include everything
- * that the cluster had acknowledged at `time`. */
+/* Makes all entries durable, then moves the mark to their end. `time` is written to the mark: the
+ * caller must already have appended every entry that the cluster had acknowledged by then. */
 bool segment_mark(struct segment *segment, int64_t time);
-/* Gives the file its final name, with its last index. The next segment begins after that. */
+/* Closes the file and gives it its final name, which contains its last index. The next segment
+ * begins with the following index. */
 bool segment_end(struct segment *segment);
 
 #endif

@@ -7,8 +7,8 @@
  *   value = MessagePack, with only one possible encoding for each value; sent to clients as is
  *
  * An empty list consists of two zero bytes. Readers also accept BYTES_NONE as an empty list. Only
- * Quorder's own code creates lists, with the functions of this header, so readers assert the
- * format.
+ * Quorder's own code creates lists, with the functions of this header, so a malformed list is a
+ * bug, and fails an assertion in the reader.
  *
  * Thread: any; pure.
  */
@@ -65,11 +65,12 @@ struct bytes attributes_built(struct attributes_builder *builder);
  * `changes`. A nil in `changes` removes the attribute. */
 void attributes_merge(struct buf *buf, struct bytes base, struct bytes changes);
 
-/* Returns the size of the list as a MessagePack map, to which QO_ATTRIBUTES_MAX applies. */
+/* Returns the size that the list would have as a MessagePack map. The limit QO_ATTRIBUTES_MAX
+ * applies to this size. */
 size_t attributes_encoded_size(struct bytes list);
 
-/* Each of these functions decodes a value, which must have the type that the function's name
- * states (asserted). */
+/* Each of these functions decodes a value of one type: VALUE_INTEGER, VALUE_NUMBER or VALUE_TEXT. A
+ * value of another type fails an assertion. */
 int64_t value_integer(struct bytes value);
 double value_number(struct bytes value);
 struct bytes value_text(struct bytes value);

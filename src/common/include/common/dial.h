@@ -3,8 +3,8 @@
  * servers.
  *
  * The kernel gives each outgoing connection a local port. While a node on this machine is stopped,
- * the kernel may choose the port on which the node usually listens. If an ordinary socket had that
- * port, the node could not start again. Thread: any.
+ * the kernel may choose the port on which the node usually listens. With an ordinary socket, that
+ * connection would block the port, and the node could not start again. Thread: any.
  */
 #ifndef COMMON_DIAL_H
 #define COMMON_DIAL_H

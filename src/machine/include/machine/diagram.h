@@ -1,8 +1,8 @@
 /*
  * diagram: recognises diagrams that people send in place of a definition.
  *
- * `quorderctl machine import` converts some of them to definitions; a node only reports the
- * mistake.
+ * `quorderctl machine import` converts some of them to definitions; a node only rejects them, with
+ * an error that names the kind of diagram.
  * Thread: any.
  */
 #ifndef MACHINE_DIAGRAM_H

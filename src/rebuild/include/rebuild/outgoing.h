@@ -2,8 +2,9 @@
  * outgoing: a checkpoint of this node's store that one receiver fetches in pieces.
  *
  * Other members fetch a checkpoint to rebuild themselves (sender.h), and clients fetch one to
- * create a backup (server/backup/backups.h). Each of the two modules that serve them has its own
- * `struct outgoing`, chooses the receiver, and puts the pieces into its own messages.
+ * create a backup (server/backup/backups.h). Each of these two modules has its own `struct
+ * outgoing`. The module decides which receiver to serve, and sends the pieces in its own message
+ * format.
  *
  * The files of a checkpoint are hard links. As long as they exist, files that the store has deleted
  * in the meantime still take up disk space. So a checkpoint is always removed again: when it is
@@ -91,7 +92,8 @@ struct outgoing {
 
 void outgoing_open(struct outgoing *outgoing, const struct outgoing_options *options);
 
-/* Makes a checkpoint of the current state, after removing the one before. Calls `made`. */
+/* Removes the previous checkpoint, if any, and makes one of the current state. Calls `options.made`
+ * when it is ready. */
 void outgoing_request(struct outgoing *outgoing);
 /* Removes the checkpoint, which the receiver no longer needs. */
 void outgoing_release(struct outgoing *outgoing);
@@ -105,7 +107,8 @@ void outgoing_touch(struct outgoing *outgoing);
 
 /* Returns a piece with an empty message for outgoing_read(), or NULL if all are in use. */
 struct outgoing_piece *outgoing_free_piece(struct outgoing *outgoing);
-/* Reads `size` bytes at `offset` of `files[file]`. Calls `piece_read`. */
+/* Reads `size` bytes at `offset` of `files[file]`. Calls `options.piece_read` when they have been
+ * read. */
 void outgoing_read(struct outgoing *outgoing, struct outgoing_piece *piece, uint32_t file,
                    uint64_t offset, size_t size);
 

@@ -40,7 +40,7 @@ struct store_keep {
 /* The seq of the machine's first event that may still exist; 0 if nothing was removed. */
 uint64_t keep_first(const struct store_keep *keep, uint16_t machine);
 void keep_set_first(struct store_keep *keep, uint16_t machine, uint64_t first);
-/* The highest value that keep_first() can reach while the holds exist. */
+/* Returns the highest value to which the current holds allow keep_first() to be raised. */
 uint64_t keep_limit(const struct store_keep *keep, uint16_t machine);
 void keep_free(struct store_keep *keep);
 
@@ -48,8 +48,8 @@ void keep_free(struct store_keep *keep);
  * store_get_keep() reads it as of the last store_commit(). Thread: state. */
 void store_put_keep(struct store *store, const struct store_keep *keep);
 void store_get_keep(struct store *store, struct store_keep *keep_out);
-/* Returns the struct as the view shows it. The result is valid until the view ends. Thread: the
- * view's. */
+/* Returns the struct as of `view`, which is a snapshot of the store. The result is valid until the
+ * view ends. Thread: the view's. */
 const struct store_keep *store_view_keep(struct store_view *view);
 
 /* The same as keep_first() for the newest state. If `machine` is UINT16_MAX, returns the highest
@@ -58,8 +58,8 @@ uint64_t store_first_kept(const struct store *store, uint16_t machine);
 
 /* Deletes all rows of an order that has ended, except those of its lists and indexes. `pages` is
  * the number of the order's pages: rows with hashes of its old request ids (apply/pages.h). If
- * `spilled` is true, the function also deletes the rows that store_put_spilled() may have written
- * for the order. */
+ * `spilled` is true, the function also deletes the order's other rows for old request ids, which
+ * store_put_spilled() may have written. */
 void store_delete_order(struct store *store, struct bytes id, uint32_t shard, uint32_t pages,
                         bool spilled);
 
@@ -79,8 +79,8 @@ bool store_clean_events(struct store *store, bool all);
 
 /* Returns the retention period of a machine at `time`, in microseconds, or 0 if the machine keeps
  * its data forever. If a new definition makes the period longer, the new period applies at once. If
- * it makes the period shorter, the new period applies after a day, or after its own length if that
- * is less than a day. Thread: any. */
+ * it makes the period shorter, the change is delayed by one day, or by the new period if that is
+ * shorter than a day. Thread: any. */
 int64_t keep_period(const struct registry *registry, enum registry_view view, uint16_t machine,
                     int64_t time);
 /* Searches the events with a seq of at least `from`, and returns the seq of the first one that is
@@ -88,8 +88,9 @@ int64_t keep_period(const struct registry *registry, enum registry_view view, ui
  * `oldest_out` gets the time of the oldest event in the searched range. Thread: the view's. */
 uint64_t keep_find_time(struct store_view *view, uint64_t from, int64_t time, int64_t *oldest_out);
 /* Returns the time of the machine's first event with a seq in [`*from`, `end`), or INT64_MAX if
- * none was found. Skips at most `*looks` events of other machines. Subtracts the number of skipped
- * events from `*looks`, and moves `*from` past them. Thread: the view's. */
+ * none was found. `*looks` limits the work: the search gives up after it has skipped that many
+ * events of other machines. Subtracts the number of skipped events from `*looks`, and moves `*from`
+ * past them. Thread: the view's. */
 int64_t keep_find_oldest(struct store_view *view, uint16_t machine, uint64_t *from, uint64_t end,
                          uint32_t *looks);
 /* Counts the ended orders that would be deleted if `first` became the machine's first kept seq.

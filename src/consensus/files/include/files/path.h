@@ -4,7 +4,7 @@
 
 #include "common/limits.h"
 
-/* Writes DIRECTORY/NAME to `out`. Ends the process if it is too long (FATAL_DIRECTORY). */
+/* Writes DIRECTORY/NAME to `out`. Ends the process if the path is too long (FATAL_DIRECTORY). */
 void path_in(const char *directory, const char *name, char out[QO_PATH_MAX]);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * See apply/audit.h. Thread: state; decoding: any.
+ * Writes and decodes the records of the audit log (apply/audit.h). Thread: state; any thread may
+ * call audit_decode().
  *
  *   record  at:le64 principal:bytes8 method:bytes8 target:bytes8; an empty string means absent
  *   bytes8  a length of 8 bits, then that many bytes
@@ -11,8 +12,8 @@
 #include "common/assert.h"
 #include "state.h"
 
-/* Returns the definition that the command has stored, or the identical one that existed, as
- * machine@version. */
+/* Returns the string `machine@version` for the definition in the command. The command has either
+ * stored this definition or found that it was already stored. */
 static struct bytes
 definition_target(const struct command_result *result, char out[QO_NAME_MAX + 16])
 {

@@ -2,18 +2,21 @@
  * Computes the digest, a running hash with which members compare their states. For each log entry,
  * the input of the hash is collected in a buffer called the trail. Thread: state.
  *
- *   digest  = H(digest, entry), once for each executed entry
+ *   digest  = H(digest, entry), once for each executed entry; H is hash_digest()
  *   entry   = index:le64 time:le64 outcome*
  *   outcome = command:le32 operation:le32 code:le32 value:le64
  *
  * `time` is the entry's time, but never earlier than the time of the previous entry. `code` is an
- * `enum trail_code` or the error number of a refusal. `value` depends on the code. It is the seq
- * for an applied or repeated operation and for request_id_reused, the order's version for
- * already_exists and version_conflict, and the number of the definition for a new or known
- * definition. `enum trail_code` (state.h) lists further values. For all other codes, `value` is 0.
- * A group (COMMAND_GROUP) has an outcome for each of its operations if it succeeds, and one if it
- * fails. Only the values of TRAIL_CONSUMER and TRAIL_AUDITED depend on the format in which the
- * store keeps data.
+ * `enum trail_code` or the error number of a refusal. `value` depends on the code:
+ *   - the event's seq, for an applied or repeated operation and for the error request_id_reused
+ *   - the order's version, for the errors already_exists and version_conflict
+ *   - the number of the definition, for a definition that is new or was already stored
+ *   - the value that `enum trail_code` (state.h) describes, or 0, for all other codes
+ *
+ * An atomic group of operations (COMMAND_GROUP) has an outcome for each operation if it succeeds,
+ * and a single outcome if it fails. The digest does not depend on the format in which the store
+ * keeps data, with two exceptions: the values of TRAIL_CONSUMER and TRAIL_AUDITED are hashes of
+ * stored rows.
  */
 #include "common/assert.h"
 #include "state.h"

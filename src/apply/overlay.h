@@ -2,9 +2,9 @@
  * overlay: the new values of rows that the current log entry, or one of its commands, has changed.
  * The store does not have them yet.
  *
- * A hash table from key to value. overlay_reset() empties it in constant time. Nothing depends on
- * the order of its slots, since it is never iterated. Thread: state. Memory: keys and values are
- * borrowed until the reset; the table is reused.
+ * A hash table from key to value. overlay_reset() empties it in constant time. The table is never
+ * iterated, so no result depends on how its slots are arranged. Thread: state. Memory: keys and
+ * values are borrowed until the reset; the table is reused.
  */
 #ifndef APPLY_OVERLAY_H
 #define APPLY_OVERLAY_H
@@ -30,7 +30,8 @@ struct overlay {
 /* A zeroed `struct overlay` is an empty one. */
 void overlay_reset(struct overlay *overlay);
 void overlay_free(struct overlay *overlay);
-/* Returns false if the key was not put. BYTES_NONE as the value means that the row was deleted. */
+/* Returns false if the overlay does not have the key. If `value_out` gets BYTES_NONE, the row was
+ * deleted. */
 bool overlay_get(const struct overlay *overlay, struct bytes key, struct bytes *value_out);
 /* Adds or replaces a value. */
 void overlay_put(struct overlay *overlay, struct bytes key, struct bytes value);

@@ -1,13 +1,13 @@
-/* Executes order.take. It sends an event to the oldest orders in a state, which makes the state a
- * work queue.
- * Thread: state.
+/* Executes the method order.take, which sends an event to the oldest orders in a state. Workers
+ * call it to use the state as a work queue. Thread: state.
  *
- * The list of a state also has rows of orders that have left the state, until the store sweeps
- * them. In a queue, these stale rows are the oldest ones. The store skips those that it knows to be
- * stale. To skip the others, the state thread remembers a seq for each queue, called its front. All
- * orders that entered the state up to this seq have left it, and orders that enter the state later
- * get a higher seq. The limits of a take count only the rows of orders that are still in the state,
- * so the result does not depend on sweeping and is the same on every member. */
+ * For each state, the store has a list with a row for each order in that state. When an order
+ * leaves the state, its row stays until a background thread of the store deletes (sweeps) it. In a
+ * queue, these stale rows are the oldest ones. The store skips those that it knows to be stale. To
+ * skip the others, the state thread remembers a seq for each queue, called its front. All orders
+ * that entered the state up to this seq have left it, and orders that enter the state later get a
+ * higher seq. A take looks at no more than QO_TAKE_LOOK_MAX orders. Stale rows do not count towards
+ * this limit, so the result does not depend on sweeping and is the same on every member. */
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "state.h"
@@ -26,11 +26,12 @@ struct taking {
     size_t bytes; /* Size of the records of the orders that were taken. */
 };
 
-/* The orders are returned in one message. Half of the message is reserved for the names of the
- * events that these orders accept. */
+/* All taken orders are returned in one message, which also lists the events that each order accepts
+ * next. Half of the message is reserved for these lists. */
 enum { TAKEN_BYTES_MAX = QO_MESSAGE_MAX / 2 };
 
-/* If two queues share a slot of the table, each use of one queue resets the front of the other. */
+/* Returns the front of a queue. Fronts are cached in a hash table. If two queues share a slot, each
+ * use of one queue resets the front of the other. */
 static struct queue_front *
 front_of_queue(struct apply *apply, uint16_t machine, uint16_t state)
 {
@@ -64,7 +65,8 @@ send_take_event(struct apply *apply, const struct take *take, const struct calle
     return true;
 }
 
-/* Takes the order of the row, if it is still in the state and matches. */
+/* Takes the order of the row, if it is still in the state and has the attributes in the take's
+ * `match`. */
 static void
 take_row(struct apply *apply, struct taking *taking, const struct store_listed *row)
 {

@@ -36,7 +36,7 @@ fill_derived(struct machine *machine)
     hash_hex(bytes_make(sum.bytes, sizeof sum.bytes), machine->checksum);
 }
 
-/* Whether the tables encode to the bytes from which they were decoded. */
+/* Reports whether encoding the decoded definition gives the original bytes again. */
 static bool
 encodes_back(const struct machine *machine)
 {
@@ -245,7 +245,7 @@ machine_deadline(const struct machine *machine, uint16_t state, struct bytes hel
             return 0;
         }
         since = value_integer(attribute.value);
-        /* A result of 0 would mean that the timeout never expires. */
+        /* The deadline must be at least 1, because 0 means that the order has none. */
         since = since > 0 ? since : 1;
         if (found->timeout_us < 0) {
             return since > -found->timeout_us ? since + found->timeout_us : 1;

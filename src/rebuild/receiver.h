@@ -13,8 +13,8 @@ enum receiver_state {
     RECEIVER_LISTING,   /* Fetches the listing. */
     RECEIVER_COMPARING, /* Compares the listing with the files of earlier rounds. */
     RECEIVER_FETCHING,  /* Fetches a file. */
-    RECEIVER_FINISHING, /* Makes that file durable. */
-    RECEIVER_CHECKING,  /* Opens the complete state. */
+    RECEIVER_FINISHING, /* Makes the fetched file durable. */
+    RECEIVER_CHECKING,  /* Opens the complete state to check it against the sender's offer. */
     RECEIVER_READY,     /* The process restarts and installs the state. */
 };
 
@@ -45,12 +45,12 @@ struct receiver {
     uint32_t from;  /* The sender. */
     uint32_t turn;  /* Counts the senders that were asked. */
     uint64_t session;
-    /* When the last progress was made. 0 means: ask the next sender at once. */
+    /* When the transfer last made progress. If it is 0, the next sender is asked at once. */
     uint64_t answered_ms;
     uint64_t retry_ms; /* No sender is asked before this time. */
     uint32_t round;
     uint64_t round_ms; /* When the round began. */
-    /* From the sender's offer. */
+    /* `index`, `digest` and `start` come from the sender's offer. */
     uint64_t index; /* The index of the last log entry in the state. */
     struct digest digest;
     struct buf start; /* From consensus_describe_start(): how the log continues after the state. */
@@ -60,15 +60,17 @@ struct receiver {
         bool complete;
     } * files;
     uint32_t files_count;
-    /* For rebuild_progress(). `bytes` of the `bytes_total` bytes in the listing are on this disk.
-     * `fetched` bytes have arrived in all rounds. */
+    /* Figures for rebuild_progress(). `bytes_total` is the size of all files in the listing, and
+     * `bytes` is the part of it that is already on this disk. `fetched` counts the bytes that have
+     * arrived in all rounds together. */
     uint64_t bytes, bytes_total, fetched, began_ms;
     /* The transfer in progress. `number` is 0 for the listing, and n for the n-th file. */
     uint32_t number;
     uint64_t size, requested, done; /* In bytes; done <= requested <= size. */
     struct receiver_piece pieces[QO_REBUILD_PIECES];
     uint64_t paced_ms; /* See rebuild/pace.h. */
-    /* Work on many files, such as comparing or checking them. One job at a time. */
+    /* The background job that works on many files, for example to compare or check them. Only one
+     * runs at a time. `working` is set while it runs, and `worked` if it has succeeded. */
     struct host_work work;
     bool working, worked;
     int error;

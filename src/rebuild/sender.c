@@ -71,8 +71,8 @@ send_first_listing(void *owner)
 {
     struct sender *sender = owner;
     const struct outgoing *outgoing = &sender->outgoing;
-    /* The receiver needs the entry `least`. It is committed, but this member had not executed it
-     * when the checkpoint was made. */
+    /* The receiver needs a state that includes the log entry with the index `least`. That entry is
+     * committed, but this member may not have executed it when the checkpoint was made. */
     if (outgoing->point.index < sender->least) {
         send_refusal(sender, sender->to, sender->session, REFUSED_BEHIND);
         release_checkpoint(sender);
@@ -177,7 +177,7 @@ sender_read(struct sender *sender, uint32_t from, uint64_t session, struct curso
     } else if (number >= 1 && number <= outgoing->files_count &&
                offset < outgoing->files[number - 1].size) {
         struct outgoing_piece *piece = outgoing_free_piece(outgoing);
-        if (piece != NULL) { /* If no piece is free, the receiver will ask again. */
+        if (piece != NULL) { /* If no buffer is free, the receiver will ask again. */
             begin_piece(sender, number, offset, &piece->message);
             outgoing_read(outgoing, piece, number - 1, offset,
                           (size_t)piece_size(outgoing->files[number - 1].size, offset));

@@ -2,17 +2,18 @@
  * erasures: the time of the oldest erasure whose data may still be in files of this node.
  *
  * Data is erased by order.forget, and when the retention period (`keep`) of its machine is over.
- * Files still contain it until the next cleaning (store/clean.h).
+ * RocksDB's files still contain the data until the next cleaning, which removes it from them
+ * (store/clean.h).
  *
- * Each erasure is recorded here after it has been written to the store. The order matters, because
- * a cleaning resets all erasures that were recorded before it began. If the erasure were recorded
- * first, a cleaning could begin before the write. This cleaning would reset the erasure without
- * removing its data.
+ * Each erasure is recorded here after it has been written to the store. This sequence matters,
+ * because a cleaning clears the record of all erasures that were recorded before it began. If the
+ * erasure were recorded first, a cleaning could begin before the write. This cleaning would clear
+ * the record of the erasure without removing its data.
  *
  * An erasure by order.forget is additionally recorded before the write, for the thread that fills a
  * new index. That thread may read an order before the erasure, and write the erased value into the
- * index after the erasure. So after each write, it checks whether an erasure is recorded, and if so
- * deletes the rows with erased values (lists/index.c).
+ * index after the erasure. So after each of its own writes, that thread checks whether an erasure
+ * is recorded, and if so deletes the rows with erased values (lists/index.c).
  *
  * Thread: any; erasures_cleaned(): background, one at a time.
  */
@@ -30,7 +31,8 @@ struct erasures {
     _Atomic int64_t since, later;
 };
 
-/* Records an erasure at the log's time `at`. Returns whether `since` was 0 and is now `at`. */
+/* Records an erasure. `at` is the timestamp of its log entry. Returns whether `since` was 0 and is
+ * now `at`. */
 static inline bool
 erasures_note(struct erasures *erasures, int64_t at)
 {

@@ -171,7 +171,8 @@ key_spilled(uint32_t shard, struct bytes id, uint64_t fingerprint)
     return key;
 }
 
-/* An encoded MessagePack value marks its own end, so keys with different values never collide. */
+/* The key needs no separator after the value. An encoded MessagePack value is never a prefix of
+ * another one, so keys with different values never collide. */
 struct key
 key_indexed(const struct store_indexed *row)
 {

@@ -1,5 +1,5 @@
-/* Stores refusals, the records of refused operations, by number: see store/store.h. Thread: the
- * header names it for each function. */
+/* Stores refusals, the records of refused operations, under consecutive numbers. Thread: see each
+ * function in store/store.h. */
 #include "bounds.h"
 #include "common/assert.h"
 #include "rows.h"
@@ -17,8 +17,8 @@ store_put_refusal(struct store *store, uint64_t number, struct bytes refusal)
     }
 }
 
-/* Finds the newest refusal with a number below `before`. If `out` is given, skips refusals that
- * were erased (rocks/clean.c), whose values are empty. */
+/* Finds the newest refusal with a number below `before`. A refusal that was erased (rocks/clean.c)
+ * keeps its row, with an empty value. Such refusals are skipped unless `out` is NULL. */
 static bool
 find_refusal(struct store *store, const struct rocks_snapshot *snapshot, uint64_t before,
              uint64_t *number_out, struct buf *out)

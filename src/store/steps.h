@@ -1,5 +1,6 @@
-/* steps: writes and reads numbers one after the other. The caller ensures that the buffer is large
- * enough. Thread: any; pure.
+/* steps: writes and reads consecutive little-endian numbers in a buffer. step_put*() returns the
+ * position after the written bytes, and step_get*() advances `*at`. The caller ensures that the
+ * buffer is large enough. Thread: any; pure.
  */
 #ifndef STORE_STEPS_H
 #define STORE_STEPS_H

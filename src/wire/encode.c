@@ -176,8 +176,8 @@ const_at(const struct wire_param *param, const struct wire_request *request,
            param->offset;
 }
 
-/* Writes a map of parameters without `operations`. The size of the map includes that parameter,
- * which the caller appends as the last pair. */
+/* Writes the parameters as a map, except for the parameter `operations`. If that parameter is set,
+ * the map's header counts it, and the caller must append it as the last pair. */
 static void
 put_keys(struct buf *buf, struct wire_params params, const struct wire_request *request,
          const struct wire_operation *operation)

@@ -10,12 +10,12 @@
 #define KEY(text, type, field, sentence)                                                           \
     .name = (text), .name_size = sizeof(text) - 1, type, field, .about = (sentence)
 
-/* The row of a method in methods.h can add these to a key. */
+/* The table of methods in methods.h can add these options to a parameter. */
 #define REQUIRED .required = true
 #define FROM_LEVEL(cluster_level) .level = (cluster_level)
 
-/* The field in struct wire_request or struct wire_operation. With ..._HAS(), the parameter also
- * sets the field `has_...`. */
+/* These macros name the field of struct wire_request or struct wire_operation that stores the
+ * parameter. With ..._HAS(), the field `has_...` records whether the parameter is present. */
 #define REQUEST(field) .offset = offsetof(struct wire_request, field)
 #define REQUEST_HAS(field) REQUEST(field), .has = offsetof(struct wire_request, has_##field)
 #define OPERATION(field) .of_operation = true, .offset = offsetof(struct wire_operation, field)
@@ -25,10 +25,10 @@
 #define TYPE_TO(type_name, least, most) .type = WIRE_TYPE_##type_name, .min = (least), .max = (most)
 #define TEXT(least, most) TYPE_TO(TEXT, least, most)
 #define ONE_OF(type_name, names) .type = WIRE_TYPE_##type_name, .words = (names)
-/* From LEVEL_4 on, newlines and tabs are allowed in the string. */
+/* Marks a string that may contain newlines and tabs once the cluster has reached LEVEL_4. */
 #define LINES(type) type, .lines = true
 
-/* Every request. */
+/* Parameters that every method accepts. */
 #define TRACE                                                                                      \
     KEY("trace", TEXT(0, QO_TRACE_MAX), REQUEST(trace),                                            \
         "Stored with the event and never interpreted, such as a W3C `traceparent`.")
@@ -174,8 +174,8 @@
     KEY("credit", TYPE_TO(RANGE_64, 1, QO_CREDIT_MAX), REQUEST(credit),                            \
         "The number of further events.")
 
-/* Machines and resources. Names of resources are values of attributes, so they may contain
- * newlines. */
+/* Machines and resources. An order names a resource in the value of an attribute. Such values may
+ * contain newlines, so names of resources may too. */
 #define SOURCE                                                                                     \
     KEY("source", TYPE_TO(SOURCE, 0, QO_DEFINITION_SOURCE_MAX), REQUEST(source),                   \
         "The definition, in YAML.")
@@ -245,7 +245,7 @@
     KEY("reason", TEXT(1, QO_CONSUMER_REASON_MAX), REQUEST(reason),                                \
         "The reason, which workers see; default: `operator`.")
 
-/* Keeping data. */
+/* Retention of old data. */
 #define KEEP                                                                                       \
     KEY("keep", TEXT(2, QO_NAME_MAX), REQUEST(keep),                                               \
         "Count the orders that this period would remove now.")
@@ -379,7 +379,8 @@ wire_method_params(enum wire_method method)
 {
     QO_PRE((uint32_t)method < WIRE_METHODS_COUNT);
     struct wire_params params = methods[method].params;
-    bool has_op = params.items[0].type == WIRE_TYPE_KIND; /* `op`, only sent in a batch. */
+    /* Skips the parameter `op`, which only the operations inside a batch have. */
+    bool has_op = params.items[0].type == WIRE_TYPE_KIND;
     return (struct wire_params){params.items + has_op, params.count - has_op};
 }
 

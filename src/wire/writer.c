@@ -6,7 +6,8 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 
-/* msgpack-c's template, which appends to a struct buf. */
+/* The library msgpack-c generates its packing functions from a template header. These macros make
+ * the functions append to a struct buf. */
 /* NOLINTBEGIN(readability-identifier-naming) */
 #define msgpack_pack_inline_func(name) static inline void msgpack_pack##name
 #define msgpack_pack_user struct buf *
@@ -103,7 +104,7 @@ wire_put_attributes(struct buf *buf, struct bytes list)
     }
 }
 
-enum { OPEN_SIZE = 3 }; /* The longest head of an array of up to 65,535 elements. */
+enum { OPEN_SIZE = 3 }; /* The largest header of an array of up to 65,535 elements. */
 
 size_t
 wire_open_array(struct buf *buf)

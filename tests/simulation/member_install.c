@@ -24,8 +24,8 @@ struct member_install {
     unsigned id;
     struct buf start;
     bool has_log;
-    /* The disk of the new log. It is valid while the log is being created, and while `has_log` is
-     * set. */
+    /* A separate simulated disk that holds the new log until it replaces the old one. It is valid
+     * while the log is being created, and while `has_log` is set. */
     struct disk log;
 };
 

@@ -1,7 +1,7 @@
 /*
- * lost_writes: the journal of unsynced writes, which survives a killed process. lost_writes.c
- * writes it while a process runs, and lost_writes_back.c reverts the recorded writes at the next
- * start. Thread: any.
+ * lost_writes: the journal of a preloaded library that makes a killed process lose its unsynced
+ * writes, as in a power cut. lost_writes.c writes the journal while a process runs, and
+ * lost_writes_back.c reverts the recorded writes at the next start. Thread: any.
  */
 #ifndef SUPPORT_LOST_WRITES_H
 #define SUPPORT_LOST_WRITES_H
@@ -10,8 +10,8 @@
 
 enum { PATH_BYTES = 1024 };
 
-/* The header of a journal entry. `bytes` bytes follow it: the overwritten data of a write, or the
- * new name of a file. */
+/* The header of a journal entry. The entry's payload follows it, and has the size `bytes`. The
+ * payload is the old data that a write has overwritten, or the new name of a renamed file. */
 struct lost_entry {
     char kind; /* One of the letters in the enums below. */
     char path[255];
@@ -21,7 +21,9 @@ struct lost_entry {
     uint64_t bytes;
 };
 enum { WRITTEN = 'W', SYNCED = 'S', RENAMED = 'R', REMOVED = 'U', SIZED = 'T' };
-enum { DELAYED = 'D', BEGUN = 'B' }; /* A write to an O_DSYNC file, before and after its delay. */
+/* The library delays writes to O_DSYNC files. It records DELAYED before the delay, and BEGUN after
+ * it. */
+enum { DELAYED = 'D', BEGUN = 'B' };
 
 /* Prints `what` and errno, and aborts the process. */
 _Noreturn void lost_die(const char *what);

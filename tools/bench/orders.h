@@ -1,8 +1,8 @@
 /*
  * orders: the orders that the benchmark changes, with their expected state.
  *
- * They are created before the load begins. Order n has the id `<prefix>-<n as 8 digits>`, so that a
- * later run continues with the orders of an earlier one.
+ * They are created before the load begins. Order n has the id `<prefix>-<n as 8 digits>`, so a
+ * later run with the same prefix reuses the orders of an earlier run.
  *
  * Thread: main. Memory: 24 bytes for each order.
  */

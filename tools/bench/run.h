@@ -31,8 +31,8 @@ struct run_options {
 
 /* Errors that this program detects itself, in addition to the error codes of the cluster. */
 #define RUN_ERRORS_MAP(X)                                                                          \
-    X(RUN_CONNECTION_LOST, "connection_lost") /* Its requests are sent again. */                   \
-    X(RUN_NO_ANSWER, "no_answer_in_time")     /* The connection is closed. */                      \
+    X(RUN_CONNECTION_LOST, "connection_lost") /* The requests on it are sent again. */             \
+    X(RUN_NO_ANSWER, "no_answer_in_time")     /* This program closes the connection. */            \
     X(RUN_WRONG_ANSWER, "wrong_answer")       /* Malformed, or contradicts an earlier answer. */
 
 enum run_error {
@@ -59,7 +59,7 @@ struct run_result {
     uint64_t longest_pause_ns; /* The longest part of the measured time without a completed op. */
     uint64_t errors[RUN_ERROR_KINDS]; /* See run_error_name(). Includes the warm-up. */
     uint64_t retries;                 /* Requests that were sent again. */
-    uint64_t replays;                 /* Retries whose first request had been executed. */
+    uint64_t replays;                 /* Retries of requests that had already been executed. */
     uint64_t refused;                 /* Ops that the cluster refused. */
     uint64_t unresolved;              /* Ops whose outcome was still unknown at the end. */
     uint64_t not_begun;               /* At a fixed rate: ops that were due but not started. */

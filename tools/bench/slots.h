@@ -3,7 +3,7 @@
  *
  * A connection has `options->outstanding` slots. Each slot holds one op at a time. There is never
  * more than one request in flight for an order, so that each answer can be checked against the
- * previous one.
+ * previous answer for the same order.
  *
  * Thread: main.
  */
@@ -12,7 +12,8 @@
 
 #include "state.h"
 
-/* Appends a slot to the queue of free slots. Only loads with a fixed rate use this queue. */
+/* Appends a slot to the queue of free slots. The queue is used only if ops start at a fixed rate
+ * (load.h). */
 void slot_queue(struct load *load, const struct connection *connection, const struct slot *slot);
 /* Starts a new op, which was due at `intended_ns`, in a free slot. */
 void slot_start(struct load *load, struct connection *connection, struct slot *slot,

@@ -22,15 +22,15 @@ struct report {
     double seconds;
 };
 
-/* Both print each row that had a problem, and then the totals. A row is shown with its refused
- * events, and with the inconsistency in the row that explains them, if there is one. */
+/* Both functions print each row that had a problem, and then the totals. A row is shown with its
+ * refused events. If an inconsistency in the row's data explains the refusals, it is shown too. */
 void report_table(FILE *out, const struct report *report);
 void report_json(FILE *out, const struct report *report);
 
-/* Returns whether every row was replayed, every event was accepted or refused, and no answer
- * contradicts another one. A clean report may still have orders whose final state differs from the
- * status in their row. For these, the report names the refused event, or says that the row's times
- * imply a later state. */
+/* Returns whether every row was replayed, every event was accepted or refused, and no answer of the
+ * cluster contradicts another one. Even then, the report may still have orders whose final state
+ * differs from the status in their row. For these, the report names the refused event, or says that
+ * the row's times imply a later state. */
 bool report_is_clean(const struct report *report);
 
 #endif

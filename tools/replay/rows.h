@@ -1,11 +1,12 @@
 /*
- * rows: orders of the machine `marketplace`, read from a file or generated to resemble real data.
+ * rows: the input of a replay. Each row describes one order of the machine `marketplace`. Rows are
+ * read from a file, or generated to resemble real data.
  *
- * A row is a record (tools/records.h) whose attributes include the times of its steps: purchase,
- * approval, handover to the carrier, and delivery. The file has the columns order_id, customer_id,
- * status, purchased_at, approved_at, carrier_at, delivered_at and estimated_at, in any sequence,
- * and may have others. A time is empty if the step did not happen. An invalid row is kept with its
- * problem, so that the report can mention it.
+ * A row is a record (tools/records.h) whose attributes include the times of the order's steps:
+ * purchase, approval, handover to the carrier, and delivery. The file has the columns order_id,
+ * customer_id, status, purchased_at, approved_at, carrier_at, delivered_at and estimated_at, in any
+ * sequence, and may have others. A time is empty if the step did not happen. An invalid row is kept
+ * together with the reason why it is invalid, so that the report can mention it.
  *
  * Thread: main. Memory: rows_free() releases the records; the machine is borrowed until then.
  */
@@ -19,10 +20,10 @@
 
 enum row_time { TIME_PURCHASED, TIME_APPROVED, TIME_CARRIER, TIME_DELIVERED, TIME_ESTIMATED };
 enum { ROW_TIMES = 5, ROW_STEPS = 4 /* The estimated delivery is not a step. */ };
-/* Returns the name of the attribute with that time. */
+/* Returns the name of the attribute that stores this time. */
 const char *row_time_name(enum row_time time);
 
-/* ROW_ID_MAX leaves room in an order id for --prefix. */
+/* An order's id consists of the option --prefix and the row's id, so the two share QO_ID_MAX. */
 enum { ROW_ID_MAX = 95, ROW_PREFIX_MAX = (int)QO_ID_MAX - ROW_ID_MAX - 1, ROWS_MAX = 10000000 };
 
 struct rows {

@@ -20,14 +20,15 @@
  *   dialled:   LOOKUP -> CONNECTING -> HELLO -> PROOF -> [DECISION ->] LINK
  *   accepted:  HELLO -> PROOF -> [PLACE ->] [DECISION ->] LINK
  *   HELLO, PROOF, PLACE -> REFUSING
- * Only the member with the higher id enters DECISION: the other one is the decider (links.h).
+ * Of two members, the one with the lower id is the decider: it chooses which connection becomes
+ * their link (links.h). The other member waits for this choice in DECISION.
  */
 enum conn_state {
     CONN_LOOKUP,
     CONN_CONNECTING,
     CONN_HELLO, /* Waits for the hello of the other side. */
     CONN_PROOF,
-    CONN_PLACE, /* Waits for a dial that shows which process is at the member's address. */
+    CONN_PLACE, /* Waits while the member's address is dialled, to see which process is there. */
     CONN_DECISION,
     CONN_LINK,
     CONN_REFUSING, /* The refusal is being sent. Received data is ignored. */
@@ -72,17 +73,18 @@ struct conn {
     uv_timer_t deadline;
     uv_getaddrinfo_t lookup;
     struct link_addresses addresses;
-    /* Why dialling failed, or 0. It is UV_ECONNREFUSED only if all addresses that this host can
-     * dial have refused. */
+    /* Why dialling failed, or 0. It is UV_ECONNREFUSED only if the connection was refused at every
+     * IP address of the peer that this host can dial. */
     int worst;
     struct link_stream *stream;
     struct hello own, theirs;
     uint8_t own_bytes[HELLO_BYTES], their_bytes[HELLO_BYTES];
     uint64_t number;                 /* Rises with each connection that is accepted or dialled. */
     char from[LINK_STREAM_NAME_MAX]; /* In CONN_PLACE: the other end's address. */
-    uint64_t link_number;            /* From the decider's `open`. */
+    uint64_t link_number;            /* The number in the decider's frame `open`. */
     uint64_t opened_ms;
-    /* If the member was removed while this connection was its link, its id. Otherwise 0. */
+    /* The id of the other member, if it was removed from the cluster while this connection was its
+     * link. Otherwise 0. */
     uint32_t former_member;
     struct buf in; /* Received data that is not a complete frame yet. */
     struct link_parts message, parcel;
@@ -97,18 +99,23 @@ struct peer {
     struct conn *link; /* May be NULL. */
     struct conn *dial; /* A dialled connection that is not a link yet, or NULL. */
     uv_timer_t retry;
-    uint64_t answering;     /* The process that answered the last dial, or 0. */
-    uint64_t proved;        /* The member's last process that has proved to know the secret. */
-    uint32_t secret;        /* Index in `secrets` for the next dial. A refusal changes it. */
-    uint32_t tries;         /* Dials since the last link that lived for QO_LINK_STEADY_MS. */
-    uint64_t gone_until_ms; /* A refused dial before this time means that the process has ended. */
+    /* Two of the random numbers by which processes identify themselves. `answering` is the process
+     * that answered the last dial, or 0. `proved` is the last process of this member that has
+     * proved that it knows the secret. */
+    uint64_t answering;
+    uint64_t proved;
+    uint32_t secret; /* Index in `secrets` for the next dial. A refusal changes it. */
+    uint32_t tries;  /* Dials since the last link that lived for QO_LINK_STEADY_MS. */
+    /* If a dial fails with ECONNREFUSED before this time, the member's process has ended. The time
+     * is set when the other side closes the link. */
+    uint64_t gone_until_ms;
     struct links_status counts;
     struct log_limit up_lines, down_lines, refusal_lines, copy_lines;
 };
 
 struct link_secret {
     uint8_t data[QO_LINK_SECRET_MAX];
-    size_t size; /* An empty secret stands for members that have no secret. */
+    size_t size; /* An empty secret matches members that have no secret. */
 };
 
 struct links {
@@ -124,10 +131,10 @@ struct links {
     struct incarnations *incarnations;
     uint64_t link_numbers; /* Number of the last link that this member opened as the decider. */
     uint64_t numbers;      /* Number of the last connection. */
-    uint32_t removed_to;   /* Ids up to this one that are not members were removed. */
+    uint32_t removed_to;   /* Any id up to this one is a current member or a removed one. */
     uint64_t random;       /* For jitter. */
     bool started, closing;
-    bool verdict_reported; /* `copied` or `removed` was called. */
+    bool verdict_reported; /* The callback `copied` or `removed` of `client` was called. */
     struct transport_client client;
     struct peer peers[QO_MEMBERS_MAX];
     struct peer own; /* This member, for link_own.c. */
@@ -145,7 +152,8 @@ struct links {
 /* -- links.c ----------------------------------------------------------------------------------- */
 
 struct peer *links_peer(struct links *links, uint32_t id); /* May be NULL. */
-/* Takes items, and calls their callbacks with this status in the next loop iteration. */
+/* Takes ownership of these queued sends, and calls their callbacks with `status` in the next loop
+ * iteration. */
 void links_complete_later(struct links *links, struct link_items items, int status);
 /* Returns the delay before the next dial, after `tries` >= 1 dials. It starts at
  * QO_LINK_RETRY_MS_MIN and doubles with each dial, up to QO_LINK_RETRY_MS_MAX. `random` shortens it
@@ -171,7 +179,7 @@ void conn_read(void *context, struct bytes bytes);
 /* Dials the next IP address of the peer's host name. Returns false if there is none. */
 bool conn_dial_next(struct conn *conn);
 void conn_flush(struct conn *conn);
-/* Sets the time after which the connection fails if it is not a link by then. */
+/* Makes the connection time out in `ms` milliseconds, unless it has become a link by then. */
 void conn_limit(struct conn *conn, uint64_t ms);
 /* Closes the connection. Unlike links_ended(), does not dial again. */
 void conn_close(struct conn *conn);
@@ -180,8 +188,8 @@ void conn_piece_closed(struct conn *conn);
 /* -- link_opening.c ---------------------------------------------------------------------------- */
 
 void conn_send_hello(struct conn *conn);
-/* Reads the first bytes and the hello of an accepted connection. Returns the number of bytes taken,
- * or 0 if they are not complete. */
+/* Reads the request `peer.link` with which an accepted connection begins, and the hello in it.
+ * Returns the number of bytes consumed, or 0 if the request is not complete yet. */
 size_t conn_take_prefix(struct conn *conn, struct bytes bytes);
 /* Handles a frame that arrives before the connection is a link, or a refusal at any time. */
 void conn_opening_frame(struct conn *conn, uint8_t type, struct bytes payload);
@@ -192,8 +200,8 @@ void conn_reject(struct conn *conn, const char *why);
 void conn_admit(struct conn *conn);
 /* Sends a refusal, which is the last frame that this side sends on the connection. */
 void conn_refuse(struct conn *conn, enum hello_refusal reason);
-/* Sends a proof before the refusal, so that the other side knows that the refusal comes from a
- * member. */
+/* Like conn_refuse(), but first sends a proof of the secret, so that the other side knows that the
+ * refusal comes from a member. */
 void conn_refuse_proved(struct conn *conn, enum hello_refusal reason);
 
 /* -- link_place.c: checks which process is at a member's address ------------------------------- */
@@ -202,7 +210,8 @@ void conn_refuse_proved(struct conn *conn, enum hello_refusal reason);
  * the connection if it comes from the process that is known to be at the member's address.
  * Otherwise the connection waits until a dial to that address shows which process is there. */
 void place_check(struct conn *conn);
-/* Dials the peer if a connection waits in CONN_PLACE, unless a dial is connected already. */
+/* Dials the peer if a connection waits in CONN_PLACE, unless an earlier dial has already connected
+ * to the peer. */
 void place_dial(struct peer *peer);
 /* Called when a dial has received the hello of the process at the member's address. Returns false
  * if the dial is no longer needed and has been closed. */
@@ -221,8 +230,8 @@ bool place_keeps_open(struct conn *conn, int status);
 
 /* Sets the address of this member in the configuration. Dials it if it is new. */
 void own_set_address(struct links *links, const char *address);
-/* Returns whether an accepted connection comes from this process. If so, also closes the other end
- * of the connection. */
+/* Returns whether an accepted connection comes from this process, which has dialled its own
+ * address. If so, also closes the dialling end of the connection. */
 bool own_reached(const struct conn *conn);
 /* Called when a dial to this member's own address has ended. Unless it reached this process, dials
  * again later. */
@@ -230,7 +239,7 @@ void own_dial_ended(struct peer *own, int status);
 
 /* -- link_dial.c ------------------------------------------------------------------------------- */
 
-/* Finds the addresses of the peer. Returns 1 if they are known at once, or a negative errno on
+/* Finds the IP addresses of the peer. Returns 1 if they are known at once, or a negative errno on
  * failure. Returns 0 if a DNS lookup has started, which calls conn_dial_next() when it is done. */
 int link_look_up(struct conn *conn);
 

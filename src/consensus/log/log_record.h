@@ -3,8 +3,8 @@
  * explains segments, writes and sequences.
  *
  *   offset  bytes
- *   0       4      checksum: CRC-32C of everything from 4 to the end of the entry, starting with
- *                  the segment's seed
+ *   0       4      checksum: CRC-32C of everything from 4 to the end of the entry; the initial
+ *                  value is the segment's seed (log_record_seed())
  *   4       4      size of the entry
  *   8       4      checksum of the record before this one
  *   12      1      type
@@ -16,7 +16,8 @@
  *   40      8      durable: the last sequence that was durable when this record was written
  *   48      size   the entry, then zeros up to a multiple of 8
  *
- * The next record follows immediately, or on the next block if it belongs to another write.
+ * The next record follows immediately. If it belongs to another write, it starts at the next block
+ * boundary instead.
  *
  * `durable` is a sequence and not an index, because an index is used again after a truncation, so
  * it would not identify a record.
@@ -62,8 +63,8 @@ void log_record_encode(uint32_t seed, struct log_record *record, uint8_t *at);
  * valid record. */
 bool log_record_decode(uint32_t seed, struct bytes from, struct log_record *record_out);
 
-/* Returns whether the header at `from` could be that of a record with a sequence above `above`.
- * Does not calculate the checksum. */
+/* Returns whether the bytes at `from` look like the header of a record whose sequence is greater
+ * than `above`. Does not calculate the checksum. */
 bool log_record_plausible(struct bytes from, uint64_t above);
 
 #endif

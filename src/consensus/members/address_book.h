@@ -12,8 +12,8 @@
  * has failed, the next write to the log will end the process anyway. */
 void address_book_write(const char *directory, const struct transport_member *members,
                         uint32_t count);
-/* Reads one member in this format, which members also use in messages (news.c). Returns false if it
- * is damaged. */
+/* Decodes the id and address of one member in the format above, which is also used in messages
+ * between members (news.c). Returns false if the bytes are invalid. */
 bool address_book_read_member(struct cursor *cursor, struct transport_member *member_out);
 /* Returns the number of members, or 0 if the file is missing or damaged. */
 uint32_t address_book_read(const char *directory, struct transport_member members[QO_MEMBERS_MAX]);

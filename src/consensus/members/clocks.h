@@ -1,22 +1,24 @@
 /*
  * clocks: compares the wall clocks of the members. The result is the latest time that a majority of
- * them has reached, which a leader puts into its entries. Wrong clocks are logged.
+ * the clocks has reached. A leader bases the timestamps of its entries on it. Wrong clocks are
+ * logged.
  *
  * How: every QO_CLOCK_ASK_MS (QO_CLOCK_SEEK_MS while it knows too few clocks) a member asks each
- * other member for its wall clock. It assumes that the other clock showed the answered time after
- * half of the round trip, so the error is at most half of the round trip. Before it asks again, it
- * compares all clocks that it knows, its own included. If it knows the clocks of a majority of the
- * voters, it logs each clock that differs from the median of the voters' clocks by more than
+ * other member for its wall clock. It assumes that the other member read its clock halfway through
+ * the round trip, so the error is at most half of the round trip. Before it asks again, it compares
+ * all clocks that it knows, its own included. If it knows the clocks of a majority of the voters,
+ * it logs each clock that differs from the median of the voters' clocks by more than
  * QO_CLOCK_OFF_MS_MAX.
  *
- * Late: an answer that takes longer than QO_CLOCK_ANSWER_MS_MAX has waited in a queue, or a process
- * was stopped. The comparison ignores such an answer. The comparison measures the round trip with
- * this member's wall clock, so it also ignores an answer if this clock was set back meanwhile, or
- * forward by more than QO_CLOCK_ANSWER_MS_MAX. clocks_majority() is less strict: it also uses
- * slower answers, with a round trip of up to QO_CLOCK_TRIP_MS_MAX by the monotonic clock.
+ * Late answers: an answer that takes longer than QO_CLOCK_ANSWER_MS_MAX has waited in a queue, or a
+ * process was stopped. The comparison ignores such an answer. The comparison measures the round
+ * trip with this member's wall clock, so it also ignores an answer if, during the round trip, this
+ * clock was set back, or was set forward by more than QO_CLOCK_ANSWER_MS_MAX. clocks_majority() is
+ * less strict: it also uses slower answers, with a round trip of up to QO_CLOCK_TRIP_MS_MAX by the
+ * monotonic clock.
  *
  * Two members: the median of two clocks is halfway between them. If they differ by more than twice
- * the limit, both are logged, because nothing shows which of them is wrong.
+ * QO_CLOCK_OFF_MS_MAX, both are logged, because nothing shows which of them is wrong.
  *
  * Log: `clock_off member=N off_ms=N clocks=N`: `off_ms` is positive if the clock is ahead of the
  * median, and `clocks` is the number of clocks compared. Logged when a clock becomes wrong, and at
@@ -47,7 +49,7 @@ struct clocks_member {
     int64_t ahead_ms;    /* Difference to this node's clock; negative if behind. */
     bool judged;         /* `off_ms` is known. */
     int64_t off_ms;      /* Difference to the median at the last comparison. */
-    uint32_t off_rounds; /* Comparisons in a row that found the clock wrong. */
+    uint32_t off_rounds; /* Consecutive comparisons that found the clock wrong. */
     /* The time in the member's last answer, minus this node's monotonic clock when the answer
      * arrived. The monotonic clock plus this offset estimates the member's clock, and is never
      * ahead of it. */
@@ -73,7 +75,8 @@ void clocks_init(struct clocks *clocks, const struct host *host, const struct tr
 void clocks_add(struct clocks *clocks, uint32_t id, bool votes);
 void clocks_remove(struct clocks *clocks, uint32_t id);
 
-/* Handles a note from a member. Ignores other kinds and sizes. */
+/* Handles a question or an answer from a member. Ignores notes of any other kind, and notes of the
+ * wrong size. */
 void clocks_receive(struct clocks *clocks, uint32_t from, uint8_t kind, struct bytes body);
 
 /* Sets `*off_ms_out` to how far a member's clock was ahead of the median at the last comparison.

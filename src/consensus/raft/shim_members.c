@@ -1,5 +1,5 @@
-/* The shim's rules for changes of members. Each rule works around a fault of libraft (shim.h).
- * Thread: the loop. */
+/* The shim is a layer between libraft and the disk and network (shim.h). This file has its rules
+ * for membership changes. Each rule works around a bug in libraft. Thread: the loop. */
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "configuration.h"
@@ -66,7 +66,8 @@ shim_keep_committed(struct shim *shim)
         return;
     }
     const struct raft_entry *entry = peek_entry(raft, raft->configuration_index);
-    /* A snapshot that completes now is older than this entry, so it has not removed the entry. */
+    /* The log still has the entry. Even if a snapshot has just completed, it ends before this
+     * entry, so it has not removed it. */
     QO_ASSERT(entry != NULL);
     set_committed_from_entry(shim, entry, raft->configuration_index);
 }
@@ -91,10 +92,10 @@ find_conflict(const struct raft *raft, const struct raft_append_entries *message
 }
 
 /*
- * Rule restore_members: before libraft truncates a configuration, it reads the previous one from
- * the log, without checking whether a snapshot has removed that entry. So this function first
- * restores the previous configuration from the shim's copy in memory. Then libraft has nothing to
- * undo, and does not read the log.
+ * Rule restore_members: before libraft truncates an entry that holds a configuration, it reads the
+ * previous configuration from the log, without checking whether a snapshot has removed that entry.
+ * So this function first restores the previous configuration from the shim's copy in memory. Then
+ * libraft has nothing to undo, and does not read the log.
  */
 void
 shim_restore_committed(struct shim *shim, const struct raft_append_entries *message)
@@ -114,10 +115,11 @@ shim_restore_committed(struct shim *shim, const struct raft_append_entries *mess
 }
 
 /*
- * Rule change_in_own_term: libraft only checks that its own log has no uncommitted change. If the
- * leader of an earlier term has proposed a change that this leader does not know, the two changes
- * can rely on different majorities, and both leaders commit different entries (Ongaro, raft-dev,
- * 2015). So a leader changes members only after an entry of its own term is committed.
+ * Rule change_in_own_term: before a membership change, libraft checks only that the leader's own
+ * log has no uncommitted change. If the leader of an earlier term has proposed a change that this
+ * leader does not know, the two changes can rely on different majorities, and both leaders commit
+ * different entries (Ongaro, raft-dev, 2015). So a leader changes members only after an entry of
+ * its own term is committed.
  */
 bool
 shim_may_change(const struct shim *shim)
@@ -212,13 +214,14 @@ is_election_due(const struct shim *shim)
 }
 
 /*
- * Rule stand_voteless: in libraft, a member that loses its vote in the newest configuration of its
- * log starts no elections. But that configuration may be uncommitted, and exist in this log only.
+ * Rule stand_voteless: in libraft, a member starts no elections if the newest configuration in its
+ * log makes it a non-voter. But that configuration may be uncommitted, and exist in this log only.
  * Then all other logs are shorter, so this member votes for no other candidate, although a
  * candidate may need its vote. So the shim lets the member stand for election, as in the Raft
- * paper, and ask the voters of that configuration. Once it leads, it commits the configuration and
- * steps down. This does not work if that configuration has only one voter, because libraft does not
- * ask that voter for its vote. So changes.c never creates such a configuration.
+ * paper, and request votes from the voters of that configuration. Once it leads, it commits the
+ * configuration and steps down. This does not work if that configuration has only one voter,
+ * because libraft does not ask that voter for its vote. So changes.c never creates such a
+ * configuration.
  */
 static bool
 stands_without_vote(const struct shim *shim)
@@ -242,7 +245,8 @@ shim_put_back_members(struct shim *shim)
 /* In a tick, libraft looks up its own role, then asks for the time, then starts an election among
  * the voters. If this member must stand for election although it has no vote (rule stand_voteless),
  * it must look like a voter in the first step only. So this function installs a temporary
- * configuration, and time_ms() in shim.c puts the real one back when libraft asks for the time. */
+ * configuration in which the member votes, and time_ms() in shim.c puts the real one back when
+ * libraft asks for the time. */
 void
 shim_tick(struct shim *shim)
 {

@@ -1,5 +1,5 @@
-/* The shim's rules for writes to the disk. Each rule works around a fault of libraft (shim.h).
- * Thread: the loop. */
+/* The shim is a layer between libraft and the disk and network (shim.h). This file has its rules
+ * for writes to the disk. Each rule works around a bug in libraft. Thread: the loop. */
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "shim_parts.h"
@@ -7,7 +7,7 @@
 struct shim_write {
     struct raft_io_append below;
     struct shim *shim;
-    struct raft_io_append *request; /* libraft's. */
+    struct raft_io_append *request; /* The request that libraft has made. */
     raft_io_append_cb callback;
     raft_time begun_ms;
     uint64_t waited_ms;
@@ -54,7 +54,8 @@ shim_append(struct shim *shim, struct raft_io_append *request, const struct raft
             unsigned n, raft_io_append_cb callback, raft_io_append_cb stored)
 {
     QO_PRE(n > 0);
-    /* A follower appends only entries of a message that libraft has accepted. */
+    /* On a follower, an append shows that libraft has accepted the leader's current message, so
+     * this log matches the leader's up to the end of that message. */
     shim_note_verified(shim);
     struct shim_write *write = mem_zalloc(sizeof *write);
     write->shim = shim;
@@ -119,13 +120,14 @@ shim_truncate(struct raft_io *io, raft_index index)
 }
 
 /*
- * Rule pace_completions: to commit, a libraft leader counts only the members that have stored the
- * leader's own last stored entry. Under a continuous stream of writes, the leader's disk is always
- * ahead of the followers, so nothing would ever be committed. The shim therefore reports the next
- * stored batch to libraft only when the previous one is committed. The writes still overlap, and a
- * late report is always safe. A new configuration, and the entries before it, are reported at once,
- * because the old configuration may no longer have a majority that could commit them. For instance,
- * the change may remove the only other voter, which has failed.
+ * Rule pace_completions: a libraft leader tries to commit only the last entry on its own disk, and
+ * never an earlier one that a majority has already stored. Under a continuous stream of writes, the
+ * leader's disk is always ahead of the followers, so nothing would ever be committed. The shim
+ * therefore reports the next stored batch to libraft only when the previous one is committed. The
+ * disk still writes later batches in the meantime, and reporting a write late is always safe. A new
+ * configuration, and the entries before it, are reported at once, because the old configuration may
+ * no longer have a majority that could commit them. For instance, the change may remove the only
+ * other voter, which has failed.
  */
 static bool
 may_report_append(const struct shim *shim)
@@ -175,7 +177,8 @@ shim_appending_ms(const struct shim *shim)
     return write == NULL ? 0 : disk_time_ms(shim, write);
 }
 
-/* Only this node's own disk can end the process, never a slow member. */
+/* Ends the process if its own disk does not respond. The time spent waiting for other members is
+ * not counted, so a slow member never causes this process to end. */
 void
 shim_watch_disk(struct shim *shim, uint64_t step_ms)
 {

@@ -1,7 +1,8 @@
 /*
- * install_steps: the steps that install a fetched state (install.h), in their order, and the
- * contents of the new log. The steps do all I/O through struct install_actions, so that they work
- * both on real directories and in the simulator. Thread: the loop's, before the loop runs.
+ * install_steps: installs a state that was fetched from another member (install.h). This module
+ * decides the sequence of the steps, and the contents of the new log that replaces the member's old
+ * one. The steps do all I/O through struct install_actions, so that they work both on real
+ * directories and in the simulator. Thread: the loop's, before the loop runs.
  */
 #ifndef CONSENSUS_START_INSTALL_STEPS_H
 #define CONSENSUS_START_INSTALL_STEPS_H
@@ -16,15 +17,16 @@ enum install_part { INSTALL_STATE, INSTALL_LOG };
  * no old log. */
 struct old_log {
     uint64_t term, vote;
-    /* 0 if the log is damaged, or if the member already abstains from voting (abstention.h). Then
-     * the fetched state is installed whatever its last entry is. */
+    /* The index of the old log's last entry. A fetched state that ends before this entry is too
+     * old, and is not installed. The index is 0, so that any state is installed, if the log is
+     * damaged or if the member already abstains from voting (abstention.h). */
     uint64_t last_index;
-    bool damaged; /* The member must abstain from now on. */
+    bool damaged; /* If set, the member must abstain from voting from now on. */
 };
 
 /* Each action ends the process if it fails, and is durable when it returns. After a crash during
- * replace(), the member has either the old part or the new one. Or it has neither, and the new one
- * is still ready, so that the next start can move it. */
+ * replace(), the member has the old part, the new one, or neither. In the last case the new part is
+ * still ready, so that the next start can move it into place. */
 struct install_actions {
     void *context;
     /* Returns whether this part is ready to be moved to its place. */
@@ -41,9 +43,9 @@ struct install_actions {
     void (*replace)(void *context, enum install_part part);
     /* Removes everything that is left of the installation, once all parts are in place. */
     void (*finish)(void *context);
-    /* Called if the state is too old to be installed. Turns it back into partly fetched files
-     * instead of deleting it, because the next state that the member fetches will have most of
-     * these files too. */
+    /* Called if the state is too old to be installed. Moves its files back to the directory for
+     * incoming files instead of deleting them, because the next state that the member fetches will
+     * have most of these files too. */
     void (*put_back)(void *context);
 };
 
@@ -55,8 +57,8 @@ void install_run_steps(const struct install_actions *actions);
 bool install_read_old_log(const struct log_options *options, bool abstains, struct old_log *old_out,
                           struct log_failure *failure_out);
 
-/* Returns whether a member whose log is damaged can continue without it. This requires another
- * member from which it can fetch a state, and a readable vote. */
+/* Returns whether a member whose log is damaged can continue without it. For this, its stored vote
+ * must be readable, and there must be another member from which it can fetch a state. */
 bool install_can_replace_log(const struct log_disk *disk, uint32_t members_count,
                              const struct log_failure *failure);
 

@@ -1,6 +1,7 @@
-/* Encodes and decodes the additions of a compiled definition of format 4 (definition.h): `keep` and
- * the attributes that are `personal`. Each addition begins with its tag. The additions are sorted
- * by tag. Thread: any; pure. */
+/* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
+ * 4 (definition.h). There are two: the retention period `keep`, and the set of attributes that are
+ * marked `personal`. Each addition begins with a tag of one byte. The additions are sorted by tag.
+ * Thread: any; pure. */
 #include "decode.h"
 #include "quantity.h"
 

@@ -18,16 +18,18 @@ bool decode_set(struct cursor *cursor, uint16_t attributes_count, struct attribu
 /* Reads a valid name. It must sort after `last`, unless `last` has no data. */
 bool decode_name(struct cursor *cursor, struct bytes last, struct bytes *name_out);
 
-/* Reads sorted names and adds them to the definition's `texts`. */
+/* Reads a sorted list of names and appends them to the definition's `texts`. Sets `first_out` and
+ * `count_out` to their range in `texts`. */
 bool decode_texts(struct cursor *cursor, struct definition *definition, uint32_t *first_out,
                   uint32_t *count_out);
 
-/* Reads the index of an attribute, and checks its type. `types` has a bit set for each allowed enum
- * code_type. */
+/* Reads the index of an attribute, and checks its type. `types` is a bit mask of the allowed values
+ * of `enum code_type`. */
 bool decode_attribute_of(struct cursor *cursor, const struct definition *definition, uint32_t types,
                          uint16_t *attribute_out);
 
-/* Reads a set of kinds of resources that orders can hold. Each kind is a bit of the result. */
+/* Reads a bit mask with one bit for each kind of resource. Only kinds that the machine's orders can
+ * hold are valid. */
 bool decode_held_kinds(struct cursor *cursor, const struct definition *definition,
                        uint32_t *kinds_out);
 

@@ -1,4 +1,6 @@
-/* See decode.h: rules, and the parts that rules share with other tables. Thread: any; pure. */
+/* Decodes the rules of a compiled definition. A rule has the conditions and actions of a transition
+ * or creation (definition.h). This file also decodes the sets and names that other parts of a
+ * definition use too (decode.h). Thread: any; pure. */
 #include "code.h"
 #include "decode.h"
 
@@ -135,7 +137,7 @@ get_effect(struct cursor *cursor, struct definition *definition, struct definiti
     return !cursor->failed;
 }
 
-/* Reads the part of a rule that format 1 does not have: see definition.h. */
+/* Reads the fields of a rule that compiled definitions of format 1 do not have (definition.h). */
 static bool
 get_rule_format_2(struct cursor *cursor, struct definition *definition,
                   struct definition_rule *rule)

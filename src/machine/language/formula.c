@@ -54,10 +54,11 @@ enum_of_term(const struct draft *draft, const struct term *term)
     return attribute != NULL && attribute->type == MACHINE_ENUM ? attribute : NULL;
 }
 
-/* Whether `term` means a value of an enum. `values` is the enum attribute with which the term is
- * compared or to which it is assigned, or NULL. A quoted string always means a value. An unquoted
- * name means a value if no attribute has this name. If there is such an attribute, the name means a
- * value only if the enum has this value and that attribute is neither a string nor an enum. */
+/* Reports whether `term` means a value of an enum, like `express` in `shipping = express`. `values`
+ * is the enum attribute with which the term is compared or to which it is assigned. If `values` is
+ * NULL, the result is false. Otherwise a quoted string always means a value, and so does an
+ * unquoted name that no attribute has. The name of an attribute means a value only if the enum has
+ * a value of that name, and the attribute is neither a string nor an enum. */
 static bool
 means_enum_value(const struct draft *draft, const struct term *term,
                  const struct definition_attribute *values)
@@ -152,7 +153,7 @@ write_name(struct writer *writer, const struct term *term,
         buf_put_u8(&writer->code, EXPRESSION_ATTRIBUTE);
         buf_put_u8(&writer->code, (uint8_t)attribute);
         enum code_type type = code_type_of(writer->draft->definition.attributes[attribute].type);
-        /* The attribute's declaration has an error. */
+        /* CODE_WRONG means that the attribute's declaration has an error. */
         writer->failed = writer->failed || type == CODE_WRONG;
         return type;
     }
@@ -172,8 +173,8 @@ write_presence(struct writer *writer, const struct term *term)
         buf_put_u8(&writer->code, missing ? EXPRESSION_MISSING : EXPRESSION_THERE);
         buf_put_u8(&writer->code, (uint8_t)attribute);
     } else if (tested->operation == EXPRESSION_ACTOR) {
-        /* Compares the actor with itself. A comparison with an absent value is false, so the result
-         * is false only if there is no actor. */
+        /* Compiles `actor != nil` as `actor = actor`, and `actor = nil` as its negation. This works
+         * because any comparison with an absent value is false. */
         static const uint8_t code[] = {EXPRESSION_ACTOR, EXPRESSION_ACTOR, EXPRESSION_EQUAL,
                                        EXPRESSION_NOT};
         buf_append(&writer->code, code, missing ? sizeof code : sizeof code - 1);
@@ -211,8 +212,8 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
     }
 }
 
-/* Warns if an integer attribute is compared with a number that has a point, such as an amount in
- * cents with one in euros. */
+/* Warns if an integer attribute is compared with a number that has a point, as in `cents > 9.99`.
+ * The two probably have different units. */
 static void
 warn_of_unit(struct writer *writer, const struct term *attribute, const struct term *number)
 {
@@ -300,7 +301,8 @@ finish_code(struct writer *writer, const struct term *term)
 
 /* -- Uses of expressions --------------------------------------------------------------------- */
 
-/* Parses the value of `pair`. `example` is for the error if the value is missing. */
+/* Parses the value of the YAML key in `pair` as an expression. If the value is missing, the error
+ * message suggests `example`. */
 static const struct term *
 read_term(struct draft *draft, struct pair pair, const char *example)
 {

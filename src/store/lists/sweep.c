@@ -1,5 +1,6 @@
-/* See sweep.h and store/store.h. Thread: the state thread updates the counters. Any thread may call
- * store_sweep(), but only one at a time. */
+/* Deletes stale rows from the lists of the orders in each state. sweep.h explains the terms: stale
+ * row, closed block, counter, backlog and walk. Thread: the state thread updates the counters. Any
+ * thread may call store_sweep(), but only one at a time. */
 #include "sweep.h"
 
 #include <stddef.h>
@@ -77,8 +78,9 @@ counter_remove(struct sweep_counters *counters, struct sweep_counter *counter)
     counters->count--;
 }
 
-/* Looks at some closed blocks and removes the counter with the smallest share of stale rows.
- * Returns false if it found no closed block. */
+/* Frees a slot. Looks at the next LOOKED_AT slots and, among their counters of closed blocks,
+ * removes the one with the smallest share of stale rows. Returns false if there is no such counter.
+ */
 static bool
 counter_evict(struct sweep_counters *counters)
 {
@@ -117,8 +119,8 @@ sweep_put(struct store *store, uint16_t machine, uint16_t state, uint64_t entere
         }
         if (counters->count == SWEEP_COUNTERS_MAX) {
             if (!counter_evict(counters)) {
-                /* This row cannot be counted. A counter that was created later for this block would
-                 * miss it, so the block must not get one. */
+                /* There is no room to count this row. If the block got a counter later, that
+                 * counter would miss the row, so the block must never get one. */
                 counters->tracked_from = block + 1;
                 return;
             }
@@ -150,8 +152,8 @@ backlog_push(struct sweep_backlog *backlog, struct sweep_block block)
     return room;
 }
 
-/* Passes a closed block to the sweeper if enough of it is stale. Returns whether its counter was
- * removed. */
+/* Passes a closed block to the sweeper if enough of its rows are stale. Returns whether its counter
+ * was removed. */
 static bool
 counter_offer(struct store *store, struct sweep_counter *counter)
 {
@@ -178,8 +180,8 @@ counter_offer(struct store *store, struct sweep_counter *counter)
     return false;
 }
 
-/* Offers all closed blocks to the sweeper. Reads all counters, which take 1 MiB, but is called only
- * once every SWEEP_BLOCK_SEQS events. */
+/* Offers all closed blocks to the sweeper. This scans the whole table of counters (1 MiB), but
+ * happens only once every SWEEP_BLOCK_SEQS events. */
 static void
 offer_closed_blocks(struct store *store)
 {
@@ -284,8 +286,8 @@ block_compare(const void *left, const void *right)
     return a->block < b->block ? -1 : a->block > b->block;
 }
 
-/* Takes all waiting blocks, sorted by key, so that neighbouring blocks can be deleted as one
- * range. */
+/* Moves all blocks from the backlog to the sweeper, and sorts them by key, so that neighbouring
+ * blocks can be deleted as one range. */
 static void
 collect_backlog(struct store *store)
 {
@@ -301,7 +303,8 @@ collect_backlog(struct store *store)
     qsort(sweeper->blocks, sweeper->count, sizeof sweeper->blocks[0], block_compare);
 }
 
-/* Deletes the block at `next`, and completely stale blocks directly after it, without reading them.
+/* Deletes the block at `sweeper->next`, in which all rows are stale, without reading it. Directly
+ * following blocks that are also completely stale are deleted in the same range.
  */
 static void
 delete_stale_blocks(struct sweep_run *run)
@@ -325,8 +328,9 @@ delete_stale_blocks(struct sweep_run *run)
     batch_delete_range(&run->batch, FAMILY_INDEX, &from, &end);
 }
 
-/* Reads a run, which is several list rows in one row of RocksDB (runs.h), and writes it again
- * without its stale items. If no item remains, deletes the run. No other thread writes this run. */
+/* `value` is one row of RocksDB that holds several list rows, which runs.h calls a run (unrelated
+ * to struct sweep_run). Writes it again without the stale list rows, or deletes it if all are
+ * stale. No other thread writes this row of RocksDB. */
 static void
 sweep_row_run(struct sweep_run *run, const struct list_key *first, struct bytes value)
 {
@@ -359,7 +363,7 @@ sweep_row_run(struct sweep_run *run, const struct list_key *first, struct bytes 
 }
 
 /* Reads the rows from `at` to `bound` whose `entered_seq` is at most `seq_to`, and deletes stale
- * ones. If the limit of rows is reached first, sets `at` to the next row and returns false. */
+ * ones. If `run->looks_left` reaches 0 first, sets `at` to the next row and returns false. */
 static bool
 sweep_rows(struct sweep_run *run, struct key *at, const struct key *bound, uint64_t seq_to)
 {
@@ -371,7 +375,7 @@ sweep_rows(struct sweep_run *run, struct key *at, const struct key *bound, uint6
         .family = FAMILY_INDEX,
         .snapshot = run->view->snapshot,
         .end = bound,
-        .passing = true, /* Keeps these old rows out of the cache, where readers need newer ones. */
+        .passing = true, /* These old rows must not evict newer ones from RocksDB's cache. */
     };
     struct rocks_walk *runs = rocks_walk(store->rocks, &range);
     bool stands = rocks_seek(runs, at);
@@ -399,7 +403,7 @@ sweep_rows(struct sweep_run *run, struct key *at, const struct key *bound, uint6
     return !stands;
 }
 
-/* Reads the rows of the block at `next`, and deletes the stale ones. */
+/* Reads the rows of the block at `sweeper->next`, and deletes the stale ones. */
 static void
 sweep_block_rows(struct sweep_run *run)
 {
@@ -437,8 +441,10 @@ continue_walk(struct sweep_run *run)
     }
 }
 
-/* Deletes the rows of orders that retention has removed. The block that contains the machine's
- * first kept seq is not deleted yet, because its runs may also have rows that are kept. */
+/* Deletes the rows of orders that retention has removed. For each machine, these are the rows in
+ * the lists of final states below the seq `keep->first` (store/keep.h). The block that contains
+ * this seq is not deleted yet, because one row of RocksDB in it may hold list rows of both removed
+ * and kept orders. */
 static void
 delete_removed(struct sweep_run *run)
 {
@@ -486,8 +492,8 @@ store_sweep(struct store *store, uint64_t rows_max)
     if (run.view == NULL) {
         run.view = store_view_begin(store);
     }
-    /* Under load, the lists may use up `rows_max` in every call. Deadlines get an extra allowance,
-     * so that they are swept even then. */
+    /* Under load, the lists may use up `rows_max` in every call. The rows of deadlines get an extra
+     * allowance, so that they are swept even then. */
     uint64_t looks_left = run.looks_left + rows_max / 4 + 1;
     run.removed += deadlines_sweep(run.view, &run.batch, &sweeper->deadline_from, &looks_left);
     run_write(&run);

@@ -1,4 +1,5 @@
-/* rocks_private: the open database, for rocks.c and for tests that block its threads. */
+/* rocks_private: the struct of an open database. It is shared by rocks.c and by tests that need to
+ * block RocksDB's threads. */
 #ifndef STORE_ROCKS_ROCKS_PRIVATE_H
 #define STORE_ROCKS_ROCKS_PRIVATE_H
 
@@ -16,7 +17,7 @@ struct rocks {
     rocksdb_writeoptions_t *write; /* Disables the write-ahead log. Constant. */
     /* The batch of the last write, to reuse its memory; NULL while a thread uses it. */
     _Atomic(rocksdb_writebatch_t *) spare;
-    rocksdb_compactionfilter_t *filter; /* NULL: none. */
+    rocksdb_compactionfilter_t *filter; /* May be NULL. */
     rocks_filter_fn judge;
     void *judge_context;
     char *read_only; /* The directory of a read-only database; otherwise NULL. */

@@ -53,7 +53,7 @@ complete_operation(struct disk *disk, enum log_lane lane)
         if (lane == LOG_LANE_APPEND && disk->hangs_since_us == 0) {
             disk->hangs_since_us = events_now_us();
         }
-        return; /* No operation completes until the member ends. */
+        return; /* A hanging disk completes nothing until the member's process ends. */
     }
     disk->planned[lane] = false;
     if (disk->fails && io->kind != LOG_IO_REMOVE) {
@@ -82,8 +82,8 @@ background_done(void *context)
     complete_operation(context, LOG_LANE_BACKGROUND);
 }
 
-/* Plans the end of the first operation in a lane. A lane is a queue of operations that run one
- * after the other (log/log_disk.h). */
+/* Schedules the completion of the first operation in a lane. A lane is a queue of operations that
+ * run one after the other (log/log_disk.h). */
 static void
 plan_completion(struct disk *disk, enum log_lane lane)
 {
@@ -165,7 +165,7 @@ disk_free(struct disk *disk)
 static struct disk_place
 choose_place(const struct disk *disk)
 {
-    enum { FIRST_FILES = 256 }; /* Almost no simulated disk has more files. */
+    enum { FIRST_FILES = 256 }; /* Few simulated disks have more files than this. */
     unsigned file;
     do {
         file = (unsigned)chance_below(FIRST_FILES);

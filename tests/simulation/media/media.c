@@ -6,8 +6,8 @@
  * none of them needs are dropped when a flush completes.
  *
  * While RocksDB compacts files, a filter of the store may change or drop rows of the family
- * `events` (rocks/rocks.h). In this simulation the filter runs at random times. Each of these
- * passes is called a round, and rounds are numbered.
+ * `events` (rocks/rocks.h). In this simulation the filter runs at random times. Each run of the
+ * filter is called a round, and rounds are numbered.
  */
 #include "media/media.h"
 
@@ -71,7 +71,7 @@ struct media {
 
 struct rocks {
     struct media *media;
-    uint64_t as_of; /* The write of a checkpoint, or UINT64_MAX for the live database. */
+    uint64_t as_of; /* The last write in the opened checkpoint; UINT64_MAX for the live database. */
     /* This instance sees the changes of the filter up to and including this round. */
     uint64_t filters;
     /* The instance was opened from received files, so `media` is a private copy. */
@@ -258,7 +258,8 @@ tidy_rows(struct media *media, void (*tidy)(const struct media *media, struct ro
     }
 }
 
-/* Returns whether a reader, a checkpoint or a crash needs the state after a write in [from, to). */
+/* Returns whether the state after any write in [from, to) is still needed: by a reader, by a
+ * checkpoint, or as the state to which a crash would return. */
 static bool
 is_shown(const struct media *media, uint64_t from, uint64_t to)
 {
@@ -451,7 +452,7 @@ media_fill(unsigned id, const char *directory)
 
 /* -- The database ------------------------------------------------------------------------------ */
 
-/* Opens a state that was received as files. The reader gets its own `media`, filled from the
+/* Opens a state that was received as files. `rocks` gets its own `media`, which is filled from the
  * files. */
 static void
 open_files(struct rocks *rocks, const char *directory)
@@ -523,7 +524,8 @@ filter_version(const struct rocks *rocks, const struct row *row, struct version 
     }
 }
 
-/* Filters the flushed versions of the rows of events, from position `from` up to `end`. */
+/* Runs one round of the filter on the rows at the positions [from, end) of the family `events`.
+ * Only flushed versions are filtered. */
 static void
 filter_events(struct rocks *rocks, uint32_t from, uint32_t end)
 {

@@ -1,9 +1,11 @@
 /*
  * Simulates the files in which a member sends its state to another one. See media.h and
- * store/files.h. Thread: the simulator has only one. Called inside member_run().
+ * store/files.h. Thread: the simulator has only one. The functions are called inside member_run()
+ * (member.h).
  *
- * files_list() converts a checkpoint of media.c to files. Each file has some rows of one column
- * family. A crash may truncate files that are not finished, and keeps all others.
+ * files_list() converts a checkpoint of the simulated database (media.c) to files. Each file has
+ * some rows of one column family. A crash may truncate a received file until files_finish() has
+ * been called for it. All other files survive a crash unchanged.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -128,7 +130,8 @@ media_files_crash(unsigned id)
 struct writing {
     const char *directory;
     unsigned family;
-    /* The number of rows of this family so far, and the number of the family's last file. */
+    /* `rows` counts the rows of this family so far. `number` is the number in the name of the
+     * family's current file. */
     uint32_t rows, number;
     struct file *file;
 };

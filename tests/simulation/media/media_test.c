@@ -4,10 +4,11 @@
  * the last durable write, or after a later write.
  *
  * Method: several processes, called lives, run one after the other. Each process opens the real
- * database as the previous process left it, and repeats the writes that it contains in a new
- * simulated database. Then all rows must be equal. The process does the same random operations on
- * both, compares their output, and closes both or is killed. Another test crashes only the
- * simulated database, and compares it with a simulated one that never crashes.
+ * database as the previous process left it, and counts the writes that have survived. It repeats
+ * these writes in a new simulated database, after which both databases must have the same rows.
+ * Then the process does the same random operations on both and compares their output. Finally it
+ * closes both, or is killed. Another test crashes only the simulated database, and compares it with
+ * a simulated one that never crashes.
  */
 #include "support/test.h"
 
@@ -68,8 +69,8 @@ chance_permille(uint32_t permille)
     return chance_below(1000) < permille;
 }
 
-/* The only event that media.c plans is the completion of a flush, and only one is pending at a
- * time. */
+/* The only simulator event that media.c schedules is the completion of a flush, and only one is
+ * pending at a time. */
 void
 event_plan(int64_t after_us, unsigned owner, event_fn run, void *context)
 {
@@ -268,7 +269,8 @@ static void
 a_crash_leaves_whole_writes(void **state)
 {
     uint64_t seed = seed_init(), prng = seed;
-    /* After each write, `hashes` gets the hash of all rows in a database that never crashes. */
+    /* `steady` is a database that never crashes. After each of its writes, the hash of all its rows
+     * is appended to `hashes`. */
     struct buf out = {0}, hashes = {0};
     (void)state;
     chance = seed;

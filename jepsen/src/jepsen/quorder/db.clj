@@ -32,7 +32,8 @@
 (defn- runner    [node] (str (directory node) "/run-node"))
 (defn- runner-pidfile [node] (str (directory node) "/run-node.pid"))
 
-;; `damager` is the path of the script `damage`. The directory `copy` has older versions of files for it to restore.
+;; `damager` is the path of the script `damage`. The directory `copy` has older versions of the node's files, from
+;; which the script takes old blocks to simulate a lost write.
 (defn- damager   [node] (str (directory node) "/damage"))
 (defn- copy      [node] (str (directory node) "/copy"))
 (defn- library   [node name] (str (directory node) "/" name ".so"))
@@ -63,7 +64,8 @@
     (Thread/sleep 20)))
 
 (defn self
-  "Returns the node's own row in its member list: :id, :role, :state and so on. Nil if it does not answer."
+  "Returns the node's own entry in the member list of cluster.status: :id, :role, :state and so on. Returns nil if
+  the node does not answer."
   [host]
   (let [node (rpc/node host)]
     (try
@@ -85,7 +87,7 @@
                      {:retry-interval 200, :log-interval 10000, :timeout 60000}))
     (rpc/close! node)))
 
-;; With disk-full, each node has a separate disk, which is small enough to be filled.
+;; With the fault disk-full, each node has a separate disk of this size, which is small enough to be filled.
 (def disk "160m")
 (def disk-flags [:--cache-bytes 16777216])
 
@@ -131,8 +133,8 @@
     (c/su (c/exec :touch (held node)))
     (Thread/sleep (long held-ms))))
 
-;; `faults` is the value of --nemesis. `clocks` maps a node to the seconds that its clock is ahead. `joins` maps a
-;; node that joined later to the nodes that it contacts.
+;; `faults` is the value of --nemesis. `clocks` maps a node to the seconds that its clock is ahead. `joins` maps
+;; each node that was wiped by `join!` to the nodes that it contacts in order to join the cluster again.
 (defrecord Quorder [program old libraries flags faults clocks joins]
   db/DB
   (setup! [this {:keys [nodes]} node]
@@ -198,7 +200,7 @@
 ;; Functions for the nemesis ----------------------------------------------------------------------
 
 (defn update!
-  "Stops the node, as systemd would, and starts it with the new program."
+  "Updates the node from the earlier release to the one under test. Stops it with SIGTERM, as systemd would."
   [{:keys [program] :as db} _ node]
   (when (signal! (pidfile node) "TERM")
     (await-end! node))
@@ -252,12 +254,13 @@
   (c/su (c/exec (binary node) :rebuild :--data (data node))))
 
 (defn copy-files!
-  "Copies the files that `damage-file!` can roll back."
+  "Saves a copy of the node's files, so that `damage-file!` can later roll a block back to its old content."
   [node]
   (c/su (c/exec (damager node) :--copy (data node) (copy node))))
 
 (defn damage-file!
-  "Damages a file of the node, which must be stopped. Returns the file and the position, or an empty string."
+  "Damages a file of the node, which must be stopped. Flips a bit or, if `rolls-back?`, reverts a block to its content
+  at `copy-files!`. Returns the file and the position of the damage, or an empty string if no file is suitable."
   [node rolls-back?]
   (c/su (c/exec (damager node) (data node) (when rolls-back? (copy node)))))
 
@@ -298,7 +301,7 @@
   (db/start! db nil node))
 
 (defn restore!
-  "Restores the node from a backup, a file on this machine. Does not start it."
+  "Restores the node from `backup`, the path of a file on Jepsen's control node. Does not start the node."
   [db backup {:keys [nodes]} node]
   (let [copy (str (directory node) "/backup.tar")]
     (wipe! db node)
@@ -307,7 +310,7 @@
       (c/exec (binary node) :restore :--from copy (first-member nodes node)))))
 
 (defn db
-  "Returns the Jepsen database. `program` is the path of quorderd on this machine, and `old` is the path of an
+  "Returns the Jepsen database. `program` is the path of quorderd on the control node, and `old` is the path of an
   earlier release, for the fault `update`. `libraries` is the directory of the preloaded libraries. `flags` has more
   arguments for quorderd, and `nemesis` has the requested faults."
   [{:keys [program old libraries flags nemesis]}]

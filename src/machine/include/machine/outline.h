@@ -2,7 +2,8 @@
  * outline: describes a machine to programs that draw it, list its parts or show users which events
  * they can send.
  *
- * A node does not need this: it decides with machine_create() and machine_transition().
+ * A node does not need this module to execute commands: for that it calls machine_create() and
+ * machine_transition().
  *
  * Words    way: a transition from one state to one state by one event. Ways are sorted by state,
  *          then by event. States, events and attributes are indexes, as in machine/machine.h.
@@ -15,20 +16,20 @@
 
 struct machine_way {
     uint16_t from, event, to;
-    bool restart;   /* Only if `to` equals `from`: the timeout starts again. */
+    bool restart;   /* The state's timeout starts again. Set only if `to` equals `from`. */
     bool by_itself; /* The timeout of `from` sends this event. */
 };
 
 uint32_t machine_ways_count(const struct machine *machine);
-/* `way` must be less than machine_ways_count(), also in the next functions (asserted). If an event
- * has several ways out of a state, these ways are in the sequence in which their conditions are
- * tried. */
+/* All functions with a parameter `way` assert that it is less than machine_ways_count(). If an
+ * event has several ways out of a state, these ways are in the sequence in which their conditions
+ * are tried. */
 struct machine_way machine_way(const struct machine *machine, uint32_t way);
 /* Whether a command must send the attribute with this event. */
 bool machine_way_requires(const struct machine *machine, uint32_t way, uint16_t attribute);
 /* Whether a command may send the attribute, but need not. */
 bool machine_way_accepts(const struct machine *machine, uint32_t way, uint16_t attribute);
-/* A client needs one of these roles to send an event. */
+/* The roles that may send an event. A client needs one of them. */
 struct machine_roles {
     bool given; /* If false, every client may send the event. */
     const struct bytes *list;
@@ -36,8 +37,8 @@ struct machine_roles {
 };
 struct machine_roles machine_way_roles(const struct machine *machine, uint32_t way);
 
-/* The conditions and actions of a way in a few words, truncated if they are long. Both strings may
- * be empty. */
+/* A short label for a way. `when` describes its conditions and `does` its actions. Long strings are
+ * truncated. Both strings may be empty. */
 struct machine_note {
     char when[96]; /* "[tries < 5]", "[else]" */
     char does[96]; /* "sets tries; payment: void" */
@@ -45,18 +46,18 @@ struct machine_note {
 struct machine_note machine_way_note(const struct machine *machine, uint32_t way);
 
 /* A *creation* is one of the entries listed under the event `create` in the definition. Creations
- * are numbered in the sequence in which their conditions are tried. Without any entry, every order
- * starts in machine_initial(). */
+ * are numbered in the sequence in which their conditions are tried. If the definition has no such
+ * entry, every order starts in the state machine_initial(). */
 uint32_t machine_creations_count(const struct machine *machine);
 uint16_t machine_creation_state(const struct machine *machine, uint32_t creation);
 struct machine_note machine_creation_note(const struct machine *machine, uint32_t creation);
 struct machine_roles machine_creation_roles(const struct machine *machine, uint32_t creation);
 
-/* Whether every creation must send the attribute. A creation need not send an attribute that its
- * entry of `create` sets. */
+/* Whether a command that creates an order must send the attribute, whichever entry of `create`
+ * applies. The command need not send an attribute that the entry itself sets. */
 bool machine_creation_requires(const struct machine *machine, uint16_t attribute);
 
-/* Whether an order in the state holds resources of the kind. */
+/* Whether an order in `state` holds resources of the given kind. */
 bool machine_state_holds(const struct machine *machine, uint16_t state, uint16_t kind);
 
 /* The time of a state's timeout as a string. It is either a duration such as "30m", which starts
@@ -71,17 +72,17 @@ struct machine_time machine_timeout_text(const struct machine *machine, uint16_t
 /* `description` of the definition; may be empty. */
 struct bytes machine_description(const struct machine *machine);
 
-/* Return the number of values of an enum (0 for other types), and the value at a given position.
- * The values are sorted. */
+/* machine_enum_count() returns the number of values of an enum attribute, or 0 for other types.
+ * machine_enum_value() returns the value at a position in their sorted list. */
 uint32_t machine_enum_count(const struct machine *machine, uint16_t attribute);
 struct bytes machine_enum_value(const struct machine *machine, uint16_t attribute, uint32_t value);
 
 /* `min` or `max` of an attribute. */
 struct machine_bound {
     bool given;
-    int32_t attribute; /* The attribute that is the bound, or -1 if it is a constant. */
+    int32_t attribute; /* The attribute whose value is the bound, or -1 for a constant bound. */
     int64_t integer;
-    double number; /* Replaces `integer` for attributes of type number. */
+    double number; /* Used instead of `integer` for attributes of type number. */
 };
 struct machine_bound machine_attribute_min(const struct machine *machine, uint16_t attribute);
 struct machine_bound machine_attribute_max(const struct machine *machine, uint16_t attribute);

@@ -1,4 +1,5 @@
-/* pace: limits the rate of reading or requesting pieces of a checkpoint. Thread: any; pure. */
+/* pace: limits the rate at which a checkpoint is transferred. Its files are read and requested in
+ * pieces of QO_REBUILD_PIECE_BYTES. Thread: any; pure. */
 #ifndef REBUILD_PACE_H
 #define REBUILD_PACE_H
 
@@ -15,10 +16,10 @@ pace_piece_ms(uint64_t bytes_per_s)
     return bytes_per_s == 0 ? 0 : 1000ull * QO_REBUILD_PIECE_BYTES / bytes_per_s;
 }
 
-/* Reports whether another piece is due. `*last_ms` is the time at which the last piece was due. If
- * the function returns true, it advances this time. Several pieces may become due within one tick
- * (QO_TICK_MS); each call allows one of them. After a pause, only the pieces of one tick are
- * allowed, not all that were due during the pause. */
+/* Reports whether another piece is due. `piece_ms` is the interval between two pieces. `*last_ms`
+ * is the time at which the last piece was due. If the function returns true, it advances this time.
+ * Several pieces may become due within one tick (QO_TICK_MS); each call allows one of them. After a
+ * pause, only the pieces of one tick are allowed, not all that were due during the pause. */
 static inline bool
 pace_allows(uint64_t *last_ms, uint64_t piece_ms, uint64_t now_ms)
 {

@@ -9,11 +9,13 @@
  *   stream        the events of a shard that the consumer's filters accept, except the events of
  *                 parked orders
  *   position      the first event of the stream that is possibly not done yet; each shard has one
- *   parked order  an order with a failed event. It has its own position, behind that of its shard,
- *                 and stays parked until it has caught up
+ *   parked order  an order with a failed event. It has its own position, which lags behind that of
+ *                 its shard, and stays parked until it has caught up
  *   dead letter   a failed event without further retries
  *   to resume     to look for the next event of a parked order
  *   to pass       to move a position over events that do not concern the consumer
+ *
+ * In the keys below, `consumer` is the consumer's number, and `id` is the id of an order.
  *
  *   row                   key                                 value
  *   CONSUMER_COUNT                                            struct consumer_count
@@ -24,10 +26,12 @@
  *   CONSUMER_ORDER        consumer:be32 id                    struct consumer_order
  *   CONSUMER_DUE          consumer:be32 due:be64 seq:be64 resumes:u8    shard:u8 id
  *   CONSUMER_LETTER       consumer:be32 letter:be64           seq:le64 of a dead letter that its
- *                                                             order has passed
+ *                                                             order has skipped (`skip_dead`)
  *   CONSUMER_REQUEST      consumer:be32 request id            shard:u8 that the request leased
  *
- * Thread: any; pure. The functions in the section "Rows" are exceptions, and state their thread.
+ * Thread: any; pure. The functions in the section "Rows" are exceptions: their comments name the
+ * thread.
+ *
  * Memory: decoded records point into the bytes from which they were decoded.
  */
 #ifndef STORE_CONSUMER_H
@@ -106,20 +110,20 @@ struct consumer_record {
 
 struct consumer_shard {
     uint64_t position; /* The next event of the stream. */
-    /* The number of changes of this row. When the leader proposes a lease, it includes the number
-     * that it has read. If the row has changed by the time the command is executed, the command is
-     * ignored. */
+    /* Counts the changes of this row. The command with which the leader proposes a lease includes
+     * the count that the leader has read. If the row has changed by the time the command is
+     * executed, the command is ignored. */
     uint64_t changes;
     uint64_t leases; /* The number of the last lease. */
-    /* The number of events to deliver one by one. Their lease has expired, so one of them may have
-     * crashed the worker. */
+    /* The number of upcoming events that each get a lease of their own. These events were in a
+     * lease that expired, so one of them may have crashed the worker. */
     uint32_t suspects;
     bool leased;
-    bool done;      /* The last lease ended by consumer.done. */
+    bool done;      /* The worker ended the last lease by calling consumer.done. */
     uint32_t epoch; /* The cluster's epoch when the last lease began. */
     /* The remaining fields describe the current lease, and are stored only while `leased`. */
     int64_t until;
-    uint64_t next;   /* The position once all events are done. */
+    uint64_t next;   /* The new `position` once all events of the lease are done. */
     uint32_t parked; /* The number of events of parked orders, which come first in `events`. */
     uint32_t events_count;
     struct bytes events; /* See consumer_seq_put(). */
@@ -139,12 +143,12 @@ struct consumer_failed {
 /* A parked order. */
 struct consumer_order {
     uint8_t shard;
-    /* The order's next event to deliver. If `resumes` is set, they identify the last event that the
-     * consumer has finished with instead. */
+    /* `seq` and `version` identify the order's next event to deliver. If `resumes` is set, they
+     * instead identify the order's last event that the consumer has finished with. */
     uint64_t seq, version;
     bool resumes; /* The order's next event after `seq` has not been found yet. */
-    /* The time in the order's row CONSUMER_DUE. It is 0 if event `seq` is a dead letter, which has
-     * no such row. */
+    /* The field `due` in the key of the order's row CONSUMER_DUE. It is 0 if event `seq` is a dead
+     * letter, which has no such row. */
     int64_t due;
 };
 
@@ -163,12 +167,14 @@ bool consumer_failed_decode(struct bytes encoded, struct consumer_failed *out);
 void consumer_order_encode(const struct consumer_order *order, struct buf *out);
 bool consumer_order_decode(struct bytes encoded, struct consumer_order *out);
 
-/* Write and read one seq in the list of a lease's events. A seq usually takes one or two bytes.
- * `previous` is the preceding seq in the list, or 0 for the first one. */
+/* These functions write and read one seq in the list of a lease's events. A seq is stored as its
+ * difference from `previous`, which usually takes one or two bytes. `previous` is the preceding seq
+ * in the list, or 0 for the first one. */
 void consumer_seq_put(struct buf *out, uint64_t previous, uint64_t seq);
 uint64_t consumer_seq_next(struct cursor *events, uint64_t previous);
 
-/* Filters by names of machines, states and events. */
+/* A consumer has three filters. Each is a list of the names that it accepts: of machines, of
+ * states, or of events. */
 enum consumer_filter {
     CONSUMER_MACHINES,
     CONSUMER_STATES,
@@ -176,7 +182,7 @@ enum consumer_filter {
     CONSUMER_FILTERS_COUNT
 };
 struct consumer_names {
-    bool present; /* If false, all names pass. */
+    bool present; /* If false, the filter accepts all names. */
     uint32_t count;
     const struct bytes *names; /* Sorted. */
 };
@@ -185,8 +191,8 @@ void consumer_filters_encode(const struct consumer_names filters[CONSUMER_FILTER
 bool consumer_filters_decode(struct bytes encoded, struct arena *arena,
                              struct consumer_names filters_out[CONSUMER_FILTERS_COUNT]);
 
-/* Report whether the filters accept an event. The first function checks its machine and its new
- * state, the second one checks its name. */
+/* These functions report whether the filters accept an event. The first checks the order's machine
+ * and new state. The second checks the event's name. */
 bool consumer_accepts_place(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
                             const struct event_record *event, const struct definition *definition);
 bool consumer_accepts_name(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
@@ -215,7 +221,7 @@ void store_put_consumer_row(struct store *store, const struct consumer_key *key,
 void store_delete_consumer_row(struct store *store, const struct consumer_key *key);
 bool store_get_consumer_row(struct store *store, const struct consumer_key *key, struct buf *out);
 
-/* Thread: the view's. */
+/* Thread: the one that began the view. */
 bool store_view_get_consumer_row(struct store_view *view, const struct consumer_key *key,
                                  struct buf *out);
 

@@ -34,8 +34,8 @@
 
 struct store;
 
-/* The live database is <directory>/db, checkpoints are <directory>/checkpoints/<index>. To go back
- * to a checkpoint, move it to `db` while the store is closed. */
+/* The live database is <directory>/db, checkpoints are <directory>/checkpoints/<index>. To roll the
+ * store back to a checkpoint, move the checkpoint to `db` while the store is closed. */
 #define STORE_DATABASE "db"
 
 struct store_options {
@@ -66,8 +66,9 @@ struct applied_point {
 };
 
 /* Assigns the stored state to another cluster, by writing the new cluster id and deleting the data
- * about the members of the old cluster. Must be the first write after opening a store. The change
- * is durable after store_close(). */
+ * about the members of the old cluster. Writes the open batch immediately, without an applied
+ * point, so it must not be called while an entry is being executed. The change is durable after
+ * store_close(). */
 void store_adopt(struct store *store, const char *cluster_id);
 
 /* Opens the store or creates it, and loads the registry. Ends the node on failure. */
@@ -80,8 +81,8 @@ const struct applied_point *store_applied(const struct store *store);
 
 /* -- Writing: the state thread ------------------------------------------------------------- */
 
-/* The functions up to store_put_refusal() add to the open batch. No read shows their changes before
- * store_commit(). */
+/* The functions from here to store_put_refusal() add to the open batch. No read shows their changes
+ * before store_commit(). */
 
 /* `hash` is hash_xxh64(id). */
 void store_put_order(struct store *store, struct bytes id, uint64_t hash, struct bytes record);
@@ -93,36 +94,38 @@ void store_put_event(struct store *store, uint64_t seq, struct bytes event);
 void store_put_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq,
                     struct bytes id);
 void store_leave_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq);
-/* Replaces store_leave_list() if an order in a final state is removed at the end of its retention
- * period (store/keep.h). The sweeper later deletes the list rows of all removed orders together. */
+/* Call this instead of store_leave_list() if an order in a final state is removed at the end of its
+ * retention period (store/keep.h). The sweeper later deletes the list rows of all removed orders
+ * together. */
 void store_remove_listed(struct store *store, uint16_t machine, uint16_t state,
                          uint64_t entered_seq);
-/* Records that event `seq` has imported an order. Such an order entered its state earlier than the
- * time of the event. */
+/* Records that event `seq` has imported an order from another system. Such an order entered its
+ * state before the time of the event. */
 void store_put_imported(struct store *store, uint64_t seq);
 void store_put_deadline(struct store *store, int64_t deadline, struct bytes id, uint32_t shard,
                         uint64_t entered_version);
-/* Records that an order no longer has this deadline. The order's item in the row of this deadline
- * is stale from then on. `given_at` is the time of the log entry that set the deadline, or an
- * earlier time. */
+/* Records that an order no longer has this deadline. The record that store_put_deadline() wrote for
+ * the order is stale from then on. `given_at` is the time of the log entry that set the deadline,
+ * or an earlier time. */
 void store_leave_deadline(struct store *store, int64_t deadline, int64_t given_at);
 void store_put_unique(struct store *store, uint16_t machine, uint16_t attribute, struct bytes value,
                       struct bytes id);
 void store_delete_unique(struct store *store, uint16_t machine, uint16_t attribute,
                          struct bytes value);
-/* Writes a row with the versions of order `id` whose request ids have the hash `fingerprint`. Such
- * rows find old request ids, which are no longer in the order's record (apply/request_ids.c).
- * `versions` is in ascending order. */
+/* Writes a row for looking up old request ids, which are no longer in the record of order `id`
+ * (apply/request_ids.c). The row lists the versions of the order that were created by a request
+ * whose id has the hash `fingerprint`. `versions` must be ascending. */
 void store_put_spilled(struct store *store, struct bytes id, uint32_t shard, uint64_t fingerprint,
                        const uint64_t *versions, uint32_t count);
 /* Replaces a page: a row with the hashes of many old request ids of order `id`. The store does not
  * decode pages. apply/pages.h explains their format and `place`. */
 void store_put_page(struct store *store, struct bytes id, uint32_t shard, uint8_t place,
                     struct bytes page);
-/* Writes a definition that registry_add() has numbered. */
+/* Writes a definition. registry_add() must have assigned its number. */
 void store_put_definition(struct store *store, const struct definition *definition);
 /* Stores a refusal, the record of a refused operation, under `number`. Refusals are numbered
- * consecutively from 1. Removes the refusal `number` - QO_REFUSALS_MAX. */
+ * consecutively from 1. Only the newest QO_REFUSALS_MAX are kept, so each further one removes the
+ * oldest. */
 void store_put_refusal(struct store *store, uint64_t number, struct bytes refusal);
 /* Reports whether store_commit() would be slow. This is the case if it would wait for flushes or
  * compactions, or if it would write the delayed index rows of a few thousand events
@@ -146,11 +149,11 @@ bool store_get_unique(struct store *store, uint16_t machine, uint16_t attribute,
                       struct buf *id_out);
 bool store_get_page(struct store *store, struct bytes id, uint32_t shard, uint8_t place,
                     struct buf *out);
-/* The number of the newest refusal, or 0. */
+/* Returns the number of the newest refusal, or 0 if there is none. */
 uint64_t store_last_refusal(struct store *store);
 /* Reads rows of a state's list, sorted by `entered_seq`: the seq of the event with which an order
- * entered the state. Starts after `after_seq`. Some stale rows are included. Ids are in the arena.
- * Returns the number of rows. */
+ * entered the state. Starts after `after_seq`. The result may include stale rows. The ids are
+ * allocated in `arena`. Returns the number of rows. */
 struct store_listed {
     uint64_t entered_seq;
     struct bytes id;
@@ -189,10 +192,11 @@ struct deadline_place {
     uint64_t index;
 };
 bool deadline_place_before(struct deadline_place a, struct deadline_place b);
-/* Finds the orders that have a deadline from `from` to `to` inclusive, in order of deadline, at
- * most `max`. Reads about QO_DEADLINE_LOOK_MAX rows. `next_out` gets the position at which the next
- * scan can start once the returned orders have been handled. All committed deadlines before this
- * position were returned or are stale. Thread: any. */
+/* Finds up to `max` orders whose deadline is between `from` and `to` inclusive, sorted by deadline,
+ * and returns their number. Stops early after looking at about QO_DEADLINE_LOOK_MAX deadlines,
+ * including stale ones. `next_out` gets the position at which the next scan can start once the
+ * returned orders have been handled. All committed deadlines before this position were returned or
+ * are stale. Thread: any. */
 uint32_t store_scan_deadlines(struct store *store, struct deadline_place from, int64_t to,
                               struct arena *arena, struct store_deadline *rows_out, uint32_t max,
                               struct deadline_place *next_out);
@@ -225,10 +229,10 @@ struct store_events *store_events_begin(struct store_view *view, uint64_t from, 
 bool store_events_next(struct store_events *events, uint64_t *seq_out, struct bytes *event_out);
 void store_events_end(struct store_events *events);
 
-/* The seq of the last imported order (store_put_imported()), or 0. Lists are sorted by
- * `entered_seq`. For rows after this seq, that is also the order of the times at which the orders
- * entered the state. For earlier rows it may not be, because an imported order can have any earlier
- * time. */
+/* Returns the seq of the last event that imported an order (store_put_imported()), or 0. Lists are
+ * sorted by `entered_seq`. The rows after the returned seq are therefore also sorted by the time at
+ * which their orders entered the state. Earlier rows may not be, because an imported order can have
+ * entered its state at any earlier time. */
 uint64_t store_view_last_imported(struct store_view *view);
 
 /* Selects rows of lists. */
@@ -246,8 +250,8 @@ struct store_listing {
  * skipped. Results are valid until the next call. */
 struct store_list;
 struct store_list *store_list_open(struct store_view *view, const struct store_listing *listing);
-/* Like store_list_open() in ascending order, for one state. If `state` is RECORD_NONE, lists all
- * states. */
+/* Like store_list_open(), but always ascending, and for one state. If `state` is RECORD_NONE, lists
+ * all states. */
 struct store_list *store_list_begin(struct store_view *view, uint16_t machine, uint16_t state,
                                     uint64_t after_seq);
 /* Returns false at the end, or after reading QO_LIST_LOOK_MAX records. In the second case, open a
@@ -269,17 +273,17 @@ uint64_t store_state_entered(const struct store *store, uint16_t machine, uint16
 
 /* -- Checkpoints and maintenance: background ----------------------------------------------- */
 
-/* Makes the committed state durable by a checkpoint in `directory`/checkpoints/<applied index>.
- * Keeps the previous checkpoint and removes older ones. Returns the applied point of the new one.
- * Blocks on disk. Thread: any, one at a time. */
+/* Creates the checkpoint <directory>/checkpoints/<applied index>, which makes the committed state
+ * durable. Keeps the previous checkpoint and removes older ones. Returns the applied point of the
+ * new one. Blocks on disk. Thread: any, one at a time. */
 void store_checkpoint(struct store *store, struct applied_point *applied_out);
 /* Makes the committed state durable, so that the next start does not execute its entries again.
  * Blocks on disk. Thread: any, one at a time. */
 void store_flush(struct store *store);
-/* Deletes stale list rows. Reads about `rows_max` rows; rows that are known to be stale are
- * deleted without reading and do not count. Call it several times per second. Returns the number of
- * deleted rows. src/store/lists/sweep.h explains the method. Thread: any, one at a time; the state
- * thread may write meanwhile. */
+/* Deletes stale list rows. Stops after reading about `rows_max` rows. Rows that are known to be
+ * stale are deleted without being read, and do not count towards this limit. Call it several times
+ * per second. Returns the number of deleted rows. src/store/lists/sweep.h explains the method.
+ * Thread: any, one at a time; the state thread may write meanwhile. */
 uint64_t store_sweep(struct store *store, uint64_t rows_max);
 /* Calls `each` with the name and the value of each statistic for cluster.status. A value is a size
  * in bytes, or a count, for example of flushes or checkpoints. */

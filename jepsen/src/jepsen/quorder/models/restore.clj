@@ -1,9 +1,9 @@
 (ns jepsen.quorder.models.restore
   "Checks what a restore from a backup guarantees to writers and to consumers of the feed.
 
-  An acknowledged write remains, with the same receipt, unless the cluster was restored from a backup that is older
-  than the write. A restore begins a new epoch of the feed, and no consumer can continue at a position from an
-  earlier epoch."
+  The answer to a write is called its receipt. An acknowledged write is never lost and keeps its receipt, unless the
+  cluster was restored from a backup that is older than the write. A restore begins a new epoch of the feed, and no
+  consumer can continue at a position from an earlier epoch."
   (:require [jepsen.quorder.models.log :as log]))
 
 (defn- acknowledge [{:keys [receipts restoring] :as sum} {:keys [note got] :as write}]
@@ -11,7 +11,7 @@
     (cond
       (and earlier (not= earlier got)) (update sum :wrong conj
                                                {:fault :another-receipt, :write write, :earlier earlier})
-      (or earlier restoring)           sum ; During a restore, the answer may come from either cluster.
+      (or earlier restoring)           sum ; During a restore, the old or the new cluster may answer.
       :else                            (assoc-in sum [:receipts note] got))))
 
 (defn- follow
@@ -39,8 +39,8 @@
         {:fault :done-twice, :events found}))))
 
 (defn- wrong-positions
-  "Returns consumers that continued in another epoch, lost their position without a reason, or missed an
-  event."
+  "Returns a fault for each consumer that continued at a position from another epoch, lost its position although the
+  epoch was unchanged, or missed an event."
   [watches]
   (for [{:keys [epoch from got] :as watch} watches
         :when (if (:lost got)

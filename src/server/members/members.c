@@ -419,13 +419,14 @@ answer_change(struct members *members, struct request *request)
     request_release(node, request);
 }
 
-/* Ends the change on this node and answers every request that waits for it. */
+/* Ends the change on this node and answers every request that waits for it. There may be no such
+ * request, because the goal outlives its last client (drop_gone_askers()). */
 static void
 answer_askers(struct members *members, enum progress progress)
 {
     struct node *node = members->node;
     uint32_t count = members->askers_count;
-    QO_PRE(count > 0 && count <= QO_MEMBERS_ASKERS_MAX);
+    QO_PRE(members->goal_until_us != 0 && count <= QO_MEMBERS_ASKERS_MAX);
     members->askers_count = 0;
     members->goal_until_us = 0;
     for (uint32_t i = 0; i < count; i++) {

@@ -80,6 +80,11 @@ class Pending(quorder.Test):
         self.assertNotIn(dead, self.cluster.members(leader))
         self.assertIsNone(self.pending())
 
+        # A change stays pending for a while after its last client has given up.
+        with self.cluster.connect(leader) as impatient:
+            with self.assertRaises(quorder.Refused):
+                impatient.call("member.change", action="promote", id=4, timeout_ms=50)
+            impatient.call("feed.read", wait_ms=200)  # Returns after the leader has released the request.
         second = self.ask(leader, "", action="replace", id=4, address=self.cluster.address(9))
         self.wait_pending(action="replace", id=4, address=self.cluster.address(9))
         third = self.ask(leader, "", action="promote", id=4)

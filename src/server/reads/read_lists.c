@@ -11,6 +11,7 @@
 #include "common/assert.h"
 #include "machine/machine.h"
 #include "read_matching.h"
+#include "store/keep.h"
 
 /* -- Cursors of `match` ------------------------------------------------------------------------ */
 
@@ -78,28 +79,32 @@ find_states(struct reading *reading, struct store_listing *listing)
     return true;
 }
 
-/* Returns the seq of the last event before `time`. If `including` is set, an event at exactly this
- * time counts too. */
+/* Retention may have removed the event with which a live order entered its state. The next two
+ * functions therefore return only bounds that an existing event proves. The caller checks the time
+ * of each order inside these bounds. */
+
+/* Returns the seq of the last existing event that is not later than `time`, or 0. */
 static uint64_t
-find_last_event(struct reading *reading, int64_t time, bool including)
+find_last_event_until(struct reading *reading, int64_t time)
 {
-    uint64_t least = 0, most = reading->applied_seq;
-    while (least < most) {
-        uint64_t seq = most - (most - least) / 2;
-        struct event_record event;
-        buf_clear(&reading->record);
-        if (!store_view_get_event(reading->view, seq, &reading->record) ||
-            !event_record_decode(seq, buf_bytes(&reading->record), &event)) {
-            qo_fatal(FATAL_CORRUPT, "event %llu is corrupt", (unsigned long long)seq);
-        }
-        if (event.at < time || (including && event.at == time)) {
-            least = seq;
-        } else {
-            most = seq - 1;
-        }
-    }
-    QO_POST(least <= reading->applied_seq);
-    return least;
+    int64_t oldest;
+    return time == INT64_MAX ? reading->applied_seq
+                             : keep_find_time(reading->view, 0, time + 1, &oldest) - 1;
+}
+
+/* Returns the seq of the first existing event that is not earlier than `time`. If there is no such
+ * event, returns the seq that the next new event will get. */
+static uint64_t
+find_first_event_from(struct reading *reading, int64_t time)
+{
+    int64_t oldest;
+    uint64_t seq;
+    struct bytes event;
+    struct store_events *events =
+        store_events_begin(reading->view, keep_find_time(reading->view, 0, time, &oldest), false);
+    bool found = store_events_next(events, &seq, &event);
+    store_events_end(events);
+    return found ? seq : reading->applied_seq + 1;
 }
 
 /* Returns the seq at which a list without a cursor begins: the list has the orders after this seq,
@@ -110,13 +115,13 @@ find_first_position(struct reading *reading, uint64_t taken_over)
 {
     const struct wire_request *wire = reading->wire;
     if (!wire->descending) {
-        return wire->has_entered_after ? find_last_event(reading, wire->entered_after, true) : 0;
+        return wire->has_entered_after ? find_last_event_until(reading, wire->entered_after) : 0;
     }
     if (!wire->has_entered_before) {
         return UINT64_MAX;
     }
-    uint64_t before = find_last_event(reading, wire->entered_before, false);
-    return (before > taken_over ? before : taken_over) + 1;
+    uint64_t end = find_first_event_from(reading, wire->entered_before);
+    return end > taken_over ? end : taken_over + 1;
 }
 
 static bool

@@ -173,6 +173,9 @@ class Keep(quorder.Test):
 
     def test_no_file_has_a_removed_value(self):
         value = f"{self.rng.getrandbits(64):016x}"
+        live = [f"live {number}" for number in range(3)]
+        for order in live:
+            self.serve(order, ends=False)
         for number in range(20):
             self.serve(f"file {number}", who=value)
         with self.assertRaises(Refused):
@@ -184,12 +187,24 @@ class Keep(quorder.Test):
         self.serve("after", machine="paper")
         self.run_keep("clean")
         self.assertEqual(self.files_with(value), [])
+        self.check_lists_by_time(live)
         self.cluster.kill_at_once(self.cluster.all())
         for node in self.cluster.all():
             self.cluster.restart(node)
         self.assertTrue(self.gone("file 19"))
         self.assertFalse(self.gone("after"))
         self.cluster.digests()
+
+    def check_lists_by_time(self, live):
+        """Lists must find the orders `live` by time, although their events are no longer in the files."""
+        def listed(**params):
+            found = self.call("order.list", machine="notice", state="OPEN", **params)["orders"]
+            return [order["id"] for order in found if order["id"] in live]
+
+        middle = self.call("order.get", id=live[1])["entered_at"]
+        self.assertEqual(listed(entered_after=middle), live[2:])
+        self.assertEqual(listed(entered_before=middle, descending=True), live[:1])
+        self.assertEqual(listed(entered_after=2**63 - 1), [])
 
     def files_with(self, value):
         return [found for node in self.cluster.all() for found in files_with(self.cluster, node, [value])]

@@ -64,13 +64,16 @@ uses_all_machines(enum wire_method method)
 }
 
 /* Checks whether the identity may call the method. `impersonates` means that the request names an
- * `actor` other than the principal itself. */
+ * `actor` other than the principal itself. `principal_out` gets the principal that was checked, or
+ * NULL; the caller releases it. A second lookup could have another result, because the state thread
+ * changes principals at any time. */
 static struct denial
-check_identity(struct node *node, const struct identity *identity, enum wire_method method,
-               bool impersonates)
+check_principal(struct node *node, const struct identity *identity, enum wire_method method,
+                bool impersonates, const struct principal **principal_out)
 {
     const struct denial none = {QO_OK, ""};
     enum right right = wire_method_right(method);
+    *principal_out = NULL;
     if (!is_checked(node, right) || (identity != NULL && identity->is_root)) {
         return none;
     }
@@ -78,14 +81,39 @@ check_identity(struct node *node, const struct identity *identity, enum wire_met
     if (principal == NULL) {
         return (struct denial){QO_UNAUTHORIZED, ""};
     }
+    *principal_out = principal;
     uint32_t rights = principal->rights;
     bool covers = principal->machines_count == 0 || !uses_all_machines(method);
-    principal_release(principal);
     return (rights & right) == 0 ? (struct denial){QO_FORBIDDEN, right_name(right)}
            : !covers             ? (struct denial){QO_FORBIDDEN, "machine"}
            : impersonates && (rights & RIGHT_IMPERSONATE) == 0
                ? (struct denial){QO_FORBIDDEN, right_name(RIGHT_IMPERSONATE)}
                : none;
+}
+
+static struct denial
+check_identity(struct node *node, const struct identity *identity, enum wire_method method,
+               bool impersonates)
+{
+    const struct principal *principal;
+    struct denial denial = check_principal(node, identity, method, impersonates, &principal);
+    principal_release(principal);
+    return denial;
+}
+
+/* Checks a read, and limits its job to the machines of the principal. */
+static struct denial
+check_read(struct node *node, const struct identity *identity, enum wire_method method,
+           struct read_job *job)
+{
+    principal_release(job->principal); /* A feed.read that waits is checked more than once. */
+    return check_principal(node, identity, method, false, &job->principal);
+}
+
+bool
+guard_admits_events(struct node *node, const struct identity *identity, struct read_job *job)
+{
+    return check_read(node, identity, WIRE_FEED_SUBSCRIBE, job).error == QO_OK;
 }
 
 bool
@@ -130,7 +158,7 @@ bool
 guard_admits_read(struct node *node, struct read_job *job)
 {
     struct request *request = job->request;
-    struct denial denial = check_identity(node, request->identity, request->method, false);
+    struct denial denial = check_read(node, request->identity, request->method, job);
     if (denial.error != QO_OK) {
         if (!request->core.answered) {
             reject(node, request, &denial);
@@ -138,7 +166,6 @@ guard_admits_read(struct node *node, struct read_job *job)
         readers_drop_job(node, job);
         return false;
     }
-    readers_limit_job(node, job, request->identity);
     return true;
 }
 

@@ -39,6 +39,9 @@ bool guard_admits(struct node *node, struct request *request, const struct wire_
  * is not allowed, frees the job too.
  */
 bool guard_admits_read(struct node *node, struct read_job *job);
+/* Returns whether a subscription of the identity may still get events. If so, limits the job that
+ * reads them to the machines of the principal. `identity` may be NULL. */
+bool guard_admits_events(struct node *node, const struct identity *identity, struct read_job *job);
 
 /* Like guard_admits(), for order.take. Called before the worker waits for orders. The principal
  * must also be allowed to send the event with which the worker takes them. */

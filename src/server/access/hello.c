@@ -234,12 +234,14 @@ continue_hello(struct node *node, struct waiting_hello *hello, int64_t now_us)
 static bool
 may_stay(struct node *node, const struct session_view *session, int64_t now_us)
 {
+    if (session->subscribes && !guard_may_subscribe(node, session->identity)) {
+        return false;
+    }
     if (session->identity == NULL) {
         int64_t since_us = session->accepted_us > on_since_us ? session->accepted_us : on_since_us;
         return now_us - since_us < QO_STRANGER_MS * INT64_C(1000);
     }
-    return guard_is_valid(node, session->identity) &&
-           (!session->subscribes || guard_may_subscribe(node, session->identity));
+    return guard_is_valid(node, session->identity);
 }
 
 void

@@ -275,6 +275,10 @@ send_more(struct node *node, struct subscription *subscription, bool heartbeat)
     if (job == NULL) {
         return; /* Tried again at the next tick. */
     }
+    if (!guard_admits_events(node, session_identity(node, subscription->session), job)) {
+        readers_free_job(node, job);
+        return; /* hello_tick() will close the connection. */
+    }
     job->wire = subscription->wire;
     job->wire.subscription = subscription->id;
     job->wire.limit = subscription->credit >= QO_LIMIT_MAX ? QO_LIMIT_MAX
@@ -285,7 +289,6 @@ send_more(struct node *node, struct subscription *subscription, bool heartbeat)
     job->run = read_job_feed_events;
     job->done = send_events;
     subscription->reading = true;
-    readers_limit_job(node, job, session_identity(node, subscription->session));
     readers_submit(node, job);
 }
 

@@ -3,7 +3,6 @@
 
 #include <pthread.h>
 
-#include "access/identity.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/limits.h"
@@ -317,16 +316,6 @@ readers_drop_job(struct node *node, struct read_job *job)
     job->request->core.answered = true;
     request_release(node, job->request);
     readers_free_job(node, job);
-}
-
-void
-readers_limit_job(struct node *node, struct read_job *job, const struct identity *identity)
-{
-    principal_release(job->principal);
-    job->principal = NULL;
-    if (identity != NULL && store_access_on(node->store)) {
-        job->principal = store_find_principal(node->store, bytes_text(identity->name));
-    }
 }
 
 void

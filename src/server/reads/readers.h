@@ -86,10 +86,6 @@ void readers_free_job(struct node *node, struct read_job *job);
 /* Frees the job and releases its request, which may have been answered or not. */
 void readers_drop_job(struct node *node, struct read_job *job);
 
-/* Limits the job to the machines that the principal of `identity` may read. If `identity` is NULL,
- * the job is not limited. */
-void readers_limit_job(struct node *node, struct read_job *job, const struct identity *identity);
-
 /* Queues a job. It starts after the next readers_flush(). */
 void readers_submit(struct node *node, struct read_job *job);
 /* Passes the jobs of this loop iteration to the readers. */

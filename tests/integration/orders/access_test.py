@@ -289,6 +289,20 @@ class Access(quorder.Test):
             connection.close()
         feed.close()
 
+    def test_a_subscription_without_a_principal_gets_no_events(self):
+        stranger = self.cluster.connect(self.cluster.leader())
+        removed = self.shown(self.put("removed", may=["read"], machines=["ticket"]))
+        with stranger, removed, self.root() as root:
+            stranger.call("feed.subscribe", credit=10)
+            root.call("access.set", enabled=True)
+            removed.call("feed.subscribe", credit=10)
+            root.call("access.remove", name="removed")
+            root.call("order.create", id="unseen", machine="toggle")
+            for name, feed in (("removed", removed), ("stranger", stranger)):
+                with self.subTest(name):
+                    self.assertTrue(feed.read_to_end()[1])
+                    self.assertEqual([page for _, [page] in feed.notifications if page["events"]], [])
+
     def test_restore_without_tokens(self):
         token = self.put("keeper", may=["read", "write"])
         self.turn_on()

@@ -30,12 +30,9 @@ struct joins {
 static bool
 is_proof_valid(const struct node *node, const struct wire_request *wire)
 {
-    char proof[SECRET_PROOF_BYTES];
-    secret_prove_join(node->options.secret, wire->address, proof);
-    if (!bytes_equal(wire->proof, bytes_text(proof)) && node->options.has_old_secret) {
-        secret_prove_join(node->options.old_secret, wire->address, proof);
-    }
-    return bytes_equal(wire->proof, bytes_text(proof));
+    return secret_check_join(node->options.secret, wire->address, wire->proof) ||
+           (node->options.has_old_secret &&
+            secret_check_join(node->options.old_secret, wire->address, wire->proof));
 }
 
 /* Returns the reason why the node may not join, or NULL if it may. If the reason has to be

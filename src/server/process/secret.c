@@ -1,4 +1,4 @@
-/* See secret.h. Thread: main, before anything runs; secret_prove_join(): any. */
+/* See secret.h. Thread: main, before anything runs; the proofs of a join: any. */
 #include "secret.h"
 
 #include <errno.h>
@@ -135,13 +135,30 @@ secret_read_old(const char *path, struct secret *secret_out, char *why_out)
     return read_secret("old_secret_file", path, true, secret_out, why_out);
 }
 
+static struct sha256
+hash_join(struct bytes secret, struct bytes address)
+{
+    const struct bytes parts[] = {bytes_text("quorderd join "), address};
+    return hash_hmac_sha256(secret, parts, 2);
+}
+
 void
 secret_prove_join(struct bytes secret, struct bytes address, char out[SECRET_PROOF_BYTES])
 {
-    const struct bytes parts[] = {bytes_text("quorderd join "), address};
     out[0] = '\0';
     if (secret.size > 0) {
-        struct sha256 proof = hash_hmac_sha256(secret, parts, 2);
+        struct sha256 proof = hash_join(secret, address);
         hash_hex(bytes_make(proof.bytes, sizeof proof.bytes), out);
     }
+}
+
+bool
+secret_check_join(struct bytes secret, struct bytes address, struct bytes proof)
+{
+    if (secret.size == 0) {
+        return proof.size == 0;
+    }
+    struct sha256 given, wanted = hash_join(secret, address);
+    return hash_from_hex(proof, given.bytes, sizeof given.bytes) &&
+           hash_equal_secret(&given, &wanted);
 }

@@ -6,7 +6,7 @@
  * group is root's, or that the node's process is a member of it. The secret is the content of the
  * file, without the newline that editors add at the end.
  *
- * Thread: main, before anything runs; blocks on disk. secret_prove_join(): any.
+ * Thread: main, before anything runs; blocks on disk. The proofs of a join: any.
  */
 #ifndef SERVER_PROCESS_SECRET_H
 #define SERVER_PROCESS_SECRET_H
@@ -41,5 +41,7 @@ bool secret_read_old(const char *path, struct secret *secret_out, char *why_out)
  * hexadecimal, or an empty string if there is no secret. */
 enum { SECRET_PROOF_BYTES = 65 };
 void secret_prove_join(struct bytes secret, struct bytes address, char out[SECRET_PROOF_BYTES]);
+/* Returns whether `proof` is the result of secret_prove_join(). Compares in constant time. */
+bool secret_check_join(struct bytes secret, struct bytes address, struct bytes proof);
 
 #endif

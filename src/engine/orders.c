@@ -15,7 +15,9 @@ count_outcome(struct engine *engine, const struct outcome *outcome)
     if (definition == NULL) {
         return;
     }
-    bool unknown = event == RECORD_NONE && outcome->error == QO_INVALID_TRANSITION;
+    /* Neither an unknown event nor a creation has a number, but only a creation has no state. */
+    bool unknown = event == RECORD_NONE && outcome->error == QO_INVALID_TRANSITION &&
+                   outcome->of_state != RECORD_NONE;
     struct bytes name = unknown ? bytes_text("(other)") : definition_event_name(definition, event);
     const char *result = done && receipt->replayed ? "replayed" : error_code(outcome->error);
     tally_add(engine->decided, definition, name, result, 1);
@@ -30,7 +32,7 @@ orders_decided(struct engine *engine, const struct apply_results *results)
     for (uint32_t i = 0; i < results->commands_count; i++) {
         const struct command_result *result = &results->commands[i];
         bool orders = result->kind == COMMAND_GROUP || result->kind == COMMAND_TIMER ||
-                      result->kind == COMMAND_TAKE;
+                      result->kind == COMMAND_TAKE || result->kind == COMMAND_CONSUMER;
         for (uint32_t n = 0; n < result->outcomes_count && orders && !result->dry_run; n++) {
             count_outcome(engine, &result->outcomes[n]);
         }

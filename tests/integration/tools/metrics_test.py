@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: the metrics show how long orders stay in a state, and how many resources are held, free and
-exhausted.
+exhausted. They count refused creations, and the operations in consumer.done.
 Method: an order that entered its state an hour ago changes its state. Another order holds two of three
 blue cups and the only red one.
 """
@@ -25,11 +25,21 @@ events:
   serve: {from: ASKED, to: SERVED, accepts: [cups]}
   leave: {from: SERVED, to: LEFT}
 """
+TAB = """
+machine: tab
+version: 1
+initial: OPEN
+attributes: {cents: {type: integer}}
+states: {OPEN: {}, PAID: {final: true}}
+events:
+  create: {when: cents > 0}
+  pay: {from: OPEN, to: PAID}
+"""
 HOUR = 3600
 
 
 class Metrics(quorder.Test):
-    machines = (CAFE,)
+    machines = (CAFE, TAB)
 
     def stays(self, what):
         """Returns how many orders have left ASKED (`count`), or for how many seconds they were in it (`sum`).
@@ -57,6 +67,33 @@ class Metrics(quorder.Test):
         self.assertGreaterEqual(self.stays("sum"), total + HOUR)
         self.assertLess(self.stays("sum"), total + 2 * HOUR)
         client.close()
+
+    def total(self, name):
+        return sum(self.cluster.metric(n, name) for n in self.cluster.all())
+
+    def decided(self, event, result):
+        return self.total(f'quorder_transitions_total{{machine="tab",event="{event}",result="{result}"}}')
+
+    def test_a_refused_creation(self):
+        with self.cluster.client(self.rng) as client:
+            self.refused(202, client.call, "order.create", id="empty", machine="tab", attributes={"cents": 0})
+        self.assertGreater(self.decided("create", "invalid_transition"), 0)
+        self.assertEqual(self.decided("(other)", "invalid_transition"), 0)
+
+    def test_operations_of_a_worker(self):
+        self.cluster.repeat_after_elections(self.check_operations_of_a_worker)
+
+    def check_operations_of_a_worker(self, turn):
+        name = f"till-{turn}"
+        stays = 'quorder_state_duration_seconds_count{machine="tab",state="OPEN"}'
+        paid, left = self.decided("pay", "ok"), self.total(stays)
+        with self.cluster.client(self.rng) as client:
+            client.call("consumer.put", name=name, machines=["tab"])
+            client.call("order.create", id=name, machine="tab", attributes={"cents": 1})
+            lease = client.call("consumer.take", name=name)["lease"]
+            client.call("consumer.done", name=name, lease=lease,
+                        operations=[{"op": "transition", "id": name, "event": "pay"}])
+        self.assertEqual((self.decided("pay", "ok"), self.total(stays)), (paid + 1, left + 1))
 
     def wait_for_cups(self, **wanted):
         def found(n):

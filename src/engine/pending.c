@@ -18,13 +18,14 @@ pending_open(struct pending *pending)
     *pending = (struct pending){.parts = mem_zalloc(sizeof *pending->parts * PARTS_MAX)};
 }
 
-/* Returns how many operations a command counts as. For a group or a take, this is the number of
- * orders that it may change, not counting effects on other orders. */
+/* Returns how many operations a command counts as, at least 1. For a group, a take or a
+ * consumer.done, this is the number of orders that it may change, not counting effects on other
+ * orders. */
 static uint32_t
 operations_of(const struct command *command)
 {
-    return command->kind == COMMAND_GROUP  ? command->operations_count
-           : command->kind == COMMAND_TAKE ? command->take->limit
+    return command->kind == COMMAND_TAKE   ? command->take->limit
+           : command->operations_count > 0 ? command->operations_count
                                            : 1;
 }
 

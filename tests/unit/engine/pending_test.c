@@ -7,6 +7,7 @@
  */
 #include "support/test.h"
 
+#include "apply/consumer.h"
 #include "common/limits.h"
 #include "pending.h"
 
@@ -39,6 +40,25 @@ a_take_counts_the_orders_that_it_may_take(void **state)
 }
 
 static void
+a_consumer_command_counts_its_operations(void **state)
+{
+    const struct consumer_command done = {
+        .action = CONSUMER_DONE, .name = bytes_text("mail"), .lease = bytes_text("lease")};
+    const struct operation go = {
+        .kind = OPERATION_TRANSITION, .id = bytes_text("a"), .event = bytes_text("go")};
+    struct operation operations[] = {go, go, go};
+    struct buf encoded = {0};
+    (void)state;
+    consumer_command_encode(&done, &encoded);
+    struct command command = {.kind = COMMAND_CONSUMER, .consumer = buf_bytes(&encoded)};
+    assert_int_equal(operations_of(&command), 1);
+    command.operations = operations;
+    command.operations_count = 3;
+    assert_int_equal(operations_of(&command), 3);
+    buf_free(&encoded);
+}
+
+static void
 has_room_for_all_requests_and_own_commands(void **state)
 {
     const struct command level = {.kind = COMMAND_LEVEL, .level = 1};
@@ -64,6 +84,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_take_counts_the_orders_that_it_may_take),
+        cmocka_unit_test(a_consumer_command_counts_its_operations),
         cmocka_unit_test(has_room_for_all_requests_and_own_commands),
     };
     return cmocka_run_group_tests_name("engine/pending", tests, NULL, NULL);

@@ -36,7 +36,8 @@ consumer_move_next(struct cursor *moves, struct consumer_move *move)
     move->seq = cursor_le64(moves);
     move->version = cursor_le64(moves);
     move->resumes = cursor_u8(moves) != 0;
-    return !moves->failed && move->id.size >= 1 && move->id.size <= QO_ID_MAX;
+    moves->failed = moves->failed || move->id.size < 1 || move->id.size > QO_ID_MAX;
+    return !moves->failed;
 }
 
 void
@@ -67,7 +68,8 @@ consumer_failure_next(struct cursor *failed, struct consumer_failure *failure)
     failure->has_retry_ms = (flags & FAILURE_RETRY) != 0;
     failure->retry_ms = failure->has_retry_ms ? cursor_le32(failed) : 0;
     failure->error = (flags & FAILURE_ERROR) != 0 ? cursor_bytes16(failed) : BYTES_NONE;
-    return !failed->failed && failure->error.size <= QO_CONSUMER_ERROR_MAX;
+    failed->failed = failed->failed || failure->error.size > QO_CONSUMER_ERROR_MAX;
+    return !failed->failed;
 }
 
 /* Reports whether the lists of the command consist of valid elements. */

@@ -332,6 +332,57 @@ no_event_is_lost_or_overtakes_another(void **state)
     world_close(&play.world);
 }
 
+/* The next two functions encode their commands by hand, because consumer_command_encode() asserts
+ * that a command is valid. */
+static bool
+done_decodes(size_t error_size)
+{
+    static const uint8_t error[QO_CONSUMER_ERROR_MAX + 1];
+    struct consumer_command command;
+    struct buf failed = {0}, out = {0};
+    consumer_failure_put(&failed,
+                         &(struct consumer_failure){.error = bytes_make(error, error_size)});
+    buf_put_u8(&out, CONSUMER_DONE);
+    buf_put_bytes8(&out, bytes_text("mail"));
+    buf_put_u8(&out, 0);   /* has_count */
+    buf_put_le32(&out, 0); /* count */
+    buf_put_bytes32(&out, buf_bytes(&failed));
+    buf_put_bytes8(&out, bytes_text("lease"));
+    bool decodes = consumer_command_decode(buf_bytes(&out), &command);
+    buf_free(&failed);
+    buf_free(&out);
+    return decodes;
+}
+
+static bool
+lease_decodes(size_t id_size)
+{
+    static const uint8_t id[QO_ID_MAX + 1], zeros[4 + 1 + 8 + 8 + 4 + 4 + 2];
+    struct consumer_command command;
+    struct buf moves = {0}, out = {0};
+    consumer_move_put(&moves, &(struct consumer_move){.id = bytes_make(id, id_size)});
+    buf_put_u8(&out, CONSUMER_LEASE);
+    buf_put_bytes8(&out, bytes_text("mail"));
+    buf_append(&out, zeros, sizeof zeros); /* The fields from `consumer` to `events`. */
+    buf_put_bytes32(&out, buf_bytes(&moves));
+    buf_append(&out, zeros, 1 + 2); /* request_id, actor */
+    bool decodes = consumer_command_decode(buf_bytes(&out), &command);
+    buf_free(&moves);
+    buf_free(&out);
+    return decodes;
+}
+
+static void
+the_last_element_of_a_list_is_checked(void **state)
+{
+    (void)state;
+    assert_true(done_decodes(QO_CONSUMER_ERROR_MAX));
+    assert_false(done_decodes(QO_CONSUMER_ERROR_MAX + 1));
+    assert_true(lease_decodes(QO_ID_MAX));
+    assert_false(lease_decodes(QO_ID_MAX + 1));
+    assert_false(lease_decodes(0));
+}
+
 int
 main(void)
 {
@@ -344,6 +395,7 @@ main(void)
         cmocka_unit_test(an_outage_leaves_few_dead_letters),
         cmocka_unit_test(events_follow_dead_letters_in_order),
         cmocka_unit_test(no_event_is_lost_or_overtakes_another),
+        cmocka_unit_test(the_last_element_of_a_list_is_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /*
- * session_state: the data of all sessions, shared by session.c (reading, writing and closing),
- * accept.c (listening and accepting), encrypted.c (TLS) and principal.c. Thread: loop.
+ * session_state: the data of all sessions, shared by session.c (writing and closing), input.c
+ * (reading), accept.c (listening and accepting), encrypted.c (TLS) and principal.c. Thread: loop.
  */
 #ifndef SERVER_SESSIONS_SESSION_STATE_H
 #define SERVER_SESSIONS_SESSION_STATE_H
@@ -117,12 +117,12 @@ struct session *session_find(struct node *node, struct session_ref ref);
 /* Closes the socket. The requests of the session that were neither proposed nor forwarded yet will
  * be dropped. */
 void session_close_now(struct session *session);
-/* Handles the buffered input, then reads the socket, unless a limit forbids it. Called for a new
- * session, and when a session may have fallen below its limits. */
-void session_resume_reading(struct session *session);
-void session_stop_reading(struct session *session);
-/* Handles the session's input. Called after bytes were appended to `in`. */
-void session_take_input(struct session *session);
+/* Returns whether the connection was reset, even if the kernel still holds unread bytes from it. Do
+ * not call this after shutting down writing: a normal end of stream then looks like a reset. */
+bool session_was_reset(const struct session *session);
+void session_stop_being_spare(struct session *session);
+/* Returns the size of the output that the socket has not accepted yet. */
+uint64_t session_unsent_bytes(const struct session *session);
 /* Sends the output at the end of this loop iteration. */
 void session_queue_flush(struct session *session);
 /* Empties a buffer that was sent. */
@@ -131,6 +131,17 @@ void session_clear_output(struct buf *out);
  * NULL. */
 void session_end(struct session *session, const struct wire_refusal *refusal);
 struct client_label session_label(const struct session *session);
+
+/* -- input.c ----------------------------------------------------------------------------------- */
+
+/* Handles the buffered input, then reads the socket, unless a limit forbids it. Called for a new
+ * session, and when a session may have fallen below its limits. */
+void session_resume_reading(struct session *session);
+/* Reads the socket, regardless of limits. Closes the session if that fails. */
+void session_start_reading(struct session *session);
+void session_stop_reading(struct session *session);
+/* Handles the session's input. Called after bytes were appended to `in`. */
+void session_take_input(struct session *session);
 
 /* -- principal.c ------------------------------------------------------------------------------- */
 

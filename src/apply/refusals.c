@@ -1,5 +1,7 @@
 /*
- * See apply/refusals.h. Thread: state; decoding: any.
+ * Encodes and decodes the records of refused operations; see apply/refusals.h. Thread: state;
+ * decoding: any. In the format below, bytes8 and bytes16 are strings preceded by their length in 8
+ * or 16 bits.
  *
  *   refusal  at:le64 id:bytes8 event:bytes8 actor:bytes16 request_id:bytes8 outcome
  *   outcome  error:le32 definition:le16 state:le16 event:le16 why:u8 version:le64 seq:le64
@@ -8,8 +10,9 @@
  *            resource:bytes16 order:bytes8 field:bytes8, and if forbidden: count:le32 role:bytes8*
  *
  * An absent field is stored as an empty string. So an actor that was sent as an empty string is
- * decoded as absent. For all other fields, the empty string is not a valid value. For
- * request_id_reused, `definition`, `event` and `at` describe the first use of the id.
+ * decoded as absent. For all other fields, the empty string is not a valid value. If the error is
+ * request_id_reused, the outcome's numbers `definition`, `event` and `at` describe the first use of
+ * the request id.
  */
 #include "apply/refusals.h"
 

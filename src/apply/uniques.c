@@ -1,6 +1,6 @@
 /* Unique values: among the live orders of a machine, no two may have the same value of a unique
- * attribute. An order is live until it reaches a final state. Thread: state. Writes scratch memory
- * only: see the rule in state.h.
+ * attribute. An order is live until it reaches a final state. Thread: state. These functions write
+ * only to scratch memory, so that a refused command changes nothing (state.h).
  *
  * An order claims the value of a unique attribute as soon as it is set. The value is free again
  * when it is changed or removed, or when the order reaches a final state. */
@@ -18,8 +18,8 @@ unique_key(struct apply *apply, uint16_t machine, uint16_t attribute, struct byt
     return bytes_make(key, 4 + value.size);
 }
 
-/* Finds the order that has the value after the changes of the current command and log entry, which
- * are not in the store yet. Returns false if no order has it. */
+/* Finds the order that has the unique value. Takes into account the changes of the current command
+ * and log entry, which are not in the store yet. Returns false if no order has the value. */
 static bool
 unique_holder(struct apply *apply, uint16_t machine, const struct unique_write *unique,
               struct bytes *holder_out)
@@ -65,8 +65,9 @@ unique_value(const struct definition *definition, uint16_t state, struct bytes a
     return claims && attributes_find(attributes, name, &attribute) ? attribute.value : BYTES_NONE;
 }
 
-/* Frees the value, unless another order has already claimed it. That can happen if this change is
- * an effect of the other order: see claims_may_owe(). */
+/* Frees the value, unless another order has already claimed it. That can happen if the other order
+ * has triggered this change: an order may claim a value first, and then send the event that makes
+ * the holder free it (claims_may_owe()). */
 static void
 unique_free(struct apply *apply, const struct definition *definition, uint16_t attribute,
             struct bytes value, struct change *change)
@@ -111,8 +112,8 @@ refuse_value(struct apply *apply, struct bytes attribute, struct bytes holder,
 
 /* Updates the claim of one attribute. Returns false if another order has the value. */
 static bool
-unique_settle(struct apply *apply, const struct order_record *record, uint16_t attribute,
-              const struct machine_step *step, struct change *change, struct outcome *outcome)
+update_claim(struct apply *apply, const struct order_record *record, uint16_t attribute,
+             const struct machine_step *step, struct change *change, struct outcome *outcome)
 {
     const struct definition *definition = change->definition;
     struct bytes name = machine_attribute_name(definition->machine, attribute), holder;
@@ -163,7 +164,7 @@ uniques_decide(struct apply *apply, const struct order_record *record,
         free_dropped_uniques(apply, record, change);
     }
     for (uint16_t i = 0; i < count; i++) {
-        if (!unique_settle(apply, record, uniques[i], step, change, outcome)) {
+        if (!update_claim(apply, record, uniques[i], step, change, outcome)) {
             return false;
         }
     }
@@ -186,7 +187,7 @@ unique_name(const struct definition *definition, uint16_t number)
     return BYTES_NONE;
 }
 
-/* Reports whether the order still has a value that another order has claimed. */
+/* Reports whether order `id` still has the value of `unique`, which another order has claimed. */
 static bool
 still_has(struct apply *apply, struct bytes id, const struct unique_write *unique)
 {

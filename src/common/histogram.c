@@ -1,4 +1,4 @@
-/* See common/histogram.h. Thread: the owner's. */
+/* See common/histogram.h. Thread: the one that owns the histogram. */
 #include "common/histogram.h"
 
 const struct histogram_scale histogram_us = {16,

@@ -61,7 +61,7 @@ static bool
 write_bytes(const char *line, size_t size)
 {
     struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
-    pthread_mutex_lock(&writing); /* No other thread may use the room between poll() and write(). */
+    pthread_mutex_lock(&writing); /* No other thread may fill the pipe before write(). */
     bool has_room = poll(&log, 1, 0) == 1 && (log.revents & POLLOUT) != 0;
     if (has_room) {
         ssize_t written = write(STDERR_FILENO, line, size);

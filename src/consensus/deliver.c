@@ -1,7 +1,8 @@
 /*
- * See state.h: passes committed entries and changes of leadership to the client of this module
- * (struct consensus_client), which is the engine. This happens after each event, not in libraft's
- * callbacks: some of those callbacks run while libraft's own state is only half changed.
+ * Passes committed entries and changes of leadership to the client of this module
+ * (struct consensus_client), which is the engine. See state.h. This happens after libraft has
+ * finished handling an event, such as a message or a tick. It does not happen in libraft's
+ * callbacks, because some of those callbacks run while libraft's own state is only half changed.
  * Thread: the loop.
  */
 #include "common/assert.h"
@@ -39,11 +40,11 @@ consensus_read_entry(const struct consensus *consensus, uint64_t index, uint64_t
 
 /*
  * Delivers the committed entries: those that libraft has applied, and those up to the index that
- * this member remembers from before its restart (start/committed.h). They are read from the log at
- * the client's pace. libraft's apply callback is not used for this, because it may neither wait nor
- * fail, and one message can commit hundreds of megabytes on a node that was behind. No entry is
- * removed from the log before it is delivered: only a snapshot removes entries, and a snapshot is
- * completed only after the client has executed them.
+ * this member knew to be committed before its restart (start/committed.h). They are read from the
+ * log at the client's pace. libraft's apply callback is not used for this, because it may neither
+ * wait nor fail, and one message can commit hundreds of megabytes on a node that was behind. No
+ * entry is removed from the log before it is delivered: only a snapshot removes entries, and a
+ * snapshot is completed only after the client has executed them.
  */
 void
 deliver_entries(struct consensus *consensus)
@@ -91,9 +92,9 @@ log_leader(struct consensus *consensus)
     }
 }
 
-/* Reports whether the client has executed the entries of former terms, except for a few. After a
- * start, executing them can take a minute. If the leader became ready before that, it would accept
- * commands but could not answer them for all that time. */
+/* Reports whether the client has executed the entries of earlier terms, except for at most
+ * QO_READY_BEHIND_ENTRIES. After a restart, executing them can take a minute. If the leader became
+ * ready before that, it would accept commands but could not answer them for all that time. */
 static bool
 has_executed_former_terms(const struct consensus *consensus)
 {

@@ -13,8 +13,9 @@
 
 #include "common/bytes.h"
 
-/* Another process, the sweeper, removes the directories. This process sends their paths over this
- * socket. When this process ends, the socket is closed, which tells the sweeper to start. */
+/* A child process, the sweeper, removes the temporary directories. The parent sends their paths
+ * over this socket. When the parent ends, even by a crash, the socket is closed, and the sweeper
+ * starts to remove them. */
 static int to_sweeper = -1;
 static pid_t sweeper;
 

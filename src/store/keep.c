@@ -86,8 +86,8 @@ store_put_keep(struct store *store, const struct store_keep *keep)
         store->removes_more =
             store->removes_more || keep->first[i] > atomic_load(&store->first_kept[i]);
     }
-    /* Publishes the removal before the batch is written. A reader treats a missing order as
-     * corruption, unless it already knows that orders are being removed. */
+    /* Other threads must learn of the removal before the batch is written. Otherwise a reader could
+     * find that an order is missing, and treat that as corruption. */
     keep_publish(store, keep);
 }
 
@@ -205,8 +205,9 @@ store_view_keep(struct store_view *view)
 
 /* -- Ended orders -------------------------------------------------------------------------- */
 
-/* Deletes the rows with an order's old request ids ('R' in keys.h). The range also has the rows of
- * other orders whose ids begin with this id. Their keys are longer, so the loop skips them. */
+/* Deletes the rows with an order's old request ids ('R' in keys.h). The range of keys that is
+ * scanned also has the rows of other orders whose ids begin with this id. Their keys are longer, so
+ * the loop skips them. */
 static void
 delete_spilled(struct store *store, struct bytes id, uint32_t shard)
 {
@@ -323,8 +324,8 @@ keep_find_time(struct store_view *view, uint64_t from, int64_t time, int64_t *ol
     uint64_t low = from == 0 ? 1 : from, high = view->applied.seq + 1;
     *oldest_out = view->applied.time;
     for (bool at_low = true; low < high; at_low = false) {
-        /* The search begins with the oldest event, because usually even this event is not older
-         * than `time`. */
+        /* The binary search tries the oldest event first. Usually even this event is not older than
+         * `time`, which ends the search at once. */
         uint64_t middle = at_low ? low : low + (high - low) / 2;
         struct store_events *events = store_events_begin(view, middle, false);
         struct event_record event;

@@ -31,10 +31,11 @@
  *           'U'                                                     at:le64 (removal.c)
  *           'X' machine:be16 attribute:be16                         an index being filled (index.c)
  *
- * A run is a row that contains several small items, such as neighbouring events. A row 'R' lists
- * the old versions of an order whose request ids have the same hash, called the fingerprint
- * (apply/request_ids.c). The key that consists of eight zero bytes is reserved. Before a
- * checkpoint, rocks.c deletes this key in every family, so that each family has something to flush.
+ * A run is a row that contains several small items, such as neighbouring events. A fingerprint is
+ * the hash of a request id. A row 'R' of `index` lists those old versions of an order that were
+ * written by requests with this fingerprint (apply/request_ids.c). The key that consists of eight
+ * zero bytes is reserved. Before a checkpoint, rocks.c deletes this key in every family, so that
+ * each family has something to flush.
  *
  * RocksDB calls the family `meta` "default". Numbers in keys are big-endian, so that RocksDB sorts
  * them correctly. An id is at the end of a key or followed by fields of fixed size, so that no two
@@ -70,7 +71,7 @@ struct key {
 /* Between shard and id, the key has the low seven bytes of XXH64(id), which spread keys evenly over
  * the buckets of the memtable (buckets.h). */
 struct key key_order(uint32_t shard, struct bytes id);
-/* The same for a caller that knows hash_xxh64(id). */
+/* Like key_order(), for a caller that has already computed hash_xxh64(id). */
 struct key key_order_hashed(uint32_t shard, uint64_t hash, struct bytes id);
 struct bytes key_order_id(struct bytes key);
 struct key key_event(uint64_t seq);
@@ -101,8 +102,8 @@ struct key key_filling(uint16_t machine, uint16_t attribute);
  * lowest key after all keys that begin with the first `size` bytes of this one. */
 struct key key_before(const struct key *key);
 struct key key_behind_prefix(const struct key *key, size_t size);
-/* If `name` is BYTES_NONE, returns the key of the kind's own row, which sorts before all its
- * resources. */
+/* If `name` is BYTES_NONE, returns the key of the row with the default capacity for this kind of
+ * resources. This key sorts before all resources of the kind. */
 struct key key_resource(uint16_t kind, struct bytes name);
 struct consumer_key;
 struct key key_consumer(const struct consumer_key *part);
@@ -112,13 +113,13 @@ struct key key_cleaned(uint16_t machine);
 /* Single rows of `meta`. */
 enum meta_key {
     META_APPLIED = 'A',
-    META_CLEAN = 'E',
+    META_CLEAN = 'E', /* Data that order.forget erased up to this seq is in no file any more. */
     META_IDENTITY = 'I',
     META_KEEP = 'K',
-    META_CENSUS = 'N', /* The last event that the counts of orders include (census.h). */
+    META_CENSUS = 'N', /* The seq up to which orders are counted by state (census.h). */
     META_MEMBERS = 'R',
     META_TAKEN_OVER = 'T', /* The seq of the last imported order. */
-    META_REMOVED = 'U', /* The log's time of the oldest removal whose data may still be in files. */
+    META_REMOVED = 'U',    /* The time of the oldest removal whose data may still be in files. */
 };
 struct key key_meta(enum meta_key kind);
 

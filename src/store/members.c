@@ -6,7 +6,8 @@
 #include "rows.h"
 #include "store_state.h"
 
-/* The value of row META_MEMBERS: format last_id:le32 count:le32 { id:le32 address:bytes16 }*. */
+/* The value of row META_MEMBERS, in which bytes16 is a string preceded by its 16-bit length:
+ *   format:u8 last_id:le32 count:le32 { id:le32 address:bytes16 }*. */
 void
 store_put_members(struct store *store, const struct store_members *members)
 {

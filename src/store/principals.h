@@ -1,6 +1,7 @@
 /*
- * principals: the data behind the functions of include/store/principals.h. Thread: the state thread
- * writes; others read `items` and `count` under the lock.
+ * principals: the in-memory table of principals, the clients that access control knows by name. It
+ * is used by the functions of include/store/principals.h. Thread: the state thread writes; others
+ * read `items` and `count` under the lock.
  */
 #ifndef STORE_PRINCIPALS_TABLE_H
 #define STORE_PRINCIPALS_TABLE_H

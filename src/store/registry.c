@@ -123,8 +123,8 @@ registry_machine(const struct registry *registry, enum registry_view view, struc
 {
     int32_t number;
     slot_find(registry, machine, &number);
-    /* If the machine's first definition is not in the view, the machine's number is not below the
-     * view's count of machines. */
+    /* The hash table also has machines that are not published yet. Machines are numbered
+     * consecutively, so a machine is in the view only if its number is below the view's count. */
     return number >= 0 && (uint32_t)number < registry_machines_count(registry, view) ? number : -1;
 }
 
@@ -363,7 +363,7 @@ number_names(struct entry *entry, const struct entry *before)
 }
 
 static void
-note_ends(struct entry *entry, const struct entry *before)
+note_final_states(struct entry *entry, const struct entry *before)
 {
     entry->ends = mem_alloc(entry->states_count);
     memset(entry->ends, true, entry->states_count);
@@ -421,8 +421,8 @@ registry_fits(const struct registry *registry, const struct machine *machine)
     if (number < 0) {
         return true;
     }
-    /* This counts every state and attribute as a new name. So the check can fail too early, but by
-     * at most the number of names in one definition. */
+    /* This counts every state and attribute as a new name, even if it already has a number. If
+     * the machine is close to the limit, a definition that would fit may therefore be rejected. */
     const struct entry *newest = newest_in_view(registry, REGISTRY_STATE, (uint32_t)number);
     return indexes_with(newest, machine) <= QO_DECLARED_ATTRIBUTES_MAX &&
            newest->states_count + machine_state_count(machine) <= NUMBERS_MAX &&
@@ -466,13 +466,13 @@ registry_add(struct registry *registry, struct bytes compiled, struct bytes sour
         .claims = machine_claims(entry->machine),
     };
     number_names(entry, entry->before);
-    note_ends(entry, entry->before);
+    note_final_states(entry, entry->before);
     number_kinds(registry, entry);
     add_indexes(entry);
 
     registry->entries[registry->added] = entry;
-    /* Release order, because another thread can already find the entry here, although the entry is
-     * not published yet. */
+    /* Release order is needed because other threads follow `newest` and read the entry even before
+     * it is published. */
     atomic_store_explicit(&registry->newest[machine_number], entry, memory_order_release);
     if (known < 0) {
         atomic_store_explicit(&registry->slots[slot], (uint16_t)(machine_number + 1),

@@ -1,10 +1,11 @@
 /*
- * removal: deletes events from the files after retention has removed them (store/keep.h).
+ * removal: deletes expired events from RocksDB's files. Retention (store/keep.h) *removes* an event
+ * only logically: readers ignore it, but it stays in the files until this module *drops* it.
  *
  * Events are stored in runs: rows with several neighbouring events (lists/runs.h). When RocksDB
  * compacts a run, a filter drops the run if all its events were removed. If the run also has other
- * events, an empty item replaces each removed event. RocksDB does not compact every file by itself.
- * store_clean_events() compacts the remaining files, one range of events after the other.
+ * events, an empty item replaces each removed event. RocksDB may never compact some files on its
+ * own, so store_clean_events() forces their compaction, one range of events after the other.
  *
  * An event may only be dropped if no reader needs it any more:
  *   - After a crash, entries are executed again and must find the same events. So the removal must
@@ -46,7 +47,7 @@ struct removal {
     bool is_awaited;
 
     pthread_mutex_t cleaning;
-    /* For each machine: the files have none of its removed events below this seq. */
+    /* For each machine: its removed events below this seq are no longer in the files. */
     uint64_t cleaned[QO_DEFINITIONS_MAX];
 };
 

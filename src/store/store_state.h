@@ -1,5 +1,5 @@
 /*
- * store_state: an open store and its views, for the files of this module.
+ * store_state: the private structs of an open store and of its views (snapshots for readers).
  *
  * A *run* is a row that contains several neighbouring events or list rows (lists/runs.h). A *list
  * row* records that an order entered a state. The *open batch* has the rows that the next
@@ -36,7 +36,7 @@ struct store {
     struct fetchers *fetchers;
     struct batch batch;   /* The open batch. */
     struct batch late;    /* Index rows that are written later: lists/late.h. */
-    struct buf event_run; /* Events of the open batch that are not in a complete run yet. */
+    struct buf event_run; /* The run of events that is being filled for the open batch. */
     /* The first seq of `event_run`, and the number of its events. */
     uint64_t event_run_seq, event_run_count;
     /* The list rows of the open batch (struct listed_row), and the ids of their orders. */
@@ -68,7 +68,7 @@ struct store {
     struct principals principals;
     struct removal removal;
 
-    /* Used by the sweeping thread only. */
+    /* Used only by the thread that deletes outdated list rows (lists/sweep.h). */
     struct sweeper sweeper;
 
     /* Used only by the thread that deletes erased data from the files (store/clean.h). The times
@@ -97,19 +97,19 @@ struct store_view {
 };
 
 /* Reads the record of an order to which a row refers. Returns false if the order has been removed.
- * If no order was ever removed, a missing record ends the node. `stands` is a phrase for that error
- * message, and describes which row refers to the order, for example "is in a list". `record_out`
+ * If no order was ever removed, a missing record is a fatal error. `stands` is inserted into that
+ * error message to say where the order was referenced, for example "is in a list". `record_out`
  * points into `bytes`. */
 bool view_find_order(struct store_view *view, struct bytes id, const char *stands,
                      struct buf *bytes, struct order_record *record_out);
-/* Like view_find_order(), but always ends the node if the order is missing. */
+/* Like view_find_order(), but a missing order is always a fatal error. */
 void view_read_order(struct store_view *view, struct bytes id, const char *stands,
                      struct buf *bytes, struct order_record *record_out);
 /* Does the same as store_events_next(), and decodes the event. */
 bool view_next_event(struct store_events *events, struct event_record *event_out);
 
-/* Returns the seq of the last event that the counts of orders in the store include
- * (lists/census.h), as the view shows it. */
+/* The store saves the number of orders in each state from time to time (lists/census.h). Returns
+ * the seq of the last event that is included in the numbers saved in this view. */
 uint64_t census_seq(const struct store_view *view);
 
 /* Records which indexes are new with this definition, so that store_fill_indexes() fills them.
@@ -120,15 +120,15 @@ void index_defined(struct store *store, const struct definition *definition);
 void keep_publish(struct store *store, const struct store_keep *keep);
 /* Reads the struct store_keep from the disk only: the values that would remain after a crash. */
 void keep_get_durable(struct store *store, struct store_keep *keep_out);
-/* Reports whether the event may have been removed, which is the case if the first kept seq of any
+/* Reports whether event `seq` may have been removed, which is the case if the first kept seq of any
  * machine is above `seq`. */
 bool keep_removes(struct rocks *rocks, uint64_t seq);
-/* The same as store_list_open(), for the state of the last store_commit() and without a row limit.
- * Thread: state. */
+/* The same as store_list_open(), but reads the store as of the last store_commit() instead of a
+ * view, and has no row limit. Thread: state. */
 struct store_list *list_open_committed(struct store *store, const struct store_listing *listing);
 
 /* Reports whether the order of a list row has been in the row's state since `row->entered_seq`.
- * `bytes` gets the order's record. Ends the node if the order is missing although no order was ever
+ * `bytes` gets the order's record. A missing order is a fatal error if no order was ever
  * removed. */
 bool list_row_alive(struct store_view *view, const struct list_key *row, struct bytes id,
                     struct buf *bytes);

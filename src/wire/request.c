@@ -1,8 +1,10 @@
 /* See wire/request.h. Thread: any, one at a time per decoder.
  *
- * Decoding has four steps. It reads the envelope (array, type, msgid, method, params), then the map
- * of parameters by the table in wire/methods.h. It checks the rules that concern several
- * parameters, and computes the digests that identify repeats. Decoding ends at the first error. */
+ * Decoding has four steps. The decoder reads the envelope (array, type, msgid, method, params). It
+ * reads the map of parameters, as described by the table in wire/methods.h. It checks the rules
+ * that concern several parameters. Finally, it computes digests (hashes) of the request's content,
+ * which show whether a request with a known request id is a true repeat. Decoding ends at the first
+ * error. */
 #include "wire/request.h"
 
 #include "canonical.h"
@@ -101,8 +103,8 @@ decode_keys(struct decoding *d, struct wire_params params, uint32_t pairs)
 
 /* -- Operations -- */
 
-/* `first_of` lists the possible values of one attribute. Checks that this attribute is not also in
- * `attributes`. */
+/* `first_of` offers several values for one attribute, of which the cluster chooses one. Checks that
+ * this attribute is not also in `attributes`. */
 static bool
 check_first_of(struct decoding *d)
 {
@@ -160,7 +162,7 @@ peek_op(struct wire_reader ahead, uint32_t pairs, struct wire_token *value_out)
     return false;
 }
 
-/* Reads the kind of an operation, on which its other keys depend. */
+/* Looks ahead for the kind of an operation, which determines the other keys that it may have. */
 static bool
 peek_kind(struct decoding *d, uint32_t pairs, enum wire_operation_kind *kind_out)
 {
@@ -329,7 +331,7 @@ complete_request(struct decoding *d)
     return true;
 }
 
-/* Reports whether some of the parameters belong to an operation. */
+/* Reports whether any of the parameters is decoded into a struct wire_operation. */
 static bool
 has_operation(struct wire_params params)
 {
@@ -533,7 +535,8 @@ wire_decoder_free(struct wire_decoder *decoder)
     buf_free(&decoder->scratch);
 }
 
-/* Describes an invalid value that is not part of a request. */
+/* Fills `failure` for an invalid value that was decoded on its own, outside a request. Always
+ * returns false. */
 static bool
 describe_fault(struct arena *arena, const struct canonical_fault *fault, const char *name,
                struct wire_failure *failure)

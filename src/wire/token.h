@@ -17,7 +17,8 @@ enum token_end {
  * `bytes` is empty. `token_out` is written on TOKEN_WHOLE only. */
 enum token_end token_read(struct bytes bytes, struct wire_token *token_out, uint64_t *size_out);
 
-/* Returns the number of objects that follow the token as its elements, keys and values. */
+/* Returns the number of objects that follow the token: the elements of an array, or the keys and
+ * values of a map. */
 static inline uint64_t
 token_children(const struct wire_token *token)
 {

@@ -25,10 +25,11 @@
 enum {
     /* The limit for one run, in real time. A run that takes longer is in an endless loop. */
     SEED_SECONDS_MAX = 300,
-    /* How many of the last lines of the story (story.h) are printed without --replay. */
+    /* The number of lines printed from the end of a failed run's log (its story, see story.h).
+     * --replay prints all lines that were kept. */
     STORY_SHOWN = 60,
     PROGRESS_US = 10000000,
-    /* The heap is only reserved. Only the pages that a run touches need memory. */
+    /* This is only address space: a page takes memory once a run touches it. */
     HEAP_BYTES = 512 << 20,
     HUGE_PAGE_BYTES = 2 << 20,
 };
@@ -50,9 +51,9 @@ struct campaign {
 
 static const char *program;
 
-/* Each run is a new process. On some machines, the page faults of a new process with small pages
- * cost more time than the run itself. So the heap uses huge pages, and never returns freed memory
- * to the kernel. */
+/* Each run is a new process. With small pages, its page faults take longer than the simulation
+ * itself on some computers. So the heap uses huge pages, and never returns freed memory to the
+ * kernel. */
 static void
 reserve_heap(void)
 {
@@ -174,8 +175,8 @@ show_failure(const struct campaign *campaign, uint64_t seed)
     (void)printf(" --replay %" PRIu64 "\n", seed);
 }
 
-/* Prints the speed per second of processor time, because that time depends little on the load of
- * the machine. */
+/* Prints the speed of the simulation. It is measured against processor time, which, unlike real
+ * time, hardly depends on what else the computer is doing. */
 static void
 show_speed(const struct story_counts *counts)
 {

@@ -1,6 +1,6 @@
 /*
- * Simulates a cluster for one seed, which is called a run. See run.h. Thread: the simulator has
- * only one.
+ * Executes a run: the simulation of a cluster for one random seed. See run.h. Thread: the simulator
+ * has only one.
  *
  * At the end of a run, every request must be answered, and all members must have the same state.
  * All due timers must have fired, unless wall clocks jumped. There is one exception: if logs were
@@ -31,10 +31,11 @@
 
 enum {
     CALM_US = 2000000, /* Clients continue for this time after all faults are repaired. */
-    /* The time limits for the steps that follow, in their order. */
+    /* The time limits of the three steps that end a run, in the sequence of these steps. */
     ANSWERED_US = 30000000, /* Every request must be answered. */
-    /* The workers (workers.h) must process all events. This takes a long time for an order with a
-     * failed event, because its later events wait, and are then delivered one at a time. */
+    /* The workers (workers.h) must process all events. This takes a long time if a worker has
+     * failed to process an event, because the later events of that order wait, and are then
+     * delivered one at a time. */
     WORKED_US = 600000000,
     LEVEL_US = 20000000, /* All members must reach the same state. */
 };
@@ -114,10 +115,10 @@ takes_part(unsigned id)
     return !weather_stays_down(id) && member_follows(id);
 }
 
-/* Returns whether every member that should be up and receives entries has executed all entries,
- * consumers have received all events, and timers have fired. */
+/* Returns whether all members have executed all entries, consumers have received all events, and
+ * due timers have fired. Ignores members that stay down on purpose or that receive no entries. */
 static bool
-is_level(const struct climate *climate)
+is_caught_up(const struct climate *climate)
 {
     bool same = weather_all_up() && consumers_done();
     int64_t wall_us = INT64_MAX;
@@ -159,7 +160,7 @@ is_majority(const struct raft_configuration *configuration)
  * newest configuration in a member's log is not committed, a majority of the voters in that
  * configuration is needed too. */
 static bool
-majority_takes_part(void)
+can_elect_leader(void)
 {
     unsigned count = 0, voters = 0;
     bool enough = true;
@@ -193,8 +194,8 @@ add_record(void *context, struct bytes record)
     *digest = hash_digest(*digest, record);
 }
 
-/* Checks that all members have the same orders and complete lists, whether they executed the log or
- * fetched the state of another member. */
+/* Checks that all members have the same orders, and complete lists of the orders in each state,
+ * whether they executed the log or fetched the state of another member. */
 static void
 check_states(void)
 {
@@ -225,7 +226,7 @@ check_liveness(const struct climate *climate)
     while (!clients_idle() && events_now_us() < end_us) {
         (void)event_next(end_us);
     }
-    if (!majority_takes_part()) {
+    if (!can_elect_leader()) {
         story->counts.stuck++;
         return;
     }
@@ -245,10 +246,10 @@ check_liveness(const struct climate *climate)
         finding("events of a consumer are left after %d s", WORKED_US / 1000000);
     }
     end_us = events_now_us() + LEVEL_US;
-    while (!is_level(climate) && events_now_us() < end_us) {
+    while (!is_caught_up(climate) && events_now_us() < end_us) {
         run_until(events_now_us() + 100000);
     }
-    if (!is_level(climate)) {
+    if (!is_caught_up(climate)) {
         describe_all();
         finding("not level %d s after everything was answered", LEVEL_US / 1000000);
     }

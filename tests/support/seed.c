@@ -1,4 +1,4 @@
-/* See support/seed.h. Thread: any, but only one thread at a time may use a state. */
+/* See support/seed.h. Thread: any, but only one thread at a time may use the same `state`. */
 #include "support/seed.h"
 
 #include <inttypes.h>

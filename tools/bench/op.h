@@ -68,8 +68,8 @@ struct op_verdict {
     char why[160]; /* The problem (OP_WRONG), or the server's message (OP_REFUSED). */
 };
 
-/* Checks an answer. `body` is its result or error. Only the members of `verdict` that belong to the
- * outcome are set. */
+/* Checks an answer. `body` is its result or error. Sets `verdict->outcome`, and only those other
+ * fields that apply to this outcome. */
 void op_check(struct op_world *world, const struct op *op, bool is_error, struct bytes body,
               struct op_verdict *verdict);
 

@@ -180,8 +180,8 @@ read_replay_options(struct settings *settings, int argc, char **argv)
     return given || endpoints_parse(NULL, &settings->endpoints) ? EXIT_OK : EXIT_USAGE;
 }
 
-/* Reads or generates the rows, and describes them in `source`. Returns false after printing a
- * message. */
+/* Reads or generates the rows of the input, one for each order. Writes their origin, such as the
+ * file name, to `source`. On failure, prints a message and returns false. */
 static bool
 get_rows(const struct settings *settings, const struct machine *machine, struct rows *rows_out,
          char source[SOURCE_SIZE])
@@ -202,7 +202,7 @@ get_rows(const struct settings *settings, const struct machine *machine, struct 
     return true;
 }
 
-/* Opens the machine of a definition. Returns NULL after printing why the definition is invalid. */
+/* Compiles a YAML definition. If it is invalid, prints the reason and returns NULL. */
 static struct machine *
 open_machine(struct bytes source)
 {
@@ -306,7 +306,7 @@ main(int argc, char **argv)
         .replay = {.workers = 32, .prefix = ""}, .seed = 1, .timeout_ms = 60000};
     (void)signal(SIGPIPE, SIG_IGN); /* A write to a closed pipe fails instead. */
     stderr = text_guard(stderr);
-    stdout = text_guard(stdout); /* Reports quote the file, which may have control characters. */
+    stdout = text_guard(stdout); /* Reports quote the input, which may have control characters. */
     int status = read_replay_options(&settings, argc, argv);
     return status == EXIT_OK ? run_replay(&settings) : status;
 }

@@ -9,12 +9,13 @@
 #include "tools/json.h"
 #include "tools/times.h"
 
-/* The outcome of a row, which is one order of the input (rows.h). It is also "open" if an event was
- * not sent, or if the order could not be read at the end. */
+/* The outcome of a row, which is one order of the input (rows.h). The row's status is the state in
+ * which its order should end. Besides the cases below, the outcome is "open" if an event was not
+ * sent, or if the order could not be read at the end. */
 #define ENDING_MAP(X)                                                                              \
     X(ENDING_SMOOTH, "smooth")         /* Every event accepted; the order has the row's status. */ \
     X(ENDING_REFUSED, "refused")       /* An event was refused. */                                 \
-    X(ENDING_BACKWARD, "backward")     /* The times imply a later state than the status. */        \
+    X(ENDING_BACKWARD, "backward")     /* The row's times lead past its status. */                 \
     X(ENDING_UNREADABLE, "unreadable") /* The row is invalid and was not replayed. */              \
     X(ENDING_OPEN, "open")             /* An event failed, or its outcome is unknown. */           \
     X(ENDING_WRONG, "wrong")           /* Answers contradict each other. */
@@ -150,8 +151,8 @@ report_is_clean(const struct report *report)
            0;
 }
 
-/* Finds two steps of a row whose times are in the wrong sequence. `*earlier_out` gets the one with
- * the earlier time, although it should be the later step. */
+/* Finds two steps of a row whose times are in the wrong sequence. For example, if the delivery is
+ * dated before the purchase, `*earlier_out` gets the delivery and `*later_out` the purchase. */
 static bool
 find_wrong_order(const struct record *row, enum row_time *earlier_out, enum row_time *later_out)
 {

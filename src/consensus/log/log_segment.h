@@ -5,8 +5,8 @@
  * The first block of a segment contains its header; records follow. The header is stored twice, at
  * 0 and at 2048, so that one flipped bit does no harm. If one copy is damaged, or outdated after a
  * crash, log_open() writes both again. Without this repair, a crash during the next write of the
- * header could leave the outdated copy as the only valid one. Its serial may belong to another
- * segment by then.
+ * header could leave the outdated copy as the only valid one, and the segment would claim a serial
+ * that another segment may have by then.
  *
  *   offset  bytes
  *   0       8      "QOLOGSEG"
@@ -24,8 +24,8 @@
  * has the highest serial. If the header of such a segment is damaged, log_open() therefore detects
  * a gap in the serials.
  *
- * log_clean() erases old records from the disk. Until none is left, prepared segments are
- * overwritten with zeros, and free segments with old records are removed instead of recycled.
+ * log_clean() erases old records from the disk. While any such record remains, prepared segments
+ * are overwritten with zeros, and free segments with old records are removed instead of recycled.
  *
  * Thread: the loop. Never blocks.
  */
@@ -60,8 +60,8 @@ uint64_t log_header_decode(const uint8_t *block, uint64_t salt, uint64_t size, b
 /* Starts the next preparation or removal, if there is one to do and none in progress. */
 void log_segments_work(struct log *log);
 
-/* Frees segments whose entries may be removed, if the log is larger than options.keep_bytes or
- * log_clean() must remove their bytes. */
+/* Frees segments whose entries are no longer needed. Does so only if the log is larger than
+ * options.keep_bytes, or if log_clean() has to erase these entries. */
 void log_segments_release(struct log *log);
 
 /* Returns the number of prepared segments after the active one. */

@@ -4,20 +4,21 @@
  * memory is damaged, this program has a defect, or a member started with another state. Then any
  * answer of that member may be wrong.
  *
- * How: after the first entry that it executes at or above a multiple of QO_DIGEST_ENTRIES, a
+ * How: each time its last executed index reaches or passes a multiple of QO_DIGEST_ENTRIES, a
  * member sends its digest to the others, in a short message called a note. Each member that has
  * executed the entry compares this digest with its own. If they differ, it logs that and sends its
  * own digest back. A member that has not executed the entry yet ignores the note, and sends its own
- * later. Each digest depends on all previous entries, so the next comparison makes up for a lost
- * note.
+ * later. Each digest depends on all previous entries, so if a note is lost, the next comparison
+ * still finds the difference.
  *
- * End: a member ends its process (FATAL_DIGEST) if a majority of the voters agree on another
- * digest. Without such a majority, nothing shows which member is wrong, so all of them continue.
+ * End: a member ends its process (FATAL_DIGEST) if a majority of the voters agree on a digest that
+ * differs from its own. Without such a majority, nothing shows which member is wrong, so all of
+ * them continue.
  *
  * Log: `digest_differs member=N index=I`, at most once a second.
  *
- * Limits: QO_DIGESTS_KEPT digests are remembered; two notes per comparison; no memory is
- * allocated.
+ * Limits: QO_DIGESTS_KEPT digests are remembered; a comparison costs one note to each other member,
+ * and one reply if the digests differ; no memory is allocated.
  *
  * Thread: the loop.
  */
@@ -53,7 +54,7 @@ struct digests {
     uint32_t self;
     uint32_t members_count;
     struct digests_member members[QO_MEMBERS_MAX];
-    uint64_t executed_index; /* 0 before the first entry after the start. */
+    uint64_t executed_index; /* 0 until the process has executed its first entry. */
     struct digests_mark marks[QO_DIGESTS_KEPT];
 };
 
@@ -67,7 +68,7 @@ void digests_remove(struct digests *digests, uint32_t id);
 /* Call this when this node has executed entry `index`, once for each entry and in order. */
 void digests_executed(struct digests *digests, uint64_t index, const struct digest *digest);
 
-/* Handles a note from a member. Ignores other kinds and sizes. */
+/* Handles a note from a member. Ignores notes that are not about digests or have the wrong size. */
 void digests_receive(struct digests *digests, uint32_t from, uint8_t kind, struct bytes body);
 
 #endif

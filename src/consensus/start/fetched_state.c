@@ -16,8 +16,9 @@ consensus_incoming_path(const char *directory, char path_out[QO_PATH_MAX + 1])
     path_in(directory, INCOMING_DIRECTORY, path_out);
 }
 
-/* The rename of the directory is the commit point: after it, the next start installs the state.
- * After a crash before the rename, the files count only as partly fetched. */
+/* The rename of the directory is the commit point: after it, the node installs the fetched state at
+ * its next start. If the node crashes before the rename, it treats the files as an incomplete
+ * download. */
 bool
 consensus_prepare_install(const char *directory, struct bytes start)
 {

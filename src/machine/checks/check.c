@@ -55,9 +55,9 @@ check_left(struct draft *draft)
 
 /* -- Cycles ---------------------------------------------------------------------------------- */
 
-/* Adds the edges (an edge is an event that leads from one state to one state) one by one, in the
- * sequence of the YAML. An edge closes a cycle if earlier edges lead from its `to` back to its
- * `from`. */
+/* Reports cycles of states if the definition forbids them. An edge is an event that leads from one
+ * state to one state. The edges are added to an empty graph one by one, as they appear in the YAML.
+ * An edge closes a cycle if earlier edges lead from its `to` back to its `from`. */
 static void
 check_acyclic(struct draft *draft)
 {
@@ -85,7 +85,8 @@ check_acyclic(struct draft *draft)
 
 /* -- `has` ----------------------------------------------------------------------------------- */
 
-/* Adds an error that names an event by which an order can arrive without the attribute. */
+/* Called if `state` lists `attribute` under `has`, but an order can enter the state without it.
+ * Adds an error that names the event by which this can happen. */
 static void
 report_missing_attribute(struct draft *draft, uint16_t state, uint16_t attribute,
                          const struct node *item, const struct attribute_set *held)

@@ -1,4 +1,4 @@
-/* See held.h. Thread: any; pure. */
+/* Computes which attributes an order has in each state; see held.h. Thread: any; pure. */
 #include "held.h"
 
 #include "language/code.h"
@@ -48,8 +48,9 @@ held_required(const struct draft *draft)
     return required;
 }
 
-/* Returns the attributes with the ids of the orders that the rule creates. These attributes are
- * always present after the rule: if one is absent, the cluster makes an id and stores it there. */
+/* Returns the attributes with the ids of the orders that the rule creates. (A rule is the
+ * conditions and actions of one transition or creation.) These attributes are always present after
+ * the rule: if one is absent, the cluster makes an id and stores it there. */
 static struct attribute_set
 ids_of_new_orders(const struct definition *definition, const struct definition_rule *rule)
 {
@@ -89,8 +90,8 @@ typedef bool (*follow_fn)(const struct draft *draft, const struct draft_edge *ed
                           struct attribute_set *sets);
 
 /* Follows edges until no set changes. The edges out of a state are followed again only if its set
- * has changed. That saves time if the events along a long cycle of states compute attributes from
- * each other with `set`. */
+ * has changed. That saves time if many rounds are needed, as with a long cycle of states whose
+ * events compute attributes from each other with `set`. */
 static void
 follow_edges(const struct draft *draft, struct attribute_set *sets, follow_fn follow)
 {
@@ -121,7 +122,7 @@ follow_edges(const struct draft *draft, struct attribute_set *sets, follow_fn fo
 
 /* -- Attributes that every order has --------------------------------------------------------- */
 
-/* Removes the attributes from `held` that are not in `provided`. Returns whether there were any. */
+/* Removes from `held` all attributes that are not in `provided`. Returns whether it removed any. */
 static bool
 remove_others(struct attribute_set *held, struct attribute_set provided)
 {
@@ -183,8 +184,8 @@ held_solve_kept(const struct draft *draft, struct attribute_set *held)
 
 /* -- Attributes that some order may have ----------------------------------------------------- */
 
-/* Like held_after(), but for attributes that an order may have instead of must have. `before` has
- * the attributes that the order may have before the event. */
+/* Like held_after(), but returns the attributes that an order may have, not those that it is sure
+ * to have. `before` has the attributes that the order may have before the event. */
 static struct attribute_set
 possible_after(const struct draft *draft, uint32_t entry, struct attribute_set before)
 {

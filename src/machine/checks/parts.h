@@ -1,6 +1,7 @@
 /*
- * parts: the checks that draft_check() runs, each in a file of its own. Definitions *with rules*
- * use conditions, `set`, resources or other keywords that definition_uses_rules() lists.
+ * parts: the checks that draft_check() runs on a draft, which is a definition that is being
+ * compiled. Each check is in a file of its own. Definitions *with rules* use conditions, `set`,
+ * resources or other keywords that definition_uses_rules() lists.
  *
  * Thread: any.
  */
@@ -17,14 +18,14 @@
  * definitions with rules, that the event can never be refused (check_timeout.c). */
 void check_timeouts(struct draft *draft);
 
-/* Report events that can never happen, or only once (check_event.c). held[s] has the attributes
- * that every order in state s has. Every state must be reachable. */
+/* These two functions report events that can never happen, or can happen only once (check_event.c).
+ * held[s] has the attributes that every order in state s has. Every state must be reachable. */
 void check_events(struct draft *draft, const struct attribute_set *held);
 void warn_of_events(struct draft *draft, const struct attribute_set *held,
                     const struct reach *reach);
 
-/* Warns about `roles`, `actor` and the keywords for resources where they have no effect, or not in
- * all cases (warn_rules.c). */
+/* Warns about `roles`, `actor` and the keywords for resources if they have no effect, or have one
+ * only in some cases (warn_rules.c). */
 void warn_of_rules(struct draft *draft, const struct attribute_set *held);
 
 /* Warns about conflicts with the other machines of the cluster, and with live orders

@@ -105,7 +105,8 @@ next_operation(const struct definition *definition, struct cursor *code, struct 
     return !code->failed;
 }
 
-/* Returns the type of an expression, and whether it subtracts counts. */
+/* Returns the type of an expression. Sets `subtracts_counts_out` to whether the expression
+ * subtracts values of type counts, which are maps from names to positive integers. */
 static enum code_type
 check_types(const struct definition *definition, struct bytes code, bool *subtracts_counts_out)
 {
@@ -156,8 +157,9 @@ code_subtracts_counts(const struct definition *definition, struct bytes code)
     return subtracts_counts;
 }
 
-/* Returns whether an expression of type CODE_TEXT always has a value of the enum `target`: it must
- * be a string from that enum, or an attribute of type enum whose values all belong to `target`. */
+/* Returns whether an expression of type CODE_TEXT always yields a value that the enum attribute
+ * `target` allows. The expression must be one of these values as a string literal, or another enum
+ * attribute that has only such values. */
 static bool
 is_enum_value(const struct definition *definition, struct bytes code,
               const struct definition_attribute *target)
@@ -216,8 +218,8 @@ code_first_attribute(const struct definition *definition, struct bytes code)
     return -1;
 }
 
-/* Returns whether an absent attribute of the type is nil. An absent integer is 0 instead, and an
- * absent attribute of type counts is an empty map. */
+/* Returns whether an absent attribute of this type evaluates to nil. Only two types do not: an
+ * absent integer evaluates to 0, and an absent attribute of type counts to an empty map. */
 static bool
 is_nil_if_absent(enum machine_type type)
 {
@@ -236,7 +238,8 @@ code_needs(const struct definition *definition, struct bytes code)
             set_add(&needs, operation.attribute);
         }
     }
-    /* The last operation is the outermost one. Comparisons always have a value. */
+    /* The code is in postfix order, so the last operation is the outermost one. A comparison is
+     * never nil, even if an operand is. */
     bool may_be_nil = operation.operation == EXPRESSION_ATTRIBUTE ||
                       operation.operation == EXPRESSION_ADD ||
                       operation.operation == EXPRESSION_SUBTRACT;

@@ -5,7 +5,7 @@
 
 #include "common/nearest.h"
 
-enum { LIST_SIZE = 160 }; /* Room for all words of the longest vocabulary as a list. */
+enum { LIST_SIZE = 160 }; /* Room for the longest result of list_words(). */
 
 /* Writes "a, b and c", with `quote` around each word. */
 static void
@@ -73,8 +73,8 @@ guess_word(const struct node *key, const struct vocabulary *vocabulary, uint32_t
     return count;
 }
 
-/* Adds an error about an unknown key. Returns the same as guess_word(), or `count` if the key has
- * another mistake. */
+/* Adds an error about an unknown key. Returns the index of the word that was probably meant.
+ * Returns `count` if there is no such word, or if the key contains a colon or an odd character. */
 static uint32_t
 report_unknown_word(struct draft *draft, const struct node *key,
                     const struct vocabulary *vocabulary, uint32_t count)

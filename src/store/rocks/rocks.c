@@ -17,7 +17,7 @@ static const char *const family_names[FAMILIES] = {
     [FAMILY_INDEX] = "index",
 };
 
-/* Ends the node if RocksDB has returned an error. The text of the error names the file. */
+/* Ends the process if RocksDB has returned an error. The text of the error names the file. */
 static void
 check_error(char *error, const char *doing)
 {
@@ -33,7 +33,7 @@ check_error(char *error, const char *doing)
     }
 }
 
-/* Replaces the function of the C library that handles failed assertions in RocksDB. One of these
+/* Overrides the C library's handler for failed assertions, which RocksDB calls. One of RocksDB's
  * assertions fails if RocksDB writes to a file again after a failed write. This happens with LOG,
  * RocksDB's file of diagnostic messages, because RocksDB ignores write errors for this file. The
  * cause is then the storage, usually a full disk, and not a bug. So the function reports this
@@ -185,7 +185,7 @@ rocks_write(struct rocks *rocks, struct batch *batch)
 {
     QO_PRE(rocks->read_only == NULL);
     char *error = NULL;
-    /* `spare` keeps one batch with its memory, usually that of the state thread. */
+    /* `spare` caches one write batch, so that its memory is reused, usually by the state thread. */
     rocksdb_writebatch_t *rows = atomic_exchange(&rocks->spare, NULL);
     if (rows == NULL) {
         rows = rocksdb_writebatch_create();
@@ -277,7 +277,7 @@ rocks_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum famil
 bool
 rocks_get_durable(struct rocks *rocks, enum family family, const struct key *key, struct buf *out)
 {
-    enum { PERSISTED_TIER = 2 }; /* Ignores memtables, if writes have no write-ahead log. */
+    enum { PERSISTED_TIER = 2 }; /* Skips memtables, since the write-ahead log is off. */
     rocksdb_readoptions_t *options = rocksdb_readoptions_create();
     rocksdb_readoptions_set_read_tier(options, PERSISTED_TIER);
     bool found = get_row(rocks, options, family, key, out);
@@ -350,7 +350,7 @@ rocks_walk_end(struct rocks_walk *walk)
     mem_free(walk);
 }
 
-/* Reports whether the iterator is at a row. If an error has stopped it, ends the node. */
+/* Reports whether the iterator is at a row. If an error has stopped it, ends the process. */
 static bool
 is_at_row(const struct rocks_walk *walk)
 {

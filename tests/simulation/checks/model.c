@@ -98,7 +98,7 @@ static uint32_t epoch = 1;
 static uint8_t level = 1;
 static int64_t now;
 static uint64_t index_now;
-static uint32_t erased_now; /* The number of events that the current entry has erased. */
+static uint32_t erased_now; /* Events whose personal data the current entry has erased. */
 /* The seq of the oldest event that is still kept, or 0 if no event was removed yet. */
 static uint64_t first_kept;
 
@@ -354,9 +354,9 @@ replayed(uint64_t seq)
                                   .replayed = true};
 }
 
-/* Returns whether order.forget has erased the event's content before the current entry. If so, the
- * contents cannot be compared, and a request with the same id counts as a repeat whatever it
- * contains. */
+/* Returns whether order.forget has erased the event's data before the current entry. If so, a new
+ * request cannot be compared with the one that created the event. It then counts as a repeat if it
+ * has the same request id, whatever it contains. */
 static bool
 is_erased(uint64_t seq)
 {
@@ -368,7 +368,7 @@ is_erased(uint64_t seq)
  * command's orders, sets `result` and returns true. Otherwise returns false, and the caller must
  * execute the command. */
 static bool
-settled_before(const struct command *command, const struct done *before,
+handle_used_id(const struct command *command, const struct done *before,
                struct model_result *result)
 {
     uint64_t first_seen = 0;
@@ -405,7 +405,7 @@ group(const struct command *command, struct model_result *result)
     QO_ASSERT(command->operations_count <= MODEL_GROUP_MAX && command->request_id.data != NULL);
     result->request = model_number_of(command->request_id);
     struct done *memory = done_of(result->request);
-    if (settled_before(command, memory, result)) {
+    if (handle_used_id(command, memory, result)) {
         return;
     }
     memcpy(before, orders, sizeof before);
@@ -437,8 +437,8 @@ timer(const struct command *command, struct model_result *result)
     }
 }
 
-/* Erases as many versions of an ended order as one entry may erase. After the last version, adds
- * the event EVENT_FORGET. */
+/* Erases the personal data from the events of an ended order, as far as the limit for one entry
+ * allows. Once all its events are erased, adds the event EVENT_FORGET. */
 static enum forget_progress
 erase(uint32_t number, size_t events_before)
 {

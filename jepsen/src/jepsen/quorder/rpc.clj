@@ -91,7 +91,7 @@
   [{:keys [^LinkedBlockingQueue notes]} wait-ms]
   (.poll notes wait-ms TimeUnit/MILLISECONDS))
 
-;; One node, which is connected when needed --------------------------------------------------------
+;; One node, to which the client connects on demand ------------------------------------------------
 
 (defn node [host]
   {:host host, :connection (atom nil)})
@@ -176,7 +176,7 @@
         events))))
 
 (defn create-orders!
-  "Creates the first orders of a workload. Every client calls this, and only the first call has an effect."
+  "Creates the orders with which a workload starts. Every client calls this, and only the first call has an effect."
   [nodes machine ids]
   (try
     (insist! nodes "order.batch"
@@ -193,8 +193,9 @@
 ;; Completing operations --------------------------------------------------------------------------
 
 (defmacro complete
-  "Returns the completed operation, which is the result of `body`. If `body` throws an exception, `op`
-  is completed as :fail if it had no effect (a read never has one), else as :info."
+  "Evaluates `body`, which must return the completed Jepsen operation. If `body` throws an error of this client,
+  returns `op` with the :type :fail if it certainly had no effect, and otherwise with :info. `kind` is :read for
+  a read, which never has an effect."
   [op kind & body]
   `(try
      ~@body

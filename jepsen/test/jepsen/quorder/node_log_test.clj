@@ -1,6 +1,6 @@
 (ns jepsen.quorder.node-log-test
-  "Tests which lines in a node's log make a run invalid. Also checks that `run-node` really writes the expected
-  lines when a signal kills a process."
+  "Tests which lines in a node's log make a run invalid. Also checks that `run-node`, the script that starts a
+  node, logs the expected line when a signal kills the node."
   (:require [clojure.java.io :as io]
             [clojure.java.shell :refer [sh]]
             [clojure.test :refer [deftest are is]]
@@ -29,7 +29,7 @@
     true  #{:members}   "2026-12-01T10:00:00.000000Z error exit status=12 text=\"no room\""))
 
 (defn- log-of
-  "Returns the log of a node that runs this command."
+  "Runs a shell command with `run-node` in place of a node, and returns the log."
   [command]
   (let [pidfile (java.io.File/createTempFile "node" ".pid")]
     (try

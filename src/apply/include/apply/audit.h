@@ -1,5 +1,5 @@
 /*
- * audit: records of changes that operators made, for audit.read.
+ * audit: records of changes that operators made, which the method audit.read returns.
  *
  * The store keeps the last QO_AUDIT_MAX records, which are the same on every member
  * (store_view_get_audit()). Thread: any; pure.
@@ -17,7 +17,7 @@ struct audit {
     /* The client's name in access control. `data` is NULL if it has none. */
     struct bytes principal;
     struct bytes method;
-    struct bytes target; /* `data` is NULL if the method has no target. */
+    struct bytes target; /* The changed object. `data` is NULL if there is none. */
 };
 
 /* Decodes a record from the store. The strings point into `encoded`. */

@@ -9,8 +9,9 @@
 enum { MOMENT_TEXT_SIZE = 40 };
 
 void moment_to_text(int64_t us, char out[MOMENT_TEXT_SIZE]);
-/* Returns false if the text is not a time. Fraction and seconds are optional. A space may replace
- * the T. An offset such as +02:00 may replace the Z. Without Z or offset, the time is in UTC. */
+/* Returns false if the text is not a time. The seconds and their fraction are optional. A space may
+ * replace the T. An offset such as +02:00 may replace the Z. Without Z or offset, the time is in
+ * UTC. */
 bool moment_read(const char *text, int64_t *us_out);
 
 #endif

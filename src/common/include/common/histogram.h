@@ -1,7 +1,8 @@
 /*
  * histogram: counts values in buckets with fixed upper bounds.
  *
- * A zeroed histogram is empty. It must always be used with the same scale. Thread: its owner's.
+ * A zeroed histogram is empty. It does not store its bounds, so the caller must always pass the
+ * same `scale`. Thread: the one that owns the histogram.
  */
 #ifndef COMMON_HISTOGRAM_H
 #define COMMON_HISTOGRAM_H

@@ -1,14 +1,16 @@
 /*
- * choose: finds the next events of a consumer for a worker.
+ * choose: finds the next events of a consumer for a worker. A *consumer* is a named reader of the
+ * feed, whose events are shared among *workers*, the clients that process them.
  *
  * Reads a view (a snapshot) of the store and returns commands for the log (apply/consumer.h). The
  * main one is a *lease*, which gives some events of a shard to one worker. A *shard* is a fixed
- * subset of all orders. A command is accepted only if the consumer's state for that shard has not
- * changed since the view began, so the view may be slightly outdated.
+ * subset of all orders. A slightly outdated view does no harm, because a command is accepted only
+ * if the consumer's state for its shard has not changed since the view began.
  *
  * The shard whose next event has been due longest is chosen first. Its lease begins with the due
- * events of *parked* orders, which are orders with a failed event. The next events of the shard's
- * *stream* follow: these are the events of its other orders that pass the consumer's filters.
+ * events of *parked* orders, which are orders with an event that a worker failed to process. The
+ * next events of the shard's *stream* follow: these are the events of its other orders that pass
+ * the consumer's filters.
  *
  * Thread: the one that began the view. Memory: everything is in the arena.
  */
@@ -23,12 +25,13 @@
 #include "store/store.h"
 
 struct choice_request {
-    struct bytes name;
-    struct bytes request_id;           /* BYTES_NONE if there is none. */
-    struct bytes actor;                /* BYTES_NONE if there is none. */
-    uint32_t limit;                    /* 1 to QO_LIMIT_MAX */
-    int64_t now;                       /* The time that a log entry would get now. */
-    uint64_t busy[QO_SHARDS_MAX / 64]; /* A bit for each shard for which a lease is proposed. */
+    struct bytes name;       /* The name of the consumer. */
+    struct bytes request_id; /* BYTES_NONE if there is none. */
+    struct bytes actor;      /* BYTES_NONE if there is none. */
+    uint32_t limit;          /* 1 to QO_LIMIT_MAX */
+    int64_t now;             /* The time that a log entry would get now. */
+    /* A bitmap of the shards that other requests are about to lease. */
+    uint64_t busy[QO_SHARDS_MAX / 64];
 };
 
 enum choice_kind {
@@ -43,9 +46,9 @@ struct choice {
     enum choice_kind kind;
     struct bytes stopped;
     int64_t due; /* When an event may next become due; 0 if that is unknown. */
-    /* The first command leases `shard` if `leases` is set. Otherwise the commands only update the
-     * consumer's state, for example by ending an expired lease, and the caller has to choose
-     * again. */
+    /* If `leases` is true, the first command leases events of `shard`. Otherwise the commands only
+     * update the consumer's state, for example by ending an expired lease, and the caller has to
+     * choose again. */
     struct consumer_command *commands;
     uint32_t commands_count;
     bool leases;

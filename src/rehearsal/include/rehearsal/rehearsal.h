@@ -1,15 +1,15 @@
 /*
- * rehearsal: executes commands of the log without a node, to test machines. A rehearsal has its own
- * store and a clock that the caller controls. It executes commands with the same code as a cluster
- * (src/apply).
+ * rehearsal: executes commands of the log without a node, to test the definitions of machines. A
+ * rehearsal has its own store and a clock that the caller controls. It executes commands with the
+ * same code as a cluster (src/apply).
  *
  * Each command is one log entry, which is executed and written to the store before the call
- * returns. The results are the same as in a cluster. A rehearsal starts without machines, orders
- * and resources, and its clock starts at REHEARSAL_BEGIN_US, so each run gives the same results.
+ * returns. The results are the same as in a cluster. A rehearsal starts with no machines, orders or
+ * resources, and its clock starts at REHEARSAL_BEGIN_US, so each run gives the same results.
  *
- * The store is in a temporary directory: in TMPDIR if that is set, otherwise in memory if
- * /dev/shm exists. It is removed by rehearsal_close(), or when the process ends, even
- * if it crashes.
+ * The store is in a temporary directory: in TMPDIR if that is set, otherwise in /dev/shm (memory)
+ * or, failing that, in /tmp. It is removed by rehearsal_close(), or when the process ends, even if
+ * it crashes.
  *
  * Thread: one at a time. Memory: results are valid until the next call.
  */

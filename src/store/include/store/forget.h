@@ -4,9 +4,9 @@
  *
  * order.forget erases the personal data of an order. The erasure has to wait if the order has not
  * reached a final state, or if it has more events than one log entry may rewrite. The store has one
- * row for an order while it waits, and another row once it is forgotten. These rows remain when the
- * order is removed, and a new order may then get the same id. So readers must check in the order's
- * record that a row belongs to the current order.
+ * row for an order while its erasure waits, and another row once the order is forgotten. These rows
+ * remain when the order is removed, and a new order may then get the same id. So readers must check
+ * in the order's record that a row belongs to the current order.
  *
  * Thread: see each function.
  */
@@ -22,7 +22,7 @@
 
 /* An order that waits to be forgotten. */
 struct store_waiting {
-    uint64_t next_version; /* The events of the order's earlier versions are already erased. */
+    uint64_t next_version; /* The order's events below this version are already erased. */
     struct bytes actor, reason;
 };
 
@@ -40,16 +40,16 @@ struct store_forgotten {
 uint32_t store_replaced_max(void);
 /* Replaces a stored event with the next store_commit(). Until then, reads return the old event. */
 void store_replace_event(struct store *store, uint64_t seq, struct bytes event);
-/* Write or delete a row of an attribute index with the next store_commit(). In contrast,
- * store_put_indexed() and store_delete_indexed() may delay the write until a later commit
+/* These two functions write or delete a row of an attribute index with the next store_commit(). In
+ * contrast, store_put_indexed() and store_delete_indexed() may delay the write until a later commit
  * (src/store/lists/late.h). */
 void store_write_indexed(struct store *store, const struct store_indexed *row);
 void store_erase_indexed(struct store *store, const struct store_indexed *row);
 
 void store_put_waiting(struct store *store, struct bytes id, const struct store_waiting *waiting);
 void store_delete_waiting(struct store *store, struct bytes id);
-/* Reads the committed row. `waiting_out` points into `bytes`. Returns false if the order does not
- * wait. */
+/* Reads the row as of the last store_commit(). `waiting_out` points into `bytes`. Returns false if
+ * the order is not waiting to be forgotten. */
 bool store_get_waiting(struct store *store, struct bytes id, struct buf *bytes,
                        struct store_waiting *waiting_out);
 void store_put_forgotten(struct store *store, struct bytes id,

@@ -2,11 +2,11 @@
  * registry: all definitions of the cluster, by number. A definition is one version of a machine.
  *
  * A definition gets the next number (0, 1, 2, ..., below QO_DEFINITIONS_MAX) when the log accepts
- * it, and keeps it forever. Machines have numbers, too. Each machine numbers the names of its
- * states, and of its unique and indexed attributes, in order of first appearance. A name has the
- * same number in all versions, so the store's lists and unique values, whose keys contain these
- * numbers, span all versions. All numbers are determined by the log, so they are the same on every
- * member.
+ * it, and keeps it forever. Machines have numbers, too. Within a machine, each state and each
+ * unique or indexed attribute gets a number when its name first appears. A name has the same number
+ * in all versions, and the store's keys contain these numbers. So the list of the orders in a
+ * state, and the values of a unique attribute, cover all versions. All numbers are determined by
+ * the log, so they are the same on every member.
  *
  * Thread: registry_add() is called by the state thread, or by the thread that opens the store. All
  * other functions may be called by any thread, since published data never changes. Only the state
@@ -29,12 +29,12 @@ struct registry;
 
 /* The attributes that are indexed in at least one version of a machine. */
 struct machine_indexes {
-    uint16_t first; /* The machine's first definition. */
+    uint16_t first; /* The number of the machine's first definition. */
     _Atomic uint32_t count;
     struct machine_index {
         struct bytes name;
-        uint16_t number; /* The machine's number for the attribute, as in attribute_numbers. */
-        uint16_t since;  /* The first definition that indexes it. */
+        uint16_t number; /* The attribute's number, as in definition.attribute_numbers. */
+        uint16_t since;  /* The number of the first definition that indexes it. */
     } items[QO_DECLARED_ATTRIBUTES_MAX];
 };
 
@@ -46,15 +46,15 @@ struct definition {
     int64_t at;                      /* When the log accepted it. */
     bool claims;                     /* Its orders may claim unique values or resources. */
     struct machine_indexes *indexes; /* Shared by all versions. */
-    /* The machine's number for each state and each attribute of this definition. RECORD_NONE for an
-     * attribute that is neither unique nor indexed. */
+    /* Maps each state and each attribute of this definition to the number that it has in all
+     * versions of the machine. RECORD_NONE for an attribute that is neither unique nor indexed. */
     uint16_t state_numbers[QO_STATES_MAX];
     uint16_t attribute_numbers[QO_DECLARED_ATTRIBUTES_MAX];
-    /* The cluster's number for each kind of resources that this definition uses. */
+    /* Maps each kind of resources that this definition uses to its cluster-wide number. */
     uint16_t kind_numbers[QO_KINDS_MAX];
 };
 
-/* Returns the name of the event with this number (store/record.h). This may also be `create`,
+/* Returns the name of the event with this number (store/record.h). The name may also be `create`,
  * `@amend`, `@forget` or `@import`, which no machine defines. */
 struct bytes definition_event_name(const struct definition *definition, uint16_t event);
 
@@ -73,11 +73,12 @@ const struct definition *registry_get(const struct registry *registry, enum regi
  * such version or no such machine. */
 const struct definition *registry_find(const struct registry *registry, enum registry_view view,
                                        struct bytes machine, uint32_t version);
-/* The machine's number, or -1. */
+/* Returns the number of the machine with this name, or -1. */
 int32_t registry_machine(const struct registry *registry, enum registry_view view,
                          struct bytes machine);
 uint32_t registry_machines_count(const struct registry *registry, enum registry_view view);
-/* The machine's number for a state or for a unique attribute, or -1. */
+/* These two functions return the number that a state, or a unique attribute, has in all versions of
+ * the machine, or -1 if the name is unknown. */
 int32_t registry_state_number(const struct registry *registry, enum registry_view view,
                               uint16_t machine_number, struct bytes state);
 int32_t registry_attribute_number(const struct registry *registry, enum registry_view view,
@@ -93,19 +94,21 @@ const struct machine_indexes *registry_indexes(const struct registry *registry,
 /* The number of different states in all versions of the machine. */
 uint32_t registry_states_count(const struct registry *registry, enum registry_view view,
                                uint16_t machine_number);
-/* Reports whether a state is final in all versions that have it. `state` is the machine's number
- * for it. */
+/* Reports whether a state is final in all versions that have it. `state` is a number from
+ * registry_state_number(). */
 bool registry_state_ends(const struct registry *registry, enum registry_view view,
                          uint16_t machine_number, uint16_t state);
 
-/* Returns the number of a kind of resources, or -1 if it is unknown. `counts_out` is set to true
- * for a countable kind, and to false for a kind of names (store/resource.h). The first definition
- * of the cluster that uses a kind decides whether its resources are countable. */
+/* Returns the number of a kind of resources, or -1 if it is unknown. `counts_out` is set to true if
+ * the kind is countable, so that an order can hold several units of a resource, such as 3 mugs. It
+ * is set to false if an order holds one unit of each resource, such as a driver (store/resource.h).
+ * The first definition of the cluster that uses a kind decides whether its resources are
+ * countable. */
 int32_t registry_kind(const struct registry *registry, enum registry_view view, struct bytes kind,
                       bool *counts_out);
 
 struct registry_kind {
-    struct bytes name; /* Belongs to the first machine that uses the kind. */
+    struct bytes name; /* Points into the first definition that uses the kind. */
     bool counts;
 };
 uint32_t registry_kinds_count(const struct registry *registry, enum registry_view view);
@@ -121,7 +124,7 @@ uint64_t registry_bytes(const struct registry *registry);
 bool registry_fits(const struct registry *registry, const struct machine *machine);
 
 /* Adds the next definition. Copies `compiled` and `source`. The caller has checked the version.
- * Ends the node if `compiled` does not decode. */
+ * Ends the process if `compiled` does not decode. */
 const struct definition *registry_add(struct registry *registry, struct bytes compiled,
                                       struct bytes source, int64_t at);
 /* Makes all added definitions visible to all threads. store_commit() calls this before it writes a

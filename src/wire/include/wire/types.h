@@ -5,8 +5,8 @@
  * have the names of the keys in include/PROTOCOL.md, which also describes them.
  *
  * Strings are borrowed. BYTES_NONE is nil, which differs from an empty string. For the encoder,
- * `attributes` is a canonical list (common/attributes.h), or BYTES_NONE if the list is empty. The
- * decoder returns a MessagePack map with sorted names instead. Times are microseconds since the
+ * `attributes` is in the internal format of common/attributes.h, or BYTES_NONE if there are none.
+ * The decoder returns a MessagePack map with sorted names instead. Times are microseconds since the
  * Unix epoch.
  */
 #ifndef WIRE_TYPES_H
@@ -28,8 +28,8 @@ struct wire_receipt {
     int64_t at;
     uint64_t epoch;
     bool replayed;
-    /* The value that was chosen from `first_of`, as a MessagePack object. If BYTES_NONE, the key is
-     * omitted. */
+    /* The value that the cluster chose among those that the request offered in `first_of`, as a
+     * MessagePack object. If BYTES_NONE, the key is omitted. */
     struct bytes chosen;
 };
 
@@ -91,8 +91,9 @@ struct wire_event {
     uint32_t attempt;
 };
 
-/* The result of consumer.take. If there is no lease, all fields are zero except `stopped`. That
- * field is the reason why the consumer is stopped, or BYTES_NONE if it is running. */
+/* The result of consumer.take. A lease reserves events for one worker until the time `until`. If
+ * the worker got no lease, all fields are zero except `stopped`. That field is the reason why the
+ * consumer is stopped, or BYTES_NONE if it is running. */
 struct wire_leased {
     struct bytes lease;
     int64_t until;
@@ -144,13 +145,13 @@ struct wire_parked {
 /* The name that stands for all resources of a kind that have no capacity of their own. */
 #define WIRE_EACH_RESOURCE "*"
 
-/* A resource. For a kind such as `driver`, an order names resources and holds one unit of each. For
- * a countable kind, such as `stock`, an order can hold any number of units. */
+/* A resource. If its kind is countable, such as `stock`, an order can hold any number of its units.
+ * Otherwise, as with `driver`, an order holds at most one unit. */
 struct wire_resource {
     struct bytes name;
     int64_t capacity, held;
     int64_t available;    /* Never below 0. */
-    bool counts;          /* The kind is countable, so `held_by` is omitted. Only encoded. */
+    bool counts;          /* Encoder only: the kind is countable, so `held_by` is omitted. */
     struct bytes held_by; /* BYTES_NONE if no order holds the resource. */
 };
 
@@ -160,17 +161,18 @@ struct wire_resource {
 
 /*
  * An error: `[number, message, details]`. The comments below name the errors that use each field.
- * Only the keys that the table in PROTOCOL.md lists for `error` are encoded; other fields are
- * ignored. After decoding, missing fields are zero.
+ * PROTOCOL.md has a table with the keys of each error. The encoder writes only these keys, and
+ * ignores the other fields. After decoding, missing fields are zero.
  */
 struct wire_failure {
     enum qo_error error;
     struct bytes message; /* If BYTES_NONE, the encoder uses wire_failure_sentence(). */
-    /* It is unknown whether the request had an effect, so the key `applied` is nil. The encoder
-     * reads this field only for QO_INTERNAL. It always writes nil for QO_UNKNOWN_OUTCOME, and false
-     * for all other errors. */
+    /* True if it is unknown whether the request had an effect. The key `applied` is then nil. The
+     * encoder reads this field only for QO_INTERNAL. It always writes nil for QO_UNKNOWN_OUTCOME,
+     * and false for all other errors. */
     bool unknown_effect;
-    struct bytes field;        /* bad_request: a path, or `message` for the whole message. */
+    struct bytes field;        /* bad_request: the path of the invalid parameter, or the word
+                                  `message` if the whole message is invalid. */
     bool has_limit;            /* bad_request */
     int64_t limit;             /* bad_request: the highest valid number, size or time. */
     struct bytes method;       /* unknown_method */
@@ -182,21 +184,21 @@ struct wire_failure {
     struct bytes state;        /* already_exists, version_conflict */
     bool has_capacity;         /* version_conflict of resource.put, which has only this key. */
     int64_t capacity;          /* version_conflict of resource.put */
-    struct bytes from, event;  /* invalid_transition. request_id_reused has `event`, but only in
-                                  its message. */
+    struct bytes from, event;  /* invalid_transition. request_id_reused also uses `event`, but
+                                  only for the text of its message. */
     struct bytes when;         /* invalid_transition; BYTES_NONE: omitted. */
     struct wire_texts allowed; /* invalid_transition */
     struct bytes attribute;    /* invalid_attribute, not_unique */
     struct bytes why;          /* invalid_attribute, invalid_machine */
     struct bytes held_by;      /* not_unique, resource_taken */
     uint64_t seq;              /* request_id_reused */
-    int64_t at;                /* request_id_reused: the time of `event`, only in the message. */
+    int64_t at;                /* request_id_reused: the time of `event`, for the message text. */
     struct bytes resource;     /* resource_taken, insufficient */
     int64_t available;         /* insufficient */
     uint32_t line, column;     /* invalid_machine */
     uint64_t epoch, first_seq, high_seq; /* position_lost */
     struct bytes leader;                 /* not_leader: host:port or BYTES_NONE. */
-    bool has_retry_after_ms;             /* unavailable; overloaded always has it. */
+    bool has_retry_after_ms;             /* unavailable. overloaded always has the key. */
     uint32_t retry_after_ms;             /* unavailable, overloaded */
     /* Used by `overloaded`, and by errors that are caused by the cluster level (WIRE_REASON_LEVEL).
      * If BYTES_NONE, the key is omitted. */
@@ -230,15 +232,15 @@ struct wire_hello {
     struct bytes leader; /* host:port or BYTES_NONE. */
     uint32_t shards;
     uint64_t epoch;
-    /* Addresses for clients. If there are none, the key is omitted. */
+    /* The addresses at which the members accept clients. If there are none, the key is omitted. */
     const struct bytes *members;
     uint32_t members_count;
-    struct bytes members_list; /* `members` after decoding: a MessagePack array. */
+    struct bytes members_list; /* Set by the decoder instead of `members`: a MessagePack array. */
     bool has_principal;        /* False below level 5, where the key is omitted. */
     struct bytes principal;    /* BYTES_NONE if the connection has no principal. */
     /* NULL if access control is off; the keys are then omitted. */
     const struct wire_grants *grants;
-    /* `limits` has no field: the encoder takes it from common/limits.h. */
+    /* The key `limits` has no field here: the encoder takes the values from common/limits.h. */
 };
 
 struct wire_ping {
@@ -258,9 +260,9 @@ struct wire_backup {
 
 /* The result of backup.read: a piece of one file. */
 struct wire_piece {
-    struct bytes name; /* The name of the file. */
-    uint64_t size;     /* The size of the whole file. */
-    size_t bytes_count;
+    struct bytes name;  /* The name of the file. */
+    uint64_t size;      /* The size of the whole file. */
+    size_t bytes_count; /* The size of this piece. */
 };
 
 /* backup.log */
@@ -342,8 +344,8 @@ struct wire_hold {
     uint64_t seq;
 };
 
-/* A result that is a map of a list and some values. Fields that the result does not have are zero.
- */
+/* A result that consists of one list and some other keys, such as a page of order.list. Fields that
+ * the result does not have are zero. */
 struct wire_page {
     struct bytes elements; /* Decoding: the elements of `orders`, `events`, `results`, `machines`,
                               `versions`, `resources` or `refusals`, one after the other. */
@@ -351,12 +353,12 @@ struct wire_page {
     bool more;
     uint64_t applied_seq; /* Also decoded from the result of order.get, which has no list. */
     struct bytes cursor;
-    bool complete; /* Only encoded. */
-    bool replayed; /* consumer.done. Only encoded. */
+    bool complete; /* Not set by the decoder. */
+    bool replayed; /* consumer.done. Not set by the decoder. */
     uint64_t next_seq, high_seq, epoch, subscription;
     struct bytes machine; /* In an element of `machines`. */
-    /* In an element of `results`, one of these two is a whole object and the other BYTES_NONE. The
-     * last notification of a feed has `error`, too. */
+    /* In an element of `results`, one of these two is an encoded MessagePack object, and the other
+     * is BYTES_NONE. The last notification of a feed has `error`, too. */
     struct bytes receipt, error;
 };
 

@@ -1,9 +1,9 @@
 (ns jepsen.quorder.models.seats
-  "Orders never hold more of a resource than its capacity, and release everything at the end.
+  "Checks that orders never hold more seats than exist, and that they have released all seats at the end.
 
-  The log, the list of all events, shows which orders hold seats after each event. A lookup of the free seats
-  returns the seq of the last event that it includes, and must agree with the log at that event. A rejection must
-  have been correct at some time during its request."
+  Seats are resources. The log, the list of all events, shows which orders hold seats after each event. A lookup
+  of the free seats also returns the seq of the last event that it has seen, and must agree with the log at that
+  event. If a request for seats is rejected, too few seats must have been free at some time during the request."
   (:require [jepsen.quorder.models.log :as log]))
 
 (def capacity "The capacity of each kind of seat." {:front 3, :middle 5, :back 7})
@@ -17,7 +17,7 @@
     holders))
 
 (defn- left
-  "Returns the number of free seats."
+  "Returns the number of free seats of each kind."
   [holders]
   (apply merge-with - capacity (vals holders)))
 

@@ -1,16 +1,16 @@
 (ns jepsen.quorder.models.timers
-  "A timer fires once, never early, and not after its order has changed its state.
+  "Checks that a timer fires once, never early, and not after its order has changed its state.
 
   An order is armed while a timer runs for it. The check follows the history of each order: a timer may only
   fire for an armed order, and at the end, when all timers have had time to fire, no order may be armed.")
 
 (def after-us
-  "The timeout of each state, as in machines/jepsen-timer.yaml."
+  "The timeout of each state, as in resources/machines/jepsen-timer.yaml."
   {"SHORT" 500000, "LONG" 3000000})
 
 (defn- replay
-  "Checks the events of one order. Returns the delay of each timer in ms as :late, faults as :wrong, and
-  the remaining :deadline."
+  "Checks the events of one order. Returns a map: :late lists how many ms after its deadline each timer fired,
+  :wrong lists the faults, and :deadline belongs to the timer that is still running, or is nil."
   [events]
   (reduce (fn [{:keys [deadline] :as sum} {:keys [event to at actor] :as fired}]
             (case event

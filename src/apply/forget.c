@@ -7,7 +7,7 @@
  * ones of its order, so these hashes are computed again from the first version on. Then the order
  * gets the event `@forget`.
  *
- * An entry rewrites at most QO_FORGET_EVENTS_MAX events. If an order has more, a row (struct
+ * One log entry rewrites at most QO_FORGET_EVENTS_MAX events. If an order has more, a row (struct
  * store_waiting) stores the first version that is not rewritten yet, and a later command continues
  * there. An order that has not ended gets such a row, too. The leader scans these rows, and
  * proposes the command again once the order has ended (engine/forgets.h).
@@ -137,9 +137,9 @@ has_value(struct bytes list, const struct attribute *attribute)
 }
 
 /* Deletes the index rows of the personal values in `list`, except values that are also in `kept`.
- * The rows of values in `kept` are written now, because the store may have delayed them. Until it
- * writes a delayed row, reads find the order through its events (store/lists/late.h), and this
- * stops working when the caller erases the value from the events. */
+ * The rows of those values are written immediately instead. The reason is that the store writes
+ * index rows with a delay, during which reads derive them from the events (store/lists/late.h).
+ * That no longer works once the caller has erased the value from the events. */
 static void
 erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t created_at,
               struct bytes list, struct bytes kept)
@@ -166,9 +166,10 @@ erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t 
     }
 }
 
-/* Writes an event again without personal data. `chain` is the hash of the previous version, and
- * becomes the hash of this one. Index rows of earlier values are deleted, too. Index rows of the
- * current values remain until add_forget_event() removes these values from the record. */
+/* Writes an event again without personal data. `chain` must contain the chain hash of the order's
+ * previous event, and receives that of this event. Also deletes the index rows of personal values
+ * that the order no longer has. Index rows of the current values remain until add_forget_event()
+ * removes these values from the record. */
 static void
 erase_event(struct apply *apply, const struct forgetting *forgetting,
             const struct order_record *record, uint64_t seq, struct sha256 *chain)
@@ -188,8 +189,9 @@ erase_event(struct apply *apply, const struct forgetting *forgetting,
     store_replace_event(apply->store, seq, buf_bytes(&apply->encoded));
 }
 
-/* Erases `count` versions from `next_version` on, except those that retention has removed. Returns
- * the new chain hash of the last version. */
+/* Erases the personal data from the events of `count` versions, starting at `next_version`. Skips
+ * events that were already removed because of their age. Returns the new chain hash of the last
+ * version. */
 static struct sha256
 erase_versions(struct apply *apply, const struct forgetting *forgetting,
                const struct order_record *record, uint32_t count)
@@ -261,8 +263,8 @@ add_forget_event(struct apply *apply, const struct forgetting *forgetting,
     return change.seq;
 }
 
-/* Erases as many events as the entry may still rewrite. After the last one, adds the event
- * `@forget` and sets `seq_out` to its seq. */
+/* Erases the personal data from as many events as this log entry may still rewrite. After the
+ * order's last event, adds the event `@forget` and sets `seq_out` to its seq. */
 static enum forget_progress
 erase_order(struct apply *apply, struct forgetting *forgetting, struct order_record *record,
             uint64_t *seq_out)

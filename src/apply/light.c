@@ -4,8 +4,9 @@
 #include "common/thread.h"
 #include "state.h"
 
-/* Returns whether executing the command reads nothing from the store. If an entry has several
- * operations on one order, the result is only certain for the first operation. */
+/* Returns whether executing the command reads nothing from the store. The check uses the state
+ * before the entry. So if the entry has several operations on one order, the later ones may read
+ * the store although this function returned true. */
 static bool
 is_command_light(struct apply *apply, const struct command *command)
 {

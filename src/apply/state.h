@@ -1,18 +1,23 @@
 /*
  * state: the inside of `struct apply`, for the files of this module.
  *
- * Words    Entry: the log entry that is being executed. Group: a command with operations that
- *          succeed or fail together. Step: the machine's decision about one operation (struct
- *          machine_step). Change: the writes that follow from one decided operation. Cause: the
- *          part of a command that its events record. Fingerprint: a short hash of a request id,
- *          which an order's record keeps instead of the id. Page: a row with older fingerprints
- *          (pages.h). Shard: a part of the feed; the id of an order determines its shard. Effect:
- *          an event that a change sends to another order, or the creation of one. Registry: all
- *          definitions, with numbers for machines, states and attributes (store/registry.h).
- *          Overlay: rows that the entry or the group has changed, but the store does not have yet.
- * Rule     Deciding writes scratch memory only. Once a whole command is decided, change.c writes to
- *          the store's write batch, the cache and the overlays. So a refused group changes no
- *          order, and only its outcome is recorded.
+ * Words    entry        the log entry that is being executed
+ *          group        a command with operations that succeed or fail together
+ *          step         the machine's decision about one operation (struct machine_step)
+ *          change       the writes that follow from one decided operation
+ *          cause        the fields of a command that are stored in its events, such as the actor
+ *          fingerprint  a short hash of a request id; an order's record keeps it instead of the id
+ *          page         a row with an order's older fingerprints (pages.h)
+ *          shard        a part of the feed; the id of an order determines its shard
+ *          effect       an event that a change sends to another order, or the creation of an order
+ *          registry     all definitions, with numbers for machines, states and attributes
+ *                       (store/registry.h)
+ *          overlay      rows that the entry or the group has changed, but that the store does not
+ *                       have yet
+ *          principal    the identity of an authenticated client, with its rights
+ * Rule     While a command is being decided, only scratch memory is written. Once the whole command
+ *          is decided, change.c writes to the store's write batch, the cache and the overlays. So a
+ *          refused group changes no order, and only its outcome is recorded.
  * Memory   `scratch` lives until the end of the entry, `results` as long as the caller chooses.
  *          Both keep their memory for the next entry, so usually nothing is allocated.
  * Thread   state.
@@ -49,22 +54,23 @@ struct event_place {
     size_t at, size;
 };
 
-/* A unique value that the order claims or frees. */
+/* A value of a `unique` attribute that the order claims or frees. Only one order at a time may have
+ * such a value. */
 struct unique_write {
     uint16_t attribute; /* Number in the registry. */
     struct bytes key;   /* The value's key in the overlay. */
     struct bytes value; /* As the store's functions expect it. */
     bool frees;
     /* If another order still has the value, this is the id of that order. An effect of this change
-     * must then make it free the value: see claims_settled(). `data` is NULL if the value is free,
-     * as it usually is. */
+     * must then cause that order to release the value: see claims_settled(). `data` is NULL if the
+     * value is free, as it usually is. */
     struct bytes owed_by;
 };
 
 struct resource_write {
     struct bytes key, record; /* `record` as resource_encode() returns it. */
-    /* Set if the order claims more than is free, so that its effects must free the rest: see
-     * claims_settled(). Otherwise NULL. */
+    /* Set if the order claims more of the resource than is available. The effects of the change
+     * must then release the missing amount: see claims_settled(). Otherwise NULL. */
     const struct claim *owed;
 };
 
@@ -101,7 +107,8 @@ struct change {
     struct bytes record; /* The order's new record, encoded. */
     /* The chain hashes (event_record_chain()) of the order's previous event and of this one. */
     struct sha256 before, chain;
-    bool entered;  /* The order enters a state and gets a list row. */
+    /* The order enters a state, and gets a row in that state's list of orders. */
+    bool entered;
     bool imported; /* The client has set the time at which the order entered the state. */
     /* The previous state, by its number in `left`. RECORD_NONE for a creation. */
     uint16_t from;
@@ -110,7 +117,8 @@ struct change {
     uint64_t left_entered_seq;
     int64_t stayed_us; /* Time in `left_state`; -1 if the order stays. For metrics only. */
     int64_t deadline_left, deadline_put; /* The order's old and new deadline, or 0 for none. */
-    /* The log's time when the order got `deadline_left`, or an earlier time. */
+    /* The time of the log entry that set `deadline_left`. It may be too early, but never too
+     * late. */
     int64_t left_given_at;
     uint64_t entered_version;
     struct unique_write *uniques;
@@ -118,8 +126,8 @@ struct change {
     struct index_write *indexed;
     uint32_t uniques_count, resources_count, indexed_count;
     int64_t created_at;
-    /* The changes in free resources, encoded as the event records them. `data` is NULL if there are
-     * none. */
+    /* How the available amounts of resources change, encoded as in the event. `data` is NULL if no
+     * amount changes. */
     struct bytes resources_freed;
     /* The effects on other orders, which are not decided yet. */
     const struct machine_effect *effects;
@@ -133,20 +141,21 @@ struct change {
     uint16_t event; /* For an effect: its event, or RECORD_NONE if it creates an order. */
 };
 
-/* The part of a command that its events record. */
+/* The fields of a command that are stored in its events. */
 struct cause {
     struct bytes request_id, trace, actor, reason;
     struct bytes principal; /* The name of the client's principal, if it is not the actor. */
-    /* The client's roles and allowed machines restrict the operation. False for effects. */
+    /* True if the operation is checked against the client's roles and allowed machines. False for
+     * effects. */
     bool limited;
     struct content_digest content;
-    uint16_t event; /* RECORD_NONE: a creation. */
+    uint16_t event; /* RECORD_NONE for a creation. */
     uint16_t operation, operations;
     bool timer;
     int64_t since;         /* When an imported order entered its state, or 0 for now. */
     struct bytes cause_id; /* For an effect: the order whose event caused it. */
     uint64_t cause_seq;    /* For an effect: the seq of that event. */
-    bool remembered;       /* The record keeps the fingerprint of the request id. */
+    bool remembered;       /* True if `fingerprint` is to be stored in the order's record. */
     uint32_t fingerprint;
     struct versions collisions; /* See struct change. */
 };
@@ -163,11 +172,14 @@ struct apply {
     struct store_keep keep;       /* Includes the changes of the current entry. */
 
     struct queue_front *fronts; /* A table of QUEUE_FRONTS fronts: see take.c. */
-    /* For each kind of resources: 1 plus the capacity of a resource that has no capacity of its
-     * own. 0 means that the value has not been read from the store yet. */
+    /* For each kind of resources, the default capacity plus 1. The default applies to resources
+     * that have no capacity of their own. 0 means that the value has not been read from the store
+     * yet. */
     int64_t *kind_capacities;
-    uint64_t refusals; /* Number of the last refusal in the store. */
-    uint64_t audits;   /* Number of the last audit record in the store. */
+    /* The serial number of the last stored refusal. */
+    uint64_t refusals;
+    /* The serial number of the last stored audit record. */
+    uint64_t audits;
 
     /* For the entry that is being executed. */
     struct arena scratch;
@@ -177,7 +189,7 @@ struct apply {
     /* The seq of the next event. It advances while a command is decided, whereas applied.seq
      * advances only when the command's changes are written. */
     uint64_t next_seq;
-    /* The entry's encoded events. `places` has the position of each one, starting with
+    /* The entry's encoded events. `places` has the position of each one, starting with the event
      * `first_seq`. */
     struct buf events;
     struct event_place *places;
@@ -189,7 +201,8 @@ struct apply {
     uint64_t consumer_digest; /* A hash of the rows that the command has written. */
     uint32_t erased;          /* Events that COMMAND_FORGET has rewritten. */
     bool members_changed;
-    bool removes; /* A command removes data: keep_remove(). */
+    /* The entry has a command that removes old data: see keep_remove(). */
+    bool removes;
 
     /* For the command that is being decided. */
     /* The client's principal, whose machines and roles restrict the command. NULL if there are no
@@ -197,8 +210,9 @@ struct apply {
     const struct principal *principal;
     struct machine_sender sender; /* The roles of `principal`. */
     struct overlay group_orders, group_unique, group_resources;
-    struct buf undo; /* Earlier values of these overlays: effects.c. */
-    bool owes;       /* An order has claimed a unique value that another one still has. */
+    /* Earlier values of these overlays, for rolling them back: see effects.c. */
+    struct buf undo;
+    bool owes; /* An order has claimed a unique value that another one still has. */
 
     /* For the operation that is being decided. */
     struct order_record record;
@@ -212,9 +226,9 @@ struct event_place *event_next_place(struct apply *apply);
 /* Reads an event of this entry or of the store. The event must exist. `*event_out` is valid until
  * the next call. */
 void event_read(struct apply *apply, uint64_t seq, struct event_record *event_out);
-/* Reads the event that led to a version of the order, from 1 to the newest. `*event_out` is valid
- * until the next call. Returns false if the event was removed; then all earlier events of the order
- * were removed, too. */
+/* Reads the event that produced `version` of the order. `version` must be between 1 and the order's
+ * current version. `*event_out` is valid until the next call. Returns false if the event was
+ * removed; then all earlier events of the order were removed, too. */
 bool event_of_version(struct apply *apply, struct bytes id, const struct order_record *record,
                       uint64_t version, struct event_record *event_out);
 /* Like event_read(), but for an event that may have been removed. Returns false if it was removed,
@@ -236,9 +250,9 @@ order_encode(const struct apply *apply, const struct order_record *record, struc
     }
 }
 
-/* Computes the hash and the shard of an order, without reading the store. The prefetch begins with
- * this result. It can also be passed to order_load() for an order that the prefetch has not looked
- * up. */
+/* Computes the hash and the shard of an order, without reading the store. The prefetch calls this
+ * function first. Other code calls it to get the argument of order_load() for an order that was not
+ * prefetched. */
 static inline struct prepared_operation
 order_prepare(const struct apply *apply, struct bytes id)
 {
@@ -246,8 +260,8 @@ order_prepare(const struct apply *apply, struct bytes id)
     return (struct prepared_operation){.hash = hash, .shard = (uint32_t)(hash % apply->shards)};
 }
 
-/* Reads the newest record of the order: from the group, the entry or the store. Returns false if
- * there is no such order. */
+/* Reads the newest record of the order, including changes by the current group and entry. Returns
+ * false if there is no such order. */
 bool order_load(struct apply *apply, struct bytes id, const struct prepared_operation *prepared,
                 struct order_record *record_out);
 /* Like order_load(), but ignores the writes of the group, and does not add the order to the cache.
@@ -259,7 +273,8 @@ bool order_peek(struct apply *apply, struct bytes id, const struct prepared_oper
 /* The definition that the order follows. */
 const struct definition *order_definition(const struct apply *apply,
                                           const struct order_record *record);
-/* The log's time when the order got its present deadline, or an earlier time. */
+/* Returns the time of the log entry that set the order's present deadline. The result may be too
+ * early, but never too late. */
 int64_t order_deadline_given_at(const struct machine *machine, const struct order_record *record);
 /* Moves the order's timeout to `deadline` in the record and in the store, without an event. If
  * `deadline` is 0, removes the timeout. */
@@ -281,9 +296,9 @@ struct request_use {
 };
 /* Reports whether an event of the order has this request id. `fingerprint` is the id's
  * request_fingerprint(). If no event has the id, `collisions_out` gets the versions whose request
- * ids have the same fingerprint. This list is nearly always empty. QO_FINGERPRINT_SHARED_MAX or
- * more such versions cannot occur by chance. If there are that many, the function returns true with
- * a `use_out` that matches no command, so that the id is refused as reused. */
+ * ids have the same fingerprint. This list is nearly always empty. If it has
+ * QO_FINGERPRINT_SHARED_MAX or more versions, which cannot happen by chance, the function returns
+ * true with a `use_out` that matches no command. The request id is then refused as reused. */
 bool request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
                      const struct order_record *record, struct bytes request_id,
                      uint32_t fingerprint, struct request_use *use_out,
@@ -303,8 +318,8 @@ void request_ids_drop(struct apply *apply, struct bytes id, uint32_t shard,
 
 /* -- request_content.c --------------------------------------------------------------------- */
 
-/* Returns the content digest for the event of one operation of a batch: a hash by which a later
- * command with the same request id can be compared. */
+/* Returns the content hash to store in the event of one operation of a batch. If a later command
+ * has the same request id, this hash shows whether it also has the same content. */
 struct content_digest request_event_content(struct apply *apply, const struct command *command,
                                             const struct operation *operation);
 /* Reports whether the command has the same content as the one that used its request id before. */
@@ -316,7 +331,7 @@ bool request_content_equal(struct apply *apply, const struct command *command,
 /* The key of a resource in the overlays. */
 struct bytes resource_key(struct apply *apply, uint16_t kind, struct bytes name);
 struct resource_kind resource_kind(struct apply *apply, uint16_t number);
-/* Reads the newest record of the resource: from the group, the entry or the store. */
+/* Reads the newest record of the resource, including changes by the current group and entry. */
 struct resource_record resource_load(struct apply *apply, struct bytes key);
 /* The encoded record in scratch memory; BYTES_NONE if the resource needs no row. */
 struct bytes resource_encode(struct apply *apply, const struct resource_record *record,
@@ -335,11 +350,12 @@ bool uniques_settled(struct apply *apply, const struct change *change, struct ou
 
 /* Decides which unique values and resources the order claims and frees with this step. `record` is
  * the order before the step, with version 0 for a creation. Returns false and fills `outcome` if
- * another order has the value or too little of a resource is free. */
+ * another order has a claimed value, or if too little of a resource is available. */
 bool claims_decide(struct apply *apply, const struct order_record *record,
                    const struct machine_step *step, struct change *change, struct outcome *outcome);
 /* Reports whether the step may claim unique values and resources that other orders still have. This
- * is allowed if the step has effects, because they may make the other orders free them. */
+ * is allowed if the step has effects, because the effects may cause the other orders to release
+ * them. */
 static inline bool
 claims_may_owe(const struct apply *apply, const struct machine_step *step)
 {
@@ -355,8 +371,9 @@ bool claims_settled(struct apply *apply, const struct change *change, struct out
 bool claims_choose(struct apply *apply, const struct definition *definition,
                    const struct order_record *record, const struct operation *operation,
                    struct machine_command *command, struct outcome *outcome);
-/* Returns the chosen value for the receipt, encoded, in memory of apply->results. `brought` is the
- * command's list of attributes, to which claims_choose() has added the value. */
+/* Returns the value that claims_choose() has chosen, encoded for the receipt and allocated in
+ * apply->results. `brought` is the command's list of attributes, to which claims_choose() has added
+ * the value. */
 struct bytes claims_chosen(struct apply *apply, const struct operation *operation,
                            struct bytes brought);
 
@@ -371,7 +388,7 @@ void indexes_write(struct apply *apply, const struct change *change);
 /* -- step.c -------------------------------------------------------------------------------- */
 
 /* Asks the machine to decide the command, and fills `change`, whose definitions the caller has set.
- * `record` is the order's record, with version 0 for a creation, and becomes the new one. Returns
+ * `record` is the order's record, with version 0 for a creation, and is updated in place. Returns
  * false and fills `outcome` if the command is refused. */
 bool step_decide(struct apply *apply, const struct operation *operation,
                  struct machine_command *command, const struct cause *cause,
@@ -389,17 +406,17 @@ bool step_refuse_event(struct apply *apply, const struct operation *operation,
 
 /* -- decide.c ------------------------------------------------------------------------------ */
 
-/* Decides one operation and fills cause->event. `record` is the order's record if the order
- * `exists`, and becomes the new one. Returns false and fills `outcome` if the operation is
- * refused. */
+/* Decides one operation and fills cause->event. If `exists` is true, `record` must contain the
+ * order's record. On success it contains the new record. Returns false and fills `outcome` if the
+ * operation is refused. */
 bool decide_operation(struct apply *apply, const struct operation *operation, struct cause *cause,
                       bool exists, struct order_record *record, struct outcome *outcome,
                       struct change *change);
 
 /* -- change.c ------------------------------------------------------------------------------ */
 
-/* Fills the receipt, except `chosen`. `event` is the field `event` of the change's struct cause.
- * Allocates in apply->results. */
+/* Fills the receipt, except its field `chosen`. Pass the `event` of the change's struct cause as
+ * `event`. Allocates in apply->results. */
 void change_receipt(struct apply *apply, const struct change *change, uint16_t event,
                     struct receipt *receipt_out);
 /* Writes a decided change to the batch, the cache and the overlays. Called in order of seq. */
@@ -432,8 +449,8 @@ bool transition_execute(struct apply *apply, struct changes *changes,
 
 /* -- refusals.c ---------------------------------------------------------------------------- */
 
-/* Stores the refusal of an operation or of a timeout's event for order.refusals. Does nothing below
- * LEVEL_4. */
+/* Stores the refusal of an operation or of a timeout's event, so that clients can read it with the
+ * method order.refusals. Does nothing below LEVEL_4. */
 void refusal_keep(struct apply *apply, const struct operation *operation, struct bytes request_id,
                   const struct outcome *outcome);
 
@@ -466,8 +483,9 @@ void audit_keep(struct apply *apply, uint32_t number, const struct command *comm
 
 /* -- digest.c ------------------------------------------------------------------------------ */
 
-/* The digest is a hash over all outcomes, which members compare. These are the codes of outcomes in
- * it. The code of a refusal is the protocol's error number, 100 or more. */
+/* The digest is a hash over all outcomes, which members compare. Its input, called the trail, has a
+ * code and a value for each outcome. The codes are listed here, except that a refusal uses the
+ * protocol's error number, which is 100 or more. */
 enum trail_code {
     TRAIL_APPLIED = 1,
     TRAIL_REPEATED = 2, /* The request id was known, with the same content. */
@@ -483,10 +501,11 @@ enum trail_code {
     TRAIL_CONSUMER = 12, /* Value: a hash of the rows that the command has written. */
     TRAIL_ACCESS = 20,   /* Value: 1 if the command changed something. */
     TRAIL_AUDITED = 21,  /* Value: XXH64 of the record. */
-    /* Value: seq << 2 | enum forget_progress, with the seq of the new event `@forget`, or 0. */
+    /* Value: seq << 2 | enum forget_progress. `seq` is that of the new event `@forget`, or 0 if the
+     * command has added no event. */
     TRAIL_FORGET = 25,
-    /* Value: the first seq that the machine keeps, the seq of a new hold (store/keep.h), or 0 if a
-     * hold was released. */
+    /* Retention (store/keep.h). Value: after a removal, the first seq that the machine keeps; for a
+     * new hold, the hold's seq; for a released hold, 0. */
     TRAIL_KEPT = 30,
 };
 void trail_begin(struct apply *apply, uint64_t index);
@@ -496,8 +515,9 @@ void trail_refusal(struct apply *apply, uint32_t command, uint32_t operation,
                    const struct outcome *outcome);
 /* Adds the entry to the cluster's digest. */
 void trail_end(struct apply *apply);
-/* Restarts the digest of a shard from its last event. The old digest was computed from erased chain
- * hashes, so erased values could be guessed and checked against it. */
+/* Replaces the digest of a shard with a hash of the latest seq. Called after personal data was
+ * erased. The old digest depends on the old chain hashes of the events, so it could be used to
+ * verify a guess of an erased value. */
 void digest_restart(struct apply *apply, uint32_t shard);
 
 /* -- group.c ------------------------------------------------------------------------------- */
@@ -509,9 +529,9 @@ bool group_repeat(struct apply *apply, uint32_t number, const struct prepared_co
 
 /* -- consumers/ ---------------------------------------------------------------------------- */
 
-/* Called before the events of a machine with a seq below `end` are removed. If one of these events
- * has failed for a consumer, the consumer skips it. If a consumer has not processed one of the
- * other events yet, the consumer is stopped. */
+/* Called before the events of a machine with a seq below `end` are removed. A consumer skips a
+ * removed event that it has tried and failed to process. If any other event is removed before the
+ * consumer has processed it, the consumer is stopped. */
 void consumers_before_removal(struct apply *apply, uint16_t machine, uint64_t end);
 /* Stops all consumers and ends their leases. */
 void consumers_stop_all(struct apply *apply, const char *reason);

@@ -1,5 +1,5 @@
-/* Fires a timeout that the leader found due, if it is still due when its command is executed.
- * Thread: state. */
+/* Executes the command that the leader proposes when a timeout is due. The timeout fires only if it
+ * is still due at that point. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"

@@ -78,7 +78,8 @@ decode_utf16(struct bytes file, size_t at, bool big, struct buf *out, size_t *at
     return upper == 0 && at == file.size;
 }
 
-/* Returns false for most words in Cyrillic, Greek or Chinese, which have few ASCII letters. */
+/* Returns whether at least half of the word's bytes are ASCII. This is false for most words in
+ * Cyrillic, Greek or Chinese. */
 static bool
 is_latin(struct bytes word)
 {
@@ -251,7 +252,8 @@ static const struct {
     {0xff1a, "a wide colon (U+FF1A)", "`:` and a space"},
 };
 
-/* Returns whether there is an odd character at `at`. */
+/* Returns whether the character at `at` is odd, that is, invisible or easily mistaken for an ASCII
+ * character. */
 static bool
 read_odd_character(struct bytes text, size_t at, struct source_odd *odd_out)
 {
@@ -339,8 +341,8 @@ source_blame_odd(struct bytes text, size_t at, struct source_odd *odd_out)
     while (end < text.size && !is_end_of_line(text.data[end])) {
         end++;
     }
-    /* Includes the previous line with content, because the parser may report a missing colon one
-     * line late. */
+    /* The search starts at the previous line that has content, because the parser may report a
+     * missing colon one line late. */
     do {
         start = start > 0 ? line_start(text, start - 1) : 0;
     } while (start > 0 && !has_content(text, start));

@@ -1,7 +1,7 @@
 /*
  * See state.h: how a running node reacts to messages from other members and to ticks, and the steps
- * that follow every event. Besides Raft's messages, members send notes, which are small and may be
- * lost (notes.h), and parcels, which are larger (consensus/parcels.h). Thread: the loop.
+ * that follow every such event. Besides Raft's messages, members send notes, which are small and
+ * may be lost (notes.h), and parcels, which are larger (consensus/parcels.h). Thread: the loop.
  */
 #include "common/assert.h"
 #include "common/thread.h"
@@ -24,7 +24,8 @@ dispatch_message(void *context, struct raft_message *message)
     if (!consensus->without_log) {
         io_received(consensus->environment.io, message);
     } else if (message->type == RAFT_IO_APPEND_ENTRIES && message->append_entries.n_entries > 0) {
-        /* Leaders send entries until they learn that this member has no log. */
+        /* This member has no log, so it drops the entries. A leader keeps sending entries until it
+         * learns that the log is missing. */
         raft_free(message->append_entries.entries[0].batch);
         raft_free(message->append_entries.entries);
     }

@@ -1,6 +1,7 @@
 /*
  * sender: sends this member's state to another member. It answers the receiver's messages
- * (messages.h) from a checkpoint (rebuild/outgoing.h). One receiver at a time. Thread: the loop.
+ * (messages.h) with data from a checkpoint (rebuild/outgoing.h). It serves one receiver at a time.
+ * Thread: the loop.
  */
 #ifndef REBUILD_SENDER_H
 #define REBUILD_SENDER_H
@@ -11,11 +12,13 @@
 struct sender {
     struct consensus *consensus;
     struct outgoing outgoing;
-    /* The receiver and its session. Valid while outgoing_is_used(). */
+    /* The receiver's member id, and the number that the receiver has chosen for this transfer.
+     * Valid while outgoing_is_used(). */
     uint32_t to;
     uint64_t session;
-    uint64_t least; /* The state must include this entry of the log. */
-    bool fetching;  /* The receiver has begun to fetch this checkpoint. */
+    /* The state must include the log up to at least this index. */
+    uint64_t least;
+    bool fetching; /* The receiver has begun to fetch this checkpoint. */
     struct buf listing;
 };
 

@@ -29,9 +29,9 @@ render_operation(const struct wire_operation *wire)
         .kind = operation_kind(wire->kind),
         .id = wire->id,
         .machine = wire->machine,
-        /* 0 means the default version. The client may ask for version 0 or for a version that does
-         * not fit in 32 bits. Such versions never exist, so they are replaced by UINT32_MAX, which
-         * does not exist either. */
+        /* In an operation, 0 means the default version. But a client may explicitly ask for version
+         * 0, or for a version that does not fit in 32 bits. Such versions never exist, so they are
+         * replaced by UINT32_MAX, which does not exist either. */
         .machine_version = !wire->has_machine_version ? 0
                            : wire->machine_version == 0 || wire->machine_version > UINT32_MAX
                                ? UINT32_MAX
@@ -171,8 +171,9 @@ field_path(const char *field, int operation, struct arena *arena)
     return bytes_make(path, (size_t)size);
 }
 
-/* Returns a message for a field whose limit depends on more than its own value, such as the size of
- * all attributes of the order. Returns BYTES_NONE for all other fields. */
+/* Returns the error message for a field that was rejected because of something besides its own
+ * value. For example, `attributes` is rejected if all attributes of the order together would be too
+ * large. Returns BYTES_NONE for all other fields. */
 static struct bytes
 limit_sentence(const char *field)
 {

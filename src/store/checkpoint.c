@@ -1,9 +1,10 @@
 /*
  * See checkpoint.h and store/store.h. Thread: any, one at a time.
  *
- * For a checkpoint, RocksDB flushes all families at one point between two writes and links the
- * files. After that, the live database also has this state on disk. If the node crashes, it starts
- * with this state or a later one, and does not need the log entries before it.
+ * For a checkpoint, RocksDB flushes all column families at the same point between two writes, and
+ * creates hard links to the files. After that, the live database also has this state on disk. If
+ * the node crashes, it starts with this state or a later one, and does not need the log entries
+ * before it.
  */
 #include "checkpoint.h"
 
@@ -74,7 +75,8 @@ struct made {
     uint64_t oldest;
 };
 
-/* Counts a checkpoint, whose name is the index of its last entry. Ignores other names. */
+/* Called for each name in the directory of checkpoints. Counts the name if it is a number, because
+ * a checkpoint is named after the index of its last log entry. */
 static void
 count_checkpoint(void *context, const char *name)
 {
@@ -105,8 +107,9 @@ prune_checkpoints(const char *checkpoints, uint32_t kept)
     }
 }
 
-/* Reads how far the checkpoint has executed the log (see store/files.h). Also checks that the
- * database can be opened and contains its last event, unless that event was removed. */
+/* Reads the checkpoint's applied point, which names the last log entry in its state (see
+ * store/files.h). Also checks that the database can be opened and contains its last event, unless
+ * that event was removed. */
 void
 files_applied(const char *path, uint32_t shards, struct applied_point *applied_out)
 {

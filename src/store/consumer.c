@@ -285,8 +285,9 @@ consumer_order_decode(struct bytes encoded, struct consumer_order *order)
 
 /* -- Seqs of a lease ----------------------------------------------------------------------- */
 
-/* Each seq is stored as its difference to the previous one, in a number whose lowest bit is the
- * sign. The bytes contain 7 bits of this number each, the lowest ones first. Bit 7 of a byte is set
+/* A lease lists the seqs of its events. Each seq is stored as its difference to the previous one:
+ * the absolute value shifted left by one bit, plus 1 if the difference is negative. This number is
+ * written as a varint, with 7 bits in each byte and the lowest bits first. Bit 7 of a byte is set
  * if another byte follows. */
 
 void

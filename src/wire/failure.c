@@ -24,7 +24,7 @@ static const struct field forbidden[] = {TEXT(needs),
                                          OPTIONAL("roles", FIELD_TEXTS, roles, has_roles)};
 static const struct field not_found[] = {TEXT(what)};
 static const struct field version_and_state[] = {NATURAL(version), TEXT(state)};
-/* The first two keys are for an order, the last one is for a resource. */
+/* A conflict on an order has `version` and `state`. A conflict on a resource has `capacity`. */
 static const struct field version_conflict[] = {
     NATURAL(version), TEXT(state), OPTIONAL("capacity", FIELD_INTEGER, capacity, has_capacity)};
 static const struct field invalid_transition[] = {
@@ -214,7 +214,8 @@ attribute_sentence(const struct wire_failure *f, char *out, size_t size)
     return snprintf(out, size, "The attribute `%.*s` is invalid.", SHOWN(f->attribute, "?"));
 }
 
-/* Describes the other request that has used the request id, with its event if that is known. */
+/* Writes the message for a reused request id. It names the event of the earlier request with this
+ * id, if that event is known. */
 static int
 reused_sentence(const struct wire_failure *f, char *out, size_t size)
 {

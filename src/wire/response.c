@@ -166,9 +166,8 @@ static const struct field page_fields[] = {
     F("receipt", OBJECT, receipt),
     F("error", OBJECT, error),
 };
-/* The keys that follow a list in its map. Some kinds of lists use only the first keys of one of
- * these tables.
- */
+/* A result with a list is a map: first the list, then the keys of one of these tables. Some kinds
+ * of lists use only the first keys of their table. */
 static const struct field more_fields[] = {MORE, APPLIED_SEQ};
 static const struct field cursor_fields[] = {CURSOR, APPLIED_SEQ, F("complete", BOOLEAN, complete)};
 static const struct field resources_fields[] = {APPLIED_SEQ, CURSOR};
@@ -216,8 +215,8 @@ wire_put_error(struct buf *buf, uint32_t msgid, const struct wire_failure *failu
     wire_put_array(buf, 4);
     wire_put_natural(buf, 1);
     wire_put_natural(buf, msgid);
-    /* Only the error of an atomic batch has an index. This error lists at most QO_BATCH_ALLOWED_MAX
-     * allowed events, like the errors in the results of other batches. */
+    /* Only the error of an atomic batch has an index. Like the errors in the result of a non-atomic
+     * batch, it lists at most QO_BATCH_ALLOWED_MAX events under `allowed`. */
     wire_put_failure(buf, failure, failure->has_index ? QO_BATCH_ALLOWED_MAX : UINT32_MAX);
     wire_put_nil(buf);
 }

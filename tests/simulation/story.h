@@ -1,6 +1,6 @@
 /*
- * story: the log of a run, which is the simulation of one seed, and the run's result. A fault that
- * a check detects is called a finding.
+ * story: the log and the result of a run. A run is the simulation of one seed. A violation that a
+ * check detects is called a finding.
  *
  * Each run is a separate process. The story is in memory that this process shares with its parent,
  * so the story survives a crash of the run. After STORY_LINES lines, new lines replace the oldest.
@@ -17,7 +17,7 @@ enum { STORY_LINES = 4096, STORY_LINE_BYTES = 168, STORY_FINDING_BYTES = 1024 };
 struct story_counts {
     uint64_t simulated_us, events, messages, lost_messages, acknowledged, refused, unknown, reads;
     uint64_t answers; /* Answered requests of clients. */
-    uint64_t removed; /* Ended orders that were removed after the period of `keep`. */
+    uint64_t removed; /* Ended orders that were removed after their retention period. */
     uint64_t fed, fired, replayed, terms, crashes, torn, snapshots, storage_failures;
     uint64_t flips, lost, no_room, hints, stuck, transfers;
     uint64_t changes; /* Successful membership changes. */
@@ -41,7 +41,7 @@ void story_open(void);
 /* Adds a line with the simulated time and the member that it is about (0 for the whole cluster). */
 void story_add(unsigned member, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Records a fault and ends the run. */
+/* Records a finding and ends the run. */
 _Noreturn void finding(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Ends the run with a finding unless `cond` holds. */

@@ -266,9 +266,9 @@ handle_unexpected(struct load *load, struct connection *connection, struct slot 
     if (slot->op.kind == OP_CREATE) {
         slot_finish(load, connection, slot);
     } else if (slot->op.kind == OP_REFRESH) {
-        /* The read has failed too, so the order must stay busy, and no other op may use it.
-         * slot_finish() clears `is_busy` for every kind except OP_CREATE, so this op is ended as a
-         * creation. */
+        /* The read has failed too, so the order's state stays unknown and no other op may use the
+         * order. Its flag `is_busy` must therefore stay set. slot_finish() clears this flag for
+         * every kind except OP_CREATE, so this op is ended as a creation. */
         slot->op.kind = OP_CREATE;
         slot_finish(load, connection, slot);
     } else {
@@ -342,7 +342,8 @@ handle_answer(struct load *load, struct connection *connection, const struct wir
     return true;
 }
 
-/* Handles the complete answers in `rest` and removes them. Returns false after an invalid one. */
+/* Handles the complete answers in `rest` and removes them from it. Returns false if an answer is
+ * invalid. */
 static bool
 handle_answers(struct load *load, struct connection *connection, struct bytes *rest)
 {

@@ -15,7 +15,8 @@ struct preparation {
     char machine[QO_NAME_MAX + 1];
     uint64_t created;
     /* The current batch. `ids` has all its orders. For each order that does not exist yet,
-     * `creations` has the operation that creates it, and `numbers` has its index in `orders`. */
+     * `creations` has the operation that creates it, and `numbers` has the order's index in
+     * `orders`. */
     char ids[QO_OPERATIONS_MAX][QO_ID_MAX + 1];
     struct qo_operation creations[QO_OPERATIONS_MAX];
     uint32_t numbers[QO_OPERATIONS_MAX];

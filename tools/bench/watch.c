@@ -1,4 +1,4 @@
-/* See watch.h. Thread: main; receive_status() runs on the client's thread. */
+/* See watch.h. Thread: main; receive_status() runs on the thread of the client library. */
 #include "watch.h"
 
 #include <pthread.h>

@@ -68,7 +68,8 @@ read_all(struct rows *rows, struct records *records, const char *path)
             record_release(&record);
             return false;
         }
-        /* Only programs that write refused records to a file need the source. */
+        /* `source` is the row as it was read. Only programs that write refused records to a file
+         * need it. */
         json_decref(record.source);
         record.source = NULL;
         check_row(rows->machine, &record);
@@ -85,8 +86,9 @@ bool
 rows_read(struct rows *rows_out, const struct machine *machine, const char *path,
           const char *encoding)
 {
-    /* The last three columns are ignored: all orders have the same machine, and every event gets
-     * the time at which it is replayed. */
+    /* Each string maps a column to a field. The last three have no field, so these columns are
+     * ignored: all orders have the same machine, and every event gets the time at which it is
+     * replayed. */
     static const char *const maps[] = {"order_id=id",
                                        "customer_id=customer_id",
                                        "status=state",
@@ -117,8 +119,9 @@ rows_read(struct rows *rows_out, const struct machine *machine, const char *path
 
 /* -- Generating rows ------------------------------------------------------------------------- */
 
-/* How often each status occurs in 2,000 rows of real data. A row has several times, from the
- * purchase to the delivery; `last` is the last time that these rows have. */
+/* How often each status occurs in 2,000 rows of real data. A row has up to four timestamps of
+ * steps: purchase, approval, carrier and delivery. `last` is the last step for which the counted
+ * rows have a timestamp. */
 static const struct {
     uint32_t weight;
     const char *status;

@@ -1,11 +1,13 @@
 /*
- * steps: the events that the rows of the data (rows.h) imply, sorted by time over all rows.
+ * steps: the events to replay. They are derived from the rows of the input (rows.h), one row for
+ * each order, and sorted by time across all rows.
  *
- * A row has a time for each step that happened. Each time implies the event of its step: `create`,
- * `approve`, `ship` or `deliver`. If these events do not lead to the row's status, one more event,
- * which leads there, is added at the latest of these times. The data may imply a step that the
- * machine does not allow. Such a step is sent unchanged, and the cluster refuses it. In contrast,
- * `quorderctl order import` plans only events that the machine allows (tools/plan.h).
+ * A row has a timestamp for each step that happened. Each timestamp implies one event: `create`,
+ * `approve`, `ship` or `deliver`. If these events do not bring the order to the state in the row's
+ * column `status`, an event that leads to this state is added. It gets the timestamp of the latest
+ * step. The data may imply a step that the machine does not allow. Such a step is sent unchanged,
+ * and the cluster refuses it. In contrast, `quorderctl order import` plans only events that the
+ * machine allows (tools/plan.h).
  *
  * Thread: main.
  */

@@ -4,7 +4,7 @@
  * the handshake of a link (links.h) authenticates both sides with the cluster's secret, and ties
  * this proof to the TLS connection with link_stream_binding().
  *
- * Thread: the loop. No function calls back from inside itself.
+ * Thread: the loop. Callbacks never run inside a call to one of these functions.
  * Memory: a stream frees itself after link_stream_close(). The only callback after that is
  * `closed`.
  */
@@ -53,13 +53,15 @@ struct link_stream_options {
 struct link_stream *link_stream_accept(const struct link_stream_options *options, int fd,
                                        struct tls_stream *tls);
 
-/* Dials, and reads once connected. `tls` is the context for TLS, or NULL to dial without TLS.
- * Returns a negative errno, without a stream, if that fails immediately (no descriptor, no route).
- * `connected` reports all answers of the other side, including a refusal. */
+/* Starts to connect to `address`, and begins to read once the connection is open. `tls` is the
+ * context for TLS, or NULL to dial without TLS. If dialling fails immediately (no descriptor, no
+ * route), returns a negative errno and creates no stream. Any other result, including a refused
+ * connection, is reported through the callback `connected`. */
 int link_stream_dial(const struct link_stream_options *options, const struct sockaddr *address,
                      const struct tls_context *tls, struct link_stream **stream_out);
 
-/* Returns whether the other side has accepted the connection. The handshake of TLS may follow. */
+/* Returns whether the other side has accepted the TCP connection. The TLS handshake may still be in
+ * progress. */
 bool link_stream_is_accepted(const struct link_stream *stream);
 
 /* Returns a secret that only the two ends of an open TLS stream know, or BYTES_NONE if the stream
@@ -72,8 +74,8 @@ void link_stream_name(const struct link_stream *stream, char name_out[LINK_STREA
 /* Sends a few bytes, which are copied. */
 void link_stream_send(struct link_stream *stream, struct bytes bytes);
 
-/* Starts a write, one at a time. The array `pieces` is copied, but the bytes to which it points are
- * borrowed until `written` or `closed`. */
+/* Starts a write. Only one write may be in progress at a time. The array `pieces` is copied, but
+ * the bytes to which it points are borrowed until `written` or `closed`. */
 void link_stream_write(struct link_stream *stream, const struct bytes *pieces, size_t count);
 
 /* Closes the sending direction after everything is written. */

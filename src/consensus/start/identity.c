@@ -11,7 +11,7 @@
 #include "reason.h"
 
 static const char file_name[] = "identity";
-/* "QIO1": the format for a member of the first configuration. */
+/* "QIO1": the file format for a member of the cluster's initial configuration. */
 static const uint32_t first_magic = 0x314f4951;
 /* "QIO2": the longer format, which also has `joined_index` and the fields after it. */
 static const uint32_t joined_magic = 0x324f4951;
@@ -110,7 +110,8 @@ consensus_read_identity(const char *directory, struct consensus_identity *identi
 
 /* -- Checks ------------------------------------------------------------------------------------ */
 
-/* Checks a member's id and address, and that no earlier member in the list has the same. */
+/* Checks a member's id and address, and that no earlier member in the list has the same id or
+ * address. */
 static bool
 is_member_valid(const struct consensus_identity *identity, uint32_t index, char *text_out)
 {

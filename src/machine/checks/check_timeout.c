@@ -2,9 +2,10 @@
  * See parts.h: rejects definitions in which a timeout may be refused. Thread: any.
  *
  * When a timeout sends its event, there is no client that could add a missing attribute or repeat a
- * refused event. An event has one or more entries: maps with `from`, `to` and other keywords. Each
- * entry that a timeout can use must lead to another state and require no attributes. In definitions
- * with rules (definition_uses_rules()), nothing else that the entry does may be refused either.
+ * refused event. In the definition, an event has one or more entries: maps with `from`, `to` and
+ * other keywords. Each entry that a timeout can use must lead to another state and require no
+ * attributes. If the definition uses conditions, `set`, resources or the like
+ * (definition_uses_rules()), the entry must also do nothing else that could be refused.
  */
 #include "held.h"
 #include "language/code.h"
@@ -172,8 +173,8 @@ may_be_absent(const struct timeout_entry *entry, uint16_t attribute)
 }
 
 /* Checks an effect that creates an order. The effect names an attribute for the id of the new
- * order. If this attribute is absent, the cluster generates an id and stores it there. Storing the
- * id must not be able to fail because of a conflict with another order. */
+ * order. If this attribute is absent, the cluster generates an id and stores it there. The effect
+ * is rejected if storing the id could fail because of a conflict with another order. */
 static void
 check_new_id(const struct timeout_entry *entry, const struct definition_effect *effect,
              const struct node *item)

@@ -1,6 +1,7 @@
 /*
- * effects: the events that a rule sends to other orders, and the orders that it creates. A rule has
- * the conditions and actions of an event's entry (machine/machine.h).
+ * effects: the events that a rule sends to other orders, and the orders that it creates. In a
+ * definition, an event has one or more entries: YAML maps with `from`, `to` and so on. A rule is
+ * the conditions and actions of one such entry (machine/machine.h).
  *
  * Thread: any; pure. Memory: the command's arena.
  */

@@ -340,8 +340,8 @@ get_edges(struct cursor *cursor, struct definition *definition)
 
 /* -- The whole ------------------------------------------------------------------------------- */
 
-/* Whether every event, rule and kind is used by another part. The compiler never writes an unused
- * one. */
+/* Returns whether every event, rule and kind of resources is used somewhere in the definition. The
+ * compiler never writes an unused one. */
 static bool
 is_all_used(const struct definition *definition)
 {

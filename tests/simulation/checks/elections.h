@@ -5,10 +5,10 @@
  *            durable on its disk
  *   once     in each term a member votes for only one candidate, which may be itself, also across
  *            restarts
- *   sticky   a member that has just restarted does not vote against a working leader whose message
- *            it received less than an election timeout ago
- *   forgets  a member does not refuse a vote because of a leader from which it has received nothing
- *            for an election timeout
+ *   sticky   if a member received a message from the current leader less than an election timeout
+ *            ago, it grants no vote, even though it has restarted since then
+ *   forgets  if a member has received nothing from its leader for an election timeout, it no longer
+ *            refuses votes on the grounds that it has a leader
  *
  * Thread: the simulator has only one. Called inside member_run() (member.h).
  */

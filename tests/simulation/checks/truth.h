@@ -11,10 +11,10 @@
  *                    executes an entry again after a crash
  *   no false refusal a client may send several copies of a request. If a member answers that a copy
  *                    had no effect, that copy is never executed
- *   no stale answer  the index of an answer is the index of the last log entry that the answer
- *                    reflects. The floor of a request is the highest index of any answer given
- *                    before the request was sent. A write is executed above its floor. A
- *                    linearizable read returns the model's order as of its floor or a later index
+ *   no stale answer  a write is executed at a log index above its floor. A linearizable read
+ *                    returns the order as the model has it at the read's floor or a later index.
+ *                    The floor of a request is the last log index that any answer reflected before
+ *                    the request was sent
  *   one feed         every event arrives once, in order, with the model's content
  *
  * Thread: the simulator has only one.
@@ -35,7 +35,9 @@
 void truth_committed(unsigned id, uint64_t index, uint64_t term, struct bytes entry);
 /* Reports that member `id` considers itself the leader of `term`. */
 void truth_leads(unsigned id, uint64_t term);
-/* Records the time that the wall clocks have reached. Call it before a clock jumps. */
+/* Records the time that a majority of the wall clocks has reached. The time of each entry is
+ * checked against it. Call it before a clock jumps, so that a time is not forgotten when a clock is
+ * set back. */
 void truth_look_at_clocks(void);
 /* Returns the member that leads or led `term`, or 0. */
 unsigned truth_leader(uint64_t term);
@@ -49,8 +51,8 @@ void truth_executed(unsigned id, const struct apply_results *results,
 /* Reports that member `id` starts with the state as of `applied`. */
 void truth_started(unsigned id, const struct applied_point *applied);
 
-/* Returns the highest index of any answer so far. This is the floor of a request that is sent
- * now. */
+/* Returns the last log index that any answer has reflected so far. This is the floor of a request
+ * that is sent now. */
 uint64_t truth_floor(void);
 
 struct truth_answer {
@@ -65,7 +67,8 @@ struct truth_answer {
 /* Checks the result of a command that a member sends to a client. */
 void truth_answered(const struct truth_answer *answer);
 
-/* Reports that member `id` answers that this copy of a request (commands.h) had no effect. */
+/* Records an answer of member `id` which says that this copy of a request (commands.h) had no
+ * effect. */
 void truth_refused(unsigned id, uint32_t copy);
 
 struct truth_read {

@@ -17,7 +17,7 @@ struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 static bool votes_lost;
 /* The callbacks of each member, or zeros until the member starts its transport. */
 static struct transport_client clients[MEMBERS_MAX + 1];
-/* For each member, a bit mask of the members that it knows. */
+/* For each member, a bit mask of the members in its own view of the cluster. */
 static uint32_t known[MEMBERS_MAX + 1];
 
 /* Something that is in flight to a member. It is a message of libraft, one of Quorder's own
@@ -45,7 +45,7 @@ letter_free(struct letter *letter)
     mem_free(letter);
 }
 
-/* Encodes the message in the format of links (message.h). */
+/* Encodes the message in the format that real links between members use (message.h). */
 static void
 encode(struct letter *letter, const struct raft_message *message)
 {
@@ -133,7 +133,7 @@ learn_of_removal(void *context)
 /* Called if the receiver of a letter does not know its sender as a member. If the sender is a
  * former member, notifies it that it was removed, as real links do. Each new member gets a higher
  * id than all earlier ones. So the sender is a former member if its id is not above the highest id
- * that the receiver knows to be assigned. */
+ * that, as far as the receiver knows, was ever assigned. */
 static void
 report_removal(struct letter *letter)
 {

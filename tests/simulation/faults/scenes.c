@@ -35,26 +35,26 @@ enum {
     BACKLOG_EVERY_US = 1000,
     BACKLOG_OPEN = 32,
     BACKLOG_WRITE_US_MAX = 10000000,
-    /* Scene `hang`: the time within which the member must end itself. The two extra seconds allow
-     * for drifting clocks and for the interval between ticks. */
+    /* Scene `hang`: the time within which the member's process must exit. The two extra seconds
+     * allow for drifting clocks and for the interval between ticks. */
     HANG_US_MAX = (QO_APPEND_STALL_MS_MAX + 2000) * 1000,
     /* How long the scene waits for the log to write to the hanging disk. */
     HANG_SEEN_US_MAX = 10000000,
     UNHEARD_US_MAX = 10000000,
     RESTARTS = 6,
     RESTART_EVERY_US = 800000,
-    /* Scene `deposed`: the old leader gets the first writes, as many as it accepts. The new leader
-     * gets the rest one by one. */
+    /* Scene `deposed`: writes go to the old leader until it accepts no more. The remaining writes
+     * go to the new leader, one by one. */
     DEPOSED_WRITES = 250,
     DEPOSED_OPEN = 60,
     /* The time within which the old leader must catch up: twenty heartbeats. */
     DEPOSED_US_MAX = 1000000,
-    /* Scene `turns`: the slow write lasts long enough for two elections. */
+    /* Scene `turns`: one disk write is so slow that two elections can happen during it. */
     TURN_US_MAX = 6000000,
     SLOW_US_MIN = 10000000,
     SLOW_US_MAX = 16000000,
-    /* After the slow write, the member's disk stays so slow for this time that a write is always
-     * pending. */
+    /* For this time after the slow write, the member's disk remains slow enough that a write is
+     * always pending. */
     BUSY_US = 3000000,
     BUSY_LOOKS = 20,
     BUSY_SYNC_US_MIN = 50000,
@@ -96,7 +96,7 @@ someone_but(unsigned but)
     return id == but || !is_well(id) ? 0 : id;
 }
 
-/* Returns whether the healthy voters are a majority without member `id`. A member that abstains
+/* Returns whether the healthy voters other than member `id` are a majority. A member that abstains
  * (member.h) stores entries, but does not vote. If `id` is the leader, the other members must hold
  * an election, so an abstaining member does not count in that case. */
 static bool
@@ -139,7 +139,8 @@ play_stream(void)
     int64_t since_us = events_now_us();
     while (!stream_done()) {
         run_for(LOOK_US);
-        if (some_leader() != leader) { /* A member that returns late may depose the leader. */
+        /* A member that has come back only recently may depose the leader. */
+        if (some_leader() != leader) {
             leader = some_leader();
             since_us = events_now_us();
         }
@@ -215,7 +216,7 @@ play_hang(void)
 
 /* Returns the voter with the lowest term, not counting member `id`. */
 static unsigned
-less_ahead(unsigned id)
+voter_with_lowest_term(unsigned id)
 {
     unsigned least = 0;
     for (unsigned other = 1; other <= members_count(); other++) {
@@ -249,7 +250,7 @@ play_terms(void)
     network_lose_votes(true);
     set_cut(leader, true);
     run_for(chance_between(4000000, 8000000));
-    unsigned ends = less_ahead(leader);
+    unsigned ends = voter_with_lowest_term(leader);
     for (unsigned id = 1; id <= members_count(); id++) {
         if (id != leader && id != ends && member_votes(id) && member_up(id)) {
             member_crash(id, "killed, so that it starts a new election with a pre-vote");
@@ -266,7 +267,7 @@ play_terms(void)
 /* Returns whether the leader's log still has the entry after the last one that `id` has
  * acknowledged. */
 static bool
-has_what_is_known(unsigned leader, unsigned id)
+has_next_entry_for(unsigned leader, unsigned id)
 {
     const struct raft_progress *progress = peek_progress(&member_consensus(leader)->raft, id);
     return progress != NULL && progress->match_index + 1 >= member_log_first(leader);
@@ -283,7 +284,7 @@ play_unheard(void)
     story_add(id, "can no longer reach the leader");
     ways[id][leader].loss_permille = 1000;
     int64_t end_us = events_now_us() + UNHEARD_US_MAX;
-    while (events_now_us() < end_us && member_leads(leader) && has_what_is_known(leader, id)) {
+    while (events_now_us() < end_us && member_leads(leader) && has_next_entry_for(leader, id)) {
         run_for(LOOK_US);
     }
     story_add(id, "no longer receives messages from the leader either");
@@ -371,7 +372,7 @@ leader_above(uint64_t term)
  * log ends with an entry of the leader's term, and is longer than all other logs except the
  * leader's. Returns false if `leader` stops leading or TURN_US_MAX passes first. */
 static bool
-hears_alone(unsigned id, unsigned leader)
+wait_for_sole_receiver(unsigned id, unsigned leader)
 {
     int64_t end_us = events_now_us() + TURN_US_MAX;
     bool alone = false;
@@ -408,7 +409,7 @@ static void
 take_turns(unsigned slow, unsigned first)
 {
     set_cut_but(first, slow, true);
-    if (hears_alone(slow, first)) {
+    if (wait_for_sole_receiver(slow, first)) {
         story_add(first, "can no longer reach %u either", slow);
         uint64_t term = term_of(first);
         set_cut(first, true);
@@ -417,7 +418,7 @@ take_turns(unsigned slow, unsigned first)
             story_add(second, "can reach only %u", slow);
             set_cut_but(second, slow, true);
             /* This returns at the latest when `second` no longer leads. */
-            (void)hears_alone(slow, second);
+            (void)wait_for_sole_receiver(slow, second);
             term = term_of(second);
             set_cut(second, true);
             set_cut_but(first, second, false);

@@ -1,10 +1,10 @@
 (ns jepsen.quorder.feed
   "Each watcher receives every event once and in order.
 
-  Some threads write. The others watch the feed for short times, with feed.read or with a subscription whose
-  connection they then close. Each watcher continues from its last position, often on another node. Some watch only
-  events that lead to state B. At the end one more event is written, and all watchers continue until they are past
-  it."
+  Some threads write. The others watch the feed for a short time, again and again. Each time they use either feed.read
+  or a subscription, which they end by closing its connection. Each watcher continues from its last position, often on
+  another node. Some watch only events that lead to state B. At the end one more event is written, and all watchers
+  continue until they are past it."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
@@ -66,7 +66,7 @@
     {:from from, :next (get @positions thread from), :events @events, :host (:host node), :error error}))
 
 (defn- catch-up!
-  "Watches randomly chosen nodes until the event with the seq `mark` has arrived, for half a minute at
+  "Watches the feed on random nodes until the event with the seq `mark` has arrived, for half a minute at
   most."
   [nodes positions thread mark]
   (loop [parts [], tries 60]

@@ -4,10 +4,10 @@
  *   quorder-backup 1                        the format's version
  *   cluster orders-eu
  *   shards 16
- *   index 71823                             of the last log entry that the state includes
+ *   index 71823                             the index of the last log entry in the backup
  *   term 4
- *   seq 70012                               of the last event
- *   time 2026-01-31T18:00:00.123456Z        of the last entry
+ *   seq 70012                               the seq of the last event
+ *   time 2026-01-31T18:00:00.123456Z        the time of the last log entry
  *   epoch 1769875200
  *   level 4
  *   digest 00112233445566778899aabbccddeeff

@@ -13,7 +13,7 @@
 
 #define LEVEL_1 1u
 #define LEVEL_4 4u /* No cluster has level 2 or 3. */
-#define LEVEL_5 5u /* Everything that was added after release 1c09339. */
+#define LEVEL_5 5u /* Everything that was added after the release of commit 1c09339. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
 #define LEVEL_NEWEST LEVEL_5

@@ -29,8 +29,9 @@ enum { STORE_MARK_BYTES = 65536 };
 
 enum store_receiver { STORE_FOR_MEMBER, STORE_FOR_BACKUP };
 /* Makes everything durable that has been written to the store, and creates a checkpoint of it. The
- * checkpoint replaces the receiver's previous one. `path_out` gets the path of the new checkpoint,
- * up to QO_PATH_MAX + 1 bytes. Calls for the same receiver must not overlap. */
+ * store keeps one checkpoint for each kind of receiver, so this one replaces the previous one.
+ * `path_out` gets the path of the new checkpoint, up to QO_PATH_MAX + 1 bytes. Calls for the same
+ * receiver must not overlap. */
 void store_checkpoint_for(struct store *store, enum store_receiver receiver,
                           struct applied_point *applied_out, char *path_out);
 
@@ -42,8 +43,8 @@ uint32_t files_list(const char *directory, struct store_file **files_out);
 bool files_read(const char *directory, const char *name, uint64_t offset, size_t size,
                 struct buf *out);
 
-/* Creates a directory and its missing parents. On failure, this function and the others up to
- * files_move() return false and set errno. */
+/* Creates a directory and its missing parents. On failure, this function and the following ones,
+ * through files_move(), return false and set errno. */
 bool files_make_directory(const char *directory);
 /* Writes a part of a file that is not complete yet. Creates the file if necessary. */
 bool files_write(const char *directory, const char *name, uint64_t offset, struct bytes bytes);

@@ -30,8 +30,8 @@ struct tls_files {
  * client without one is accepted. Returns NULL on failure. An expired `cert` is not a failure. */
 struct tls_context *tls_context_for_server(const struct tls_files *files, char *why_out);
 
-/* Creates a context for a client that verifies the server. `ca` is required; `cert` and `key` are
- * optional, but only together. Returns NULL on failure. */
+/* Creates a context for a client that verifies the server. `ca` is required; `cert` and `key` must
+ * both be set or both be NULL. Returns NULL on failure. */
 struct tls_context *tls_context_for_client(const struct tls_files *files, char *why_out);
 
 /* Creates a context for a client that authenticates the server by other means. The client accepts

@@ -6,16 +6,16 @@
  * errno.
  *
  * Durability: when write(), create() and remove() return, their effect is durable, both content and
- * name. If a crash comes earlier, any subset of the blocks may be on the disk. Data that names()
- * and open() find is durable too: they sync it first, because a killed process may have left it in
- * a cache.
+ * name. After a crash during such a call, any subset of the blocks may be on the disk. Data that
+ * names() and open() find is durable too: they sync it first, because a killed process may have
+ * left it in a cache.
  *
- * Thread: the loop. All operations block, except submit(). It starts an append with asynchronous
- * I/O if the kernel can do so without blocking (log_aio.h). Two threads execute the remaining
- * appends and all other requests, and wake the loop with a uv_async_t. Each thread has a queue of
- * requests, called a lane: one lane is for appends, the other one for everything else. No lock is
- * needed, because the lanes use different files, and requests and results go through lock-free
- * rings (common/ring.h).
+ * Thread: the loop. All operations block, except submit(). submit() passes an append to the
+ * kernel's asynchronous I/O, unless that call would block (log_aio.h). Two threads execute the
+ * appends that would block and all other submitted requests, and wake the loop with a uv_async_t.
+ * Each thread has a queue of requests, called a lane: one lane is for appends, the other one for
+ * everything else. No lock is needed, because the lanes use different files, and requests and
+ * results go through lock-free rings (common/ring.h).
  */
 #ifndef CONSENSUS_LOG_DISK_H
 #define CONSENSUS_LOG_DISK_H
@@ -35,7 +35,7 @@ enum log_io_kind { LOG_IO_WRITE, LOG_IO_CREATE, LOG_IO_REMOVE };
  * at most one append at a time. */
 enum log_lane { LOG_LANE_APPEND, LOG_LANE_BACKGROUND, LOG_LANES };
 
-/* Owned by the caller, which must not touch it until `done`. */
+/* A request for submit(). The caller owns it, but must not touch it until `done` is called. */
 struct log_io {
     enum log_io_kind kind;
     enum log_lane lane;
@@ -80,9 +80,10 @@ const struct log_disk *log_disk_table(const struct log_disk_real *real);
 const struct histogram *log_disk_appends(const struct log_disk_real *real);
 
 /* Waits for all requests that have started, without calling `done`; an append that has not started
- * is dropped. The loop must run until the handles of this disk are closed. Then `closed` is called,
- * unless it is NULL, and the table of operations is freed. So log_free() must be called in `closed`
- * or earlier. Without a loop, all of this happens inside log_disk_close(). */
+ * is dropped. The loop must run until the libuv handles of this disk are closed. Then `closed` is
+ * called, unless it is NULL. After that, the result of log_disk_table() is freed. The log uses this
+ * table, so log_free() must be called in `closed` or earlier. Without a loop, all of this happens
+ * inside log_disk_close(). */
 void log_disk_close(struct log_disk_real *real, void (*closed)(void *context), void *context);
 
 #endif

@@ -2,10 +2,11 @@
  *
  * A command consists of its kind:u8 and its fields. An operation has the same form. A field
  * consists of a tag:u8 and a value. The tag is the field's position in its table below, counted
- * from 1, and determines the form of the value. If a command has a caller, the byte CALLER and the
- * caller's fields precede the command. New fields are added at the end of a table. Tags ascend, and
- * tag 0 ends the list, so a command has only one encoding. Integers are little-endian. bytesN is a
- * length of N bits, then that many bytes. */
+ * from 1, and determines the form of the value. If a command has a caller (the client that sent
+ * it), the byte CALLER and the caller's fields precede the command. New fields are added at the end
+ * of a table. Fields are written in ascending order of their tags, so a command has only one
+ * encoding. Tag 0 ends the fields. Integers are little-endian. bytesN is a length of N bits, then
+ * that many bytes. */
 #include "apply/entry.h"
 
 #include "apply/consumer.h"
@@ -145,7 +146,7 @@ static const struct field forget_table[] = {
     FIELD(forget, BYTES16, reason),
 };
 
-/* Only CONSUMER_DONE has the last two fields. */
+/* A command has the last two fields only if its action is CONSUMER_DONE. */
 static const struct field consumer_table[] = {
     FIELD(command, BYTES32, consumer),
     FIELD(command, BYTES16, trace),
@@ -184,9 +185,10 @@ static const struct fields command_fields[] = {
     [COMMAND_CONSUMER] = FIELDS(consumer_table),
 };
 
-/* -- Validity: required of encoders, checked by decoders ----------------------------------- */
+/* -- Validity: encoders assert it, decoders check it --------------------------------------- */
 
-/* Each kind of operation has its own fields. All others must be empty. */
+/* Checks that the operation has the fields that its kind requires, and no fields that belong only
+ * to other kinds. */
 static bool
 operation_shape_valid(const struct operation *operation)
 {
@@ -279,7 +281,8 @@ take_valid(const struct take *take)
            take->trace.size <= QO_TRACE_MAX && take->limit >= 1 && take->limit <= QO_TAKE_MAX;
 }
 
-/* Reports whether the list has up to `max` items of valid size, sorted and without duplicates. */
+/* Reports whether the list has at most `max` items of `least` to `most` bytes each, sorted and
+ * without duplicates. */
 static bool
 list_valid(struct bytes list, uint32_t max, size_t least, size_t most)
 {
@@ -458,7 +461,7 @@ operations_put(struct buf *buf, const struct command *command)
     }
 }
 
-/* The struct that has the fields of the command. */
+/* Returns the struct to which the offsets in the command's table of fields refer. */
 static const void *
 fields_of(const struct command *command)
 {
@@ -659,7 +662,7 @@ entry_next(struct cursor *commands, struct arena *arena, struct command *command
     *command = (struct command){.kind = (enum command_kind)kind, .caller = caller};
     if (kind >= sizeof command_fields / sizeof command_fields[0] ||
         command_fields[kind].count == 0) {
-        return false; /* From a newer build, or past the end of the entry. */
+        return false; /* The kind is from a newer build, or the entry has ended. */
     }
     void *to = command;
     if (kind == COMMAND_TAKE) {

@@ -13,8 +13,9 @@ struct arena_chunk {
     alignas(ALIGNMENT) uint8_t data[];
 };
 
-/* If the next chunk is too small, a larger one replaces it. If the small chunk were kept, the list
- * could keep growing when an arena is reused for allocations of varying sizes. */
+/* Moves on to the next chunk. If that chunk is too small for `size`, a larger one replaces it. If
+ * the small chunk were kept, the list could keep growing when an arena is reused for allocations of
+ * varying sizes. */
 void
 arena_grow(struct arena *arena, size_t size)
 {

@@ -76,7 +76,8 @@ fill_leader(const struct consensus *consensus, struct consensus_status *out)
     const struct raft *raft = &consensus->raft;
     raft_id leader = peek_leader(raft); /* 0 if unknown: no member has that id. */
     const struct raft_server *server = peek_server(raft, leader);
-    if (server == NULL) { /* A leader that removes itself is only in the committed configuration. */
+    if (server == NULL) {
+        /* A leader that is removing itself is only in the committed configuration. */
         server = configuration_find(&consensus->shim.committed, leader);
     }
     if (server != NULL) {

@@ -10,7 +10,7 @@
  * that they are not read again. Reading this many events is estimated to take less than a
  * millisecond. */
 enum { PASS_EVENTS = 1000 };
-/* The maximum number of events that are read to find the next one of a parked order. */
+/* The maximum number of events that one search for the next event of a parked order reads. */
 enum { RESUME_EVENTS = 1000 };
 
 /* The source of the next event: a parked order that is due, the stream of events, or a lease that
@@ -23,12 +23,14 @@ struct choosing {
     choice_event_fn each;
     void *context;
     struct choice *choice;
-    /* The shard whose next event has been due longest. */
+    /* The best candidate so far: the shard whose next event has waited longest, the source of that
+     * event, and the time since which it has waited. */
     enum source source;
     int64_t since;
     uint8_t shard;
     uint64_t first_seq; /* For SOURCE_STREAM: the first event to deliver. */
-    /* The search has found nothing to deliver from event `from_seq` up to `passed`, exclusive. */
+    /* The search has found nothing to deliver from event `from_seq` up to, but not including, event
+     * `passed`. */
     uint64_t from_seq, passed;
     /* The lease that is being built. */
     struct consumer_command lease;
@@ -277,7 +279,8 @@ find_next_of_order(void *context, const struct event_record *event,
     return !resuming->ended;
 }
 
-/* Looks for the next event of a parked order before the position of its shard. */
+/* Looks for the next event of a parked order. Only events before the position of the order's shard
+ * count, because later ones are delivered from the stream. */
 static struct consumer_move
 resume_order(struct choosing *choosing, const struct due_row *row)
 {

@@ -1,4 +1,4 @@
-/* See feed/feed.h. Thread: readers. */
+/* Checks that the record and the events of an order agree. See feed/feed.h. Thread: readers. */
 #include "feed/feed.h"
 
 #include <stdio.h>
@@ -7,7 +7,8 @@
 #include "common/attributes.h"
 #include "walk.h"
 
-/* The fields of an event that must agree with the next event, without pointers into its bytes. */
+/* The fields of an event that must agree with the order's next event. They are copies, which stay
+ * valid when another event is read. */
 struct link {
     uint64_t seq, version, prev, jump, entered_seq;
     int64_t at, entered_at;
@@ -48,14 +49,14 @@ same_attributes(struct bytes list, struct bytes other)
 }
 
 /* Reports whether walk_fold() can compute the attributes at `version` from the events that still
- * exist. These begin at version `oldest`. */
+ * exist. The oldest of these events has version `oldest`. */
 static bool
 can_fold(uint64_t version, uint64_t oldest)
 {
     return oldest == 1 || version / QO_SNAPSHOT_EVERY * QO_SNAPSHOT_EVERY >= oldest;
 }
 
-/* Compares the record with the newest event, which was read last. */
+/* Compares the order's record with its newest event, which must be in `walk->event`. */
 static bool
 record_agrees(struct walk *walk, uint64_t oldest, char why[FEED_WHY_MAX])
 {
@@ -91,7 +92,8 @@ record_agrees(struct walk *walk, uint64_t oldest, char why[FEED_WHY_MAX])
 }
 
 /* Every QO_SNAPSHOT_EVERY-th event of an order contains a copy of all its attributes. Checks that
- * only these events have such a copy, and that it follows from the earlier events. */
+ * only these events have such a copy, and that the copy equals the attributes computed from the
+ * events. */
 static bool
 repeated_attributes_agree(struct walk *walk, const struct event_record *event, uint64_t oldest,
                           char why[FEED_WHY_MAX])

@@ -1,8 +1,8 @@
 /*
  * scratch: temporary directories that are removed when the process ends.
  *
- * This process may end at any point: RocksDB errors end it, and users interrupt long runs. So a
- * second process waits for the end of the first one and removes the directories.
+ * The process may end without cleaning up, for example after a RocksDB error or Ctrl-C. So a child
+ * process waits until it has ended, and then removes the directories.
  *
  * Thread: one at a time.
  */

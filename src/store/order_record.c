@@ -4,8 +4,8 @@
  *
  * There are two formats. Both begin with `format:u8 crc:le32`, where `crc` is CRC-32C over all
  * following bytes. It protects the data all the way through memtable, cache, file and compaction.
- * Format 2 has the complement of `crc`, so that a damaged `format` byte is detected, too. Both
- * formats end with the attributes, which are the remaining bytes.
+ * Format 2 stores the bitwise complement of `crc`, so that a damaged `format` byte is detected,
+ * too. Both formats end with the attributes, which are the remaining bytes.
  *
  * Format 1 has numbers of fixed size, little-endian:
  *
@@ -13,7 +13,7 @@
  *   entered_seq:le64 entered_version:le64 entered_at:le64 deadline:le64 chain:32
  *   fingerprints_set:le32
  *   prefixes:le64 each, popcount(version) of them
- *   fingerprints:le32 each, those set, in order of slot
+ *   fingerprints:le32 each, only those whose bit in `fingerprints_set` is 1, in order of slot
  *
  * Format 2 takes about half as much space, and is written once the cluster has LEVEL_5. It stores
  * most numbers as small differences. Below, `n` is an unsigned number of 1 to 9 bytes. `z` is such
@@ -21,16 +21,19 @@
  *
  *   flags:u8 definition:n state:n version:n seq:n created_at:z (updated_at - created_at):z
  *   (seq - entered_seq):n (version - entered_version):n (entered_at - updated_at):z
- *   with the flag 1: (deadline - entered_at):z
- *   prefixes: the differences between neighbours, from the last one, which is `seq`, to the first
+ *   if `flags` has FLAG_DEADLINE: (deadline - entered_at):z
+ *   prefixes:n each, as differences between neighbours, backwards from the last, which is `seq`
  *   chain:32
- *   with the flag 2: fingerprints_set:le32; otherwise each of the last 32 versions has a request id
+ *   if `flags` has FLAG_FINGERPRINTS_SET: fingerprints_set:le32
  *   fingerprints:le32 each, as above
  *
- * A number below 2^(7*k) takes k bytes, little-endian, for k from 1 to 8. The lowest k bits of
- * these bytes are a 1 followed by k - 1 zeros, so the first byte shows the size. A larger number is
- * stored as a zero byte and le64. The numbers come before `chain`, so that eight bytes can be read
- * and written at once without passing the end of the record.
+ * Without FLAG_FINGERPRINTS_SET, each of the last 32 versions has a fingerprint.
+ *
+ * A number below 2^(7*k) takes k bytes, little-endian, for k from 1 to 8. The number is shifted
+ * left by k bits. The lowest k - 1 bits are 0 and the next bit is 1, so the trailing zeros of the
+ * first byte show the size. A larger number is stored as a zero byte and le64. The numbers come
+ * before `chain`, so that every number can be read and written with an access of eight bytes
+ * without passing the end of the record.
  */
 #include "store/record.h"
 
@@ -233,14 +236,14 @@ put_number(uint8_t *at, uint64_t value)
     return at + size;
 }
 
-/* The chain hash follows the numbers, so no number begins after `last`: the last position at which
- * the chain hash can begin. */
+/* A cursor over the numbers of a record. `last` is the last position at which the chain hash can
+ * begin. The chain hash follows the numbers, so no number begins after `last`. */
 struct numbers {
     const uint8_t *at, *last;
 };
 
-/* Reads a number, for which it looks at NUMBER_MAX bytes. If `at` is after `last`, returns 0 and
- * does not move. */
+/* Reads a number. Accesses up to NUMBER_MAX bytes, even if the number is shorter. If `at` is after
+ * `last`, returns 0 and does not move. */
 static inline uint64_t
 get_number(struct numbers *numbers)
 {

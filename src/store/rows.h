@@ -1,5 +1,5 @@
 /*
- * rows: reads and writes single rows.
+ * rows: reads and writes single rows, the key-value pairs in RocksDB.
  *
  * All values except records of orders begin with the byte KEY_FORMAT. These functions end the node
  * if a value does not decode (FATAL_CORRUPT). A `snapshot` of NULL reads the present state. Thread:
@@ -19,8 +19,8 @@ bool row_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum fa
 bool row_get_durable(struct rocks *rocks, enum family family, const struct key *key,
                      struct buf *out);
 
-/* Returns the value of a row of `meta` that consists of one 64-bit number, or 0 if the key does not
- * exist. */
+/* Returns the value of a row in the column family `meta`, or 0 if the key does not exist. The value
+ * must be one 64-bit number. */
 uint64_t row_get_number(struct rocks *rocks, const struct rocks_snapshot *snapshot,
                         const struct key *key);
 
@@ -30,8 +30,8 @@ void row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot,
                      struct applied_point *applied_out);
 
 /* Finds an event in the row that stores it together with its neighbours (lists/runs.h), and appends
- * it to `out`. `events` must be an iterator over the whole family `events`. Returns false if the
- * event does not exist. */
+ * it to `out`. `events` must be an iterator over the whole column family `events`. Returns false if
+ * the event does not exist. */
 bool row_find_event(struct rocks_walk *events, uint64_t seq, struct buf *out);
 
 /* Puts a row into the open batch, which the next store_commit() writes. Thread: state. */
@@ -39,7 +39,7 @@ void row_put(struct store *store, enum family family, const struct key *key, str
 /* Like row_put(), but adds the format byte. `value` must not be in store->scratch. */
 void row_put_value(struct store *store, enum family family, const struct key *key,
                    struct bytes value);
-/* Deletes a row of `index`. Thread: state. */
+/* Deletes a row in the column family `index`. Thread: state. */
 void row_delete(struct store *store, const struct key *key);
 
 #endif

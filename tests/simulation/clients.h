@@ -38,9 +38,9 @@ bool consumers_done(void);
 /* Sets how often requests and answers between clients and members are lost. */
 void clients_set_loss(uint32_t permille);
 
-/* Splits the clients for the next `for_us`, to provoke stale reads. Some clients send only reads,
- * only to `member` and with short timeouts, until `member` reports that it does not lead. The
- * remaining clients use the other members. */
+/* Splits the clients into two groups for the next `for_us`, to provoke stale reads. One group sends
+ * nothing but reads with short timeouts, all to `member`, until `member` reports that it does not
+ * lead. The other group uses the other members. */
 void clients_part(unsigned member, int64_t for_us);
 
 /* clients_send() delivers a copy of a request to `member` after `delay_us`. clients_fill_write()

@@ -20,8 +20,8 @@ void events_start(uint64_t seed);
 int64_t events_now_us(void);
 
 /* Schedules a call of `run` for `after_us` from now. `owner` is the member that the event belongs
- * to, or 0 for the simulator. A member's event is dropped if the member crashes first, and delayed
- * while the member is paused (member_stop()). */
+ * to, or 0 for the simulator. A member's event is dropped if the member crashes before the event is
+ * due, and is delayed while the member is paused (member_stop()). */
 void event_plan(int64_t after_us, unsigned owner, event_fn run, void *context);
 
 /* Runs the next event. If no event is due by `until_us`, advances the time to `until_us` and

@@ -37,11 +37,13 @@ struct member {
     bool up, end_expected, flipped, abstains, lost, removed;
     uint64_t life;
     int64_t stopped_until_us;
-    /* The member's clocks: their values at the simulated time `since_us`. From then on they drift
-     * by `drift_ppm`. */
+    /* The member's monotonic clock showed `monotonic_us` at the simulated time `since_us`, and has
+     * drifted by `drift_ppm` since. The wall clock is the monotonic clock plus `wall_start_us` and
+     * `wall_ahead_us`. */
     int64_t since_us, monotonic_us, wall_ahead_us;
-    /* The value of `wall_ahead_us` before the clock was set back, and the simulated time until
-     * which member_reached_us() uses it. */
+    /* After the wall clock is set back, other members still use an older reading for a while. These
+     * fields are the earlier value of `wall_ahead_us`, and the simulated time until which
+     * member_reached_us() uses it. */
     int64_t reached_ahead_us, reached_until_us;
     int32_t drift_ppm;
     struct disk disk;
@@ -145,7 +147,7 @@ member_reached_us(unsigned id)
 void
 member_jump_wall(unsigned id, int64_t by_us)
 {
-    /* For this long, other members keep using a clock reading of this member (clocks.c). */
+    /* The time for which other members keep using a reading of this member's clock (clocks.c). */
     const int64_t told_us = 3 * QO_CLOCK_TRIP_MS_MAX * INT64_C(1000);
     struct member *member = &members[id];
     member->reached_ahead_us = member->wall_ahead_us + member_reached_us(id) - member_wall_us(id);
@@ -176,8 +178,8 @@ member_stopped_until_us(unsigned id)
 
 /* -- Callbacks of consensus -------------------------------------------------------------------- */
 
-/* leadership() and checkpoint() check or count something, then call the engine. `context` is the
- * engine's context, which they pass on. */
+/* leadership() and checkpoint() wrap the engine's callbacks, to add checks, faults and counters.
+ * `context` is the engine's context, which they pass on. */
 
 static void
 leadership(void *context, bool ready, uint64_t term)
@@ -512,8 +514,9 @@ member_needs_rebuild(unsigned id)
     uint64_t common = members[id].lost ? 0 : truth_common(id);
     bool needs = members[id].lost;
     for (unsigned other = 1; other <= options.count && !needs; other++) {
-        /* If the log of `other` begins directly after the last common entry, it must still know the
-         * term of that entry. Otherwise member `id` cannot check that the next entry fits. */
+        /* If the log of `other` begins directly after the entry `common`, then `other` must still
+         * know the term of that entry. Otherwise member `id` cannot check that the next entry
+         * continues its own log. */
         uint64_t first = member_log_first(other);
         needs =
             !members[other].lost && member_follows(other) &&

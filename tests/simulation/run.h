@@ -1,5 +1,5 @@
-/* run: runs one seed, from the creation of the cluster to the last check. Thread: the simulator has
- * only one; a process runs one seed. */
+/* run: runs the simulation for one random seed, from the creation of the cluster to the last check.
+ * Thread: the simulator has only one; a process runs one seed. */
 #ifndef SIMULATION_RUN_H
 #define SIMULATION_RUN_H
 
@@ -8,11 +8,12 @@
 
 #include "raft/shim.h"
 
-/* A rule is a safeguard of consensus against one fault. Each can be turned off, to show that the
- * simulator then finds this fault. */
+/* A rule is a safeguard in the consensus module against one fault. Each rule can be turned off, to
+ * show that the simulator then finds this fault. */
 struct world_rules {
     struct shim_rules shim;
-    /* A member with a damaged log votes and stands for election at once, instead of abstaining. */
+    /* If true, a member with a damaged log votes and stands for election at once, instead of
+     * abstaining. */
     bool abstainer_votes;
     unsigned log_without; /* The log's rules that are off: bits of enum log_without. */
     /* The rules of linearizable reads that are off: bits of enum rounds_without. */
@@ -34,8 +35,8 @@ struct run_options {
 void run_seed(uint64_t seed, const struct run_options *options);
 
 /* Turns on all rules except those in `names`, which is comma-separated. A name is a field of struct
- * shim_rules, or one of the names that run.c gives to enum log_without and enum rounds_without.
- * Returns false if a name is unknown. */
+ * shim_rules, or one of the names that run.c gives to the values of enum log_without and enum
+ * rounds_without. Returns false if a name is unknown. */
 bool run_rules_without(const char *names, struct world_rules *rules_out);
 
 #endif

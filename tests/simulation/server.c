@@ -40,12 +40,13 @@ struct asked {
     struct engine_read read;
     struct server *server;
     struct request request;
+    /* A client may send a request several times. Each copy that arrives gets its own number. */
     uint32_t copy;
     /* For REQUEST_CONSUMER, the events that the proposed lease would reserve for the worker. */
     struct answer chosen;
 };
 
-/* A forwarded request, and its reply. */
+/* The messages between a member that forwards a request and the leader that replies to it. */
 struct forwarded {
     struct request request;
     uint32_t copy;
@@ -184,8 +185,8 @@ relayed(void *context, struct engine_request *core, struct bytes bytes)
     clients_answer(server->id, &asked->request, &reply.answer);
 }
 
-/* Answers a worker or operator of a consumer. If the state machine refuses the proposed lease, the
- * answer has no events. */
+/* Answers a request about a consumer, which a worker or an operator has sent. If the state machine
+ * refuses the proposed lease, the answer has no events. */
 static void
 answer_consumer(const struct server *server, const struct asked *asked,
                 const struct command_result *result)
@@ -220,8 +221,8 @@ decided(void *context, struct engine_request *core, const struct apply_results *
                                  .command = first};
     QO_ASSERT(count == 1);
     truth_answered(&about);
-    /* Not all events are erased yet. A real node would propose the command again. This server makes
-     * the client repeat it. */
+    /* order.forget has not erased all events of the order yet. A real node would propose the
+     * command again. This server makes the client repeat it. */
     if (outcome->forget == FORGET_CONTINUES) {
         answer(server, asked, &(struct answer){.error = QO_UNAVAILABLE});
         return;
@@ -374,7 +375,7 @@ note_event(void *context, const struct event_record *event, const struct definit
 }
 
 /* Proposes the consumer command that the request contains. If it contains none, a worker is asking
- * for events: proposes the lease that consumers_choose() has chosen. */
+ * for events, and this function proposes the lease that consumers_choose() has chosen. */
 static void
 write_consumer(struct server *server, struct asked *asked)
 {
@@ -461,7 +462,7 @@ server_ask(struct server *server, const struct request *request)
 }
 
 /* How much later than its deadline a forwarded request may be executed. Two members convert the
- * deadline between their clocks. These differ in speed by up to a thousandth, and were last
+ * deadline between their clocks. The clocks differ in speed by up to a thousandth, and were last
  * compared some seconds ago. */
 enum { LATE_US_MAX = 30000 };
 
@@ -528,8 +529,8 @@ behind(void *context, uint64_t first_index)
     rebuild_begin(server->rebuild, first_index);
 }
 
-/* Called when the member has fetched the state of another one. The member restarts to install it,
- * as a real node does. */
+/* Called when the member has fetched the state of another member. The member restarts to install
+ * it, as a real node does. */
 static void
 restart_with_state(void *context)
 {

@@ -13,7 +13,7 @@
 enum {
     STREAM_MAX = QO_APPEND_ENTRIES_MAX + 200,
     AGAIN_US = 20000, /* Delay before a write that failed or found no leader is repeated. */
-    /* Long enough for a write to pass through the leader's queue when that is full. */
+    /* Long enough for a write to pass through the leader's queue even if the queue is full. */
     TIMEOUT_US = 10000000,
 };
 

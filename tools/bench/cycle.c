@@ -57,7 +57,7 @@ can_create(const struct cycle *cycle, struct arena *arena, struct buf *scratch)
     return false;
 }
 
-/* Finds the event of each state. Returns false after printing the reason if the machine is
+/* Finds the event to send in each state. Returns false after printing the reason if the machine is
  * unsuitable (cycle.h). */
 static bool
 find_steps(struct cycle *cycle, struct buf *scratch)

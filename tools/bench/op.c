@@ -8,7 +8,7 @@
 #include "machine/machine.h"
 #include "wire/writer.h"
 
-/* 64 printable characters for 6 bits each, so that a request id can be copied from a log. */
+/* Each character encodes 6 bits. All are printable, so request ids can be copied from a log. */
 static const char alphabet[65] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz._";
 
 const char *
@@ -18,7 +18,7 @@ op_kind_name(enum op_kind kind)
     return names[kind];
 }
 
-/* Encodes `count` * 6 bits. */
+/* Writes the lowest 6 * `count` bits as `count` characters. */
 static void
 put_characters(uint64_t bits, size_t count, char *out)
 {

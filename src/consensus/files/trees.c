@@ -18,7 +18,7 @@ tree_exists(const char *directory, const char *name)
     return lstat(path, &found) == 0;
 }
 
-/* `depth` limits the recursion. Node directories have three levels. */
+/* `depth` limits the recursion. A node's directory tree is only three levels deep. */
 static bool
 remove_entry(const char *path, unsigned depth)
 {

@@ -9,8 +9,9 @@
  *   round    one question, identified by term and nonce, and the readers that it serves: those that
  *            arrived before it was sent. Later readers wait for the next round. One round is in
  *            progress at a time.
- *   note     16 bytes between members: kind ROUNDS_ASK or ROUNDS_YES, with term and nonce.
- *   view     a member's own state at this moment.
+ *   note     a message of 16 bytes between members, with term and nonce. Its kind is ROUNDS_ASK
+ *            (the question) or ROUNDS_YES (the confirmation).
+ *   view     a member's current Raft state (struct rounds_view).
  *
  * Why a round is correct: let it start at time t, when its readers have arrived. The leader of term
  * T records its commit index C, then sends the notes. A leader serves reads only after it has
@@ -20,11 +21,12 @@
  * term on its disks is T. Any two majorities share a member, and terms only grow, so no such leader
  * existed.
  *
- * Loss     at ticks, the note is sent again to members that have not answered. It is the same note,
- *          so the answers to all copies count: each was given after t. A new nonce would only lose
- *          the answers that come late.
- * Nonces   count rounds within the process. That is enough: after a restart, a node can lead only
- *          in a new term, even if it is the only voter (shim_members.c).
+ * Loss     at each tick, the note is sent again to members that have not answered. It is the same
+ *          note, so the answers to all copies count: each was given after t. With a new nonce for
+ *          each copy, late answers to the earlier copies would be wasted.
+ * Nonces   a nonce is the number of the round since the process started. Term and nonce are still
+ *          unique: after a restart, a node can lead only in a new term, even if it is the only
+ *          voter (shim_members.c).
  * Limits   a round serves at most QO_READ_POINTS_MAX readers, and as many more can wait for the
  *          next one. An unconfirmed round fails when the leader steps down, which it does if no
  *          majority responds for an election timeout.
@@ -90,7 +92,7 @@ struct rounds {
     struct rounds_options options;
     struct rounds_readers waiting; /* Readers for the next round. */
     struct rounds_readers readers; /* Readers of the current round. */
-    bool in_progress;              /* Until the readers of the round have their result. */
+    bool in_progress;              /* True until the round's readers have their result. */
     bool confirmed;                /* A majority has answered. */
     uint64_t term, nonce;          /* Of the current round. */
     uint64_t index;                /* The read point of the current round. */
@@ -111,8 +113,8 @@ bool rounds_read(struct rounds *rounds, consensus_read_cb callback, void *contex
 /* Starts a round for the waiting readers, unless one is in progress. Calls no reader back. */
 void rounds_begin(struct rounds *rounds);
 
-/* Handles a note from a member. Ignores other kinds and sizes, and answers to other rounds. Calls
- * no reader back. */
+/* Handles a note from a member. Ignores a note of another kind or size, and any answer that does
+ * not belong to the current round. Calls no reader back. */
 void rounds_receive(struct rounds *rounds, uint32_t from, uint8_t kind, struct bytes body);
 
 /* Called on every tick. Sends the question again to members that have not answered. */

@@ -35,7 +35,7 @@ update_fitness(struct consensus *consensus)
     fitness_tick(&consensus->fitness, consensus->shim.ticked_ms, ids, configuration->n);
 }
 
-/* transfer.c has already logged the outcome. */
+/* The callback of consensus_transfer(). It does nothing, because transfer.c logs the outcome. */
 static void
 ignore_outcome(void *context, uint32_t leader_id, const char *why)
 {

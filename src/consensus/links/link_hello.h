@@ -1,12 +1,13 @@
 /*
  * link_hello: the messages of an opening, the exchange in which the two sides of a new connection
- * check each other. links.h describes their order. A hello has a fixed size (`0` is a zero byte):
+ * check each other. links.h describes their order. A hello, with which a side introduces itself,
+ * has a fixed size (`0` is a zero byte, and `:32` means 32 bytes):
  *
  *   version:u8 flags:u8 0 0  from:le32 to:le32  process:le64  origin:le64 incarnation:le64 nonce:32
  *   cluster id:64, filled with zeros
  *
- * The version is always the first byte. Another version may have another size.
- * A refusal consists of reason:u8 and an explanation for the log, called its sentence.
+ * The version is always the first byte. The hello of another version may have another size.
+ * A refusal consists of reason:u8 and an explanation for the log file, called its sentence.
  *
  * Thread: any. Only hello_random() has side effects.
  */
@@ -24,7 +25,7 @@ enum {
     HELLO_VERSION = 2,
     HELLO_BYTES = 132,
     HELLO_NONCE_BYTES = 32,
-    HELLO_PREFIX_BYTES = 15, /* One byte with the size of the hello follows. */
+    HELLO_PREFIX_BYTES = 15, /* The size of hello_prefix. */
     HELLO_TEXT_MAX = 200,    /* Bytes of the sentence in a refusal. */
 };
 
@@ -64,7 +65,7 @@ enum hello_refusal {
 /* Returns the name in logs, or "unknown". */
 const char *hello_refusal_name(uint8_t reason);
 
-/* The first bytes of every link. */
+/* The first bytes of every link. They are followed by one byte with the size of the hello. */
 extern const uint8_t hello_prefix[HELLO_PREFIX_BYTES];
 
 /* Fills `out` with random bytes from the kernel. */
@@ -76,19 +77,20 @@ void hello_write(const struct hello *hello, uint8_t out[HELLO_BYTES]);
 bool hello_read(struct bytes bytes, struct hello *hello_out);
 
 /* Compares this side's hello, `own`, with the other side's. Returns why the other side must be
- * refused, or REFUSED_NOT. `known` is true if the other side is a member and, in case this side
- * dialled, the member that it wanted to reach. */
+ * refused, or REFUSED_NOT. `known` is true if the other side is a member. If this side dialled, the
+ * other side must also be the member that was dialled. */
 enum hello_refusal hello_check(const struct hello *own, const struct hello *theirs, bool known);
 
-/* Writes the sentence of a refusal into HELLO_TEXT_MAX + 1 bytes. `address` is the other side's
- * address in this member's configuration, or NULL if the other side is not a member. */
+/* Writes the sentence of a refusal to `text_out`, which has HELLO_TEXT_MAX + 1 bytes. `address` is
+ * the other side's address in this member's configuration, or NULL if the other side is not a
+ * member. */
 void hello_explain(enum hello_refusal reason, const struct hello *own, const struct hello *theirs,
                    const char *address, char *text_out);
 
 /* Returns the proof that a side knows the cluster's secret. The proof is valid only for one
  * connection: it covers both hellos and, with TLS, `binding`, a secret of the TLS connection
  * (link_stream_binding()). `dialled` is true for the proof of the side that dialled. If the cluster
- * has no secret, the proof still depends on the other arguments. */
+ * has no secret, a fixed string takes its place. */
 struct sha256 hello_prove(struct bytes secret, bool dialled, const uint8_t dial[HELLO_BYTES],
                           const uint8_t accept[HELLO_BYTES], struct bytes binding);
 

@@ -5,8 +5,8 @@
 #include "link_state.h"
 
 enum {
-    /* Dials before the first warning. A proxy in front of the node may start later than the
-     * node. */
+    /* The number of attempts before the first warning. There are several, because a proxy in front
+     * of the node may start later than the node. */
     TRIES_MAX = 6,
     RETRY_MS = 60000,
 };
@@ -65,8 +65,8 @@ own_reached(const struct conn *conn)
         return false;
     }
     own->answering = links->process;
-    /* The end that has dialled closes first. If the end that has accepted the connection closed
-     * first, it would keep the node's port in TIME_WAIT. */
+    /* Both ends of this connection are in this process. Close the dialling end first: if the
+     * accepting end were closed first, it would keep the node's port in TIME_WAIT. */
     if (own->dial != NULL) {
         links_ended(own->dial, 0);
     }

@@ -101,12 +101,12 @@ leave_change(struct consensus *consensus, int status)
 }
 
 /*
- * Returns whether enough voters remain if this member loses its vote. `gets_entry` tells whether
- * the member will have the entry of that change in its log. A member that the leader removes never
- * gets it, and then one other voter is enough. Otherwise two other voters must remain. With only
- * one, a crash could leave the entry only in the log of the member that loses its vote. That member
- * would not vote for the other voter, whose log is shorter, and libraft would not let it start an
- * election itself (shim_members.c). So there would never be a leader again.
+ * Returns whether enough voters remain if `server` loses its vote. `gets_entry` is true if `server`
+ * will have the entry of that change in its log. It is false if the leader removes another member,
+ * which never gets the entry. In that case one remaining voter is enough. Otherwise two voters must
+ * remain. With only one, a crash could leave the entry only in the log of the member that loses its
+ * vote. That member would not vote for the other voter, whose log is shorter, and libraft would not
+ * let it start an election itself (shim_members.c). So there would never be a leader again.
  */
 static bool
 can_do_without(const struct raft *raft, const struct raft_server *server, bool gets_entry)
@@ -115,8 +115,8 @@ can_do_without(const struct raft *raft, const struct raft_server *server, bool g
     return server->role != RAFT_VOTER || others > (gets_entry ? 1 : 0);
 }
 
-/* Returns whether the id is too low or the address belongs to a member. Ids only increase, so that
- * members can tell a removed member from a new one by its id. */
+/* Returns whether the id is not higher than all earlier ids, or a member already has the address.
+ * Ids only increase, so that members can tell a removed member from a new one by its id. */
 static bool
 is_member_taken(const struct consensus *consensus, uint32_t id, const char *address)
 {

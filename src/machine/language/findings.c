@@ -67,8 +67,9 @@ static void add_finding(struct bytes source, size_t at, struct machine_findings 
                         bool warns, const char *format, va_list arguments)
     __attribute__((format(printf, 5, 0)));
 
-/* If there are several errors at one position, only the first is added, since the others may follow
- * from it. A warning is omitted only if the same warning is already at that position. */
+/* Adds an error or a warning. If there are several errors at one position, only the first is added,
+ * since it may be the cause of the others. A warning is omitted only if the same warning is already
+ * at that position. */
 static void
 add_finding(struct bytes source, size_t at, struct machine_findings *findings, bool warns,
             const char *format, va_list arguments)
@@ -77,7 +78,7 @@ add_finding(struct bytes source, size_t at, struct machine_findings *findings, b
     uint32_t *count = warns ? &findings->warnings_count : &findings->errors_count;
     struct machine_error found;
     if (*count == MACHINE_FINDINGS_MAX && findings->more) {
-        return; /* The list is full. Thousands more may follow, so do not compute their lines. */
+        return; /* The list is full. Skip the line number: thousands more may follow. */
     }
     source_locate(source, at, &found.line, &found.column);
     write_why(&found, format, arguments);

@@ -1,5 +1,6 @@
 /*
- * quantity: parses the numbers and durations of definitions, independent of processor and locale.
+ * quantity: parses the numbers and durations in definitions. The results do not depend on the
+ * processor or the locale.
  *
  * Thread: any; pure.
  */
@@ -11,10 +12,11 @@
 
 #include "common/bytes.h"
 
-/* Parses a duration from 1ms to 3650d: a whole number without leading zeros, and ms, s, m, h or d.
- */
+/* Parses a duration from 1ms to 3650d: a whole number without leading zeros, followed by the unit
+ * ms, s, m, h or d. */
 bool quantity_duration(struct bytes text, int64_t *us_out);
-/* Like quantity_duration(), but with the range of `keep`: 1s to 36500d. */
+/* Like quantity_duration(), but for the retention period (`keep` in a definition), whose range is
+ * 1s to 36500d. */
 bool quantity_keep(struct bytes text, int64_t *us_out);
 
 /* Whether `text` consists of an optional minus, digits, and an optional fraction. */

@@ -1,11 +1,12 @@
-/* See read.h: kinds of resources. Thread: any. */
+/* See read.h: reads the kinds of resources in a definition, such as `stock`. Thread: any. */
 #include <stdlib.h>
 
 #include "code.h"
 #include "read.h"
 
-/* Adds a kind unless it is known already. `attribute` is NULL for a kind that events only supply.
- */
+/* Adds the kind `key` unless it is known already. `attribute` names the attribute that lists an
+ * order's resources of this kind. It is NULL if the kind appears only under `supplies` of an event,
+ * and not under `resources`. */
 static void
 add_kind(struct draft *draft, const struct node *key, const struct node *attribute)
 {
@@ -25,7 +26,8 @@ add_kind(struct draft *draft, const struct node *key, const struct node *attribu
     kinds->sorted[kinds->count++] = (struct draft_name){key->text, key, attribute};
 }
 
-/* Adds the kinds under `supplies` of one entry. */
+/* Adds the kinds under `supplies` in one entry of an event. In the definition, an event is one YAML
+ * map or a list of maps, which are called its entries. */
 static void
 add_kinds_of_entry(struct draft *draft, const struct node *entry)
 {

@@ -3,17 +3,17 @@
  *
  * All orders that get the same deadline from one log entry share a row, in which each order has an
  * item (see runs.h). When an order leaves its state, nothing is deleted. Its item becomes stale,
- * which readers notice because the order's record has another deadline or version. Rows whose items
- * are all stale are deleted in two ways:
+ * which readers notice because the order's record has another `deadline` or `entered_version`. Rows
+ * whose items are all stale are deleted in two ways:
  *
  * Counted: for each deadline, the state thread counts the orders that got it and the orders that
  * lost it. When all orders have lost the deadline, the same commit deletes the row. An order may
  * have got its deadline before the counter was created, either before a restart or while there was
  * no room for a counter. Such an order is in an older row, so it must not be counted when it loses
- * the deadline. It is recognized by the timestamp of the log entry that set its deadline (see
- * `after` below). If the entry that creates a counter has the same timestamp as the previous entry,
- * its own orders look like such older orders. They are then not counted when they lose the
- * deadline, and the row stays.
+ * the deadline. Such an order is recognized by the timestamp of the log entry that set its deadline
+ * (see `after` below). If the entry that creates a counter has the same timestamp as the previous
+ * entry, the orders that get the deadline from this entry are mistaken for older orders. They are
+ * then not counted when they lose the deadline, and the row stays.
  *
  * Passed: all other rows stay until their deadline has passed. No order can get such a deadline
  * any more, so the sweeper (a background thread, see sweep.h) deletes the row once all items are
@@ -62,7 +62,7 @@ struct deadline_item {
 /* A deadline that an order loses in the open batch. */
 struct deadline_left {
     int64_t deadline;
-    int64_t given_at;
+    int64_t given_at; /* The timestamp of the log entry that set the deadline. */
 };
 
 struct deadlines {
@@ -77,16 +77,16 @@ struct deadlines {
 
 void deadlines_open(struct store *store);
 void deadlines_close(struct store *store);
-bool deadlines_empty(const struct store *store); /* Whether everything is committed. */
+bool deadlines_empty(const struct store *store); /* Whether no change waits for a commit. */
 
 /* Adds the new deadline rows to the open batch, and deletes rows whose items are now all stale.
  * `applied` describes the log entry that is being committed. */
 void deadlines_commit(struct store *store, const struct applied_point *applied);
 
 /* Adds to `batch` the deletion of rows whose deadline has passed and whose items are all stale.
- * Begins at `*from`, and sets it to the deadline at which the next call continues. Subtracts the
- * number of items that it reads from `*looks_left`, and starts no further row once that is 0.
- * Returns the number of deleted items. */
+ * Begins at the deadline `*from`, and sets `*from` to the deadline at which the next call
+ * continues. Subtracts the number of items that it reads from `*looks_left`, and starts no further
+ * row once that is 0. Returns the number of deleted items. */
 uint64_t deadlines_sweep(struct store_view *view, struct batch *batch, int64_t *from,
                          uint64_t *looks_left);
 

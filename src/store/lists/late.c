@@ -1,4 +1,5 @@
-/* See late.h. Thread: the header names it for each function. */
+/* Collects the rows of attribute indexes, and writes them later than other rows. See late.h.
+ * Thread: late.h and store/index.h name it for each function. */
 #include "late.h"
 
 #include <stdlib.h>
@@ -71,7 +72,8 @@ late_commit(struct store *store, bool counted)
 
 /* -- After a restart ----------------------------------------------------------------------- */
 
-/* Returns the events that the census in the view does not count yet (census.h). */
+/* Returns the events since the view's last census, the periodic count of the orders in each state
+ * (census.h). The index rows of these events may not be written yet. */
 static struct store_events *
 events_since_census(struct store_view *view)
 {

@@ -2,12 +2,13 @@
  * left: remembers which rows of state lists have become stale recently, so that readers can skip
  * them without reading the records of their orders.
  *
- * When an order leaves a state, its row stays in the list of this state until it is swept
- * (sweep.h). There can be a hundred thousand stale rows. A row is identified by the seq of the
- * event with which the order entered the state. A table in memory has a slot for each of the last
- * LEFT_SLOTS seqs. When the order leaves the state, the slot gets the last seq of the commit
- * (store_commit()) in which it left. A reader skips the row if its view (its snapshot of the store)
- * includes this commit.
+ * The list of a state has a row for each order in this state. When the order leaves the state, its
+ * row becomes stale, but stays until a background thread deletes it (sweep.h). There can be a
+ * hundred thousand stale rows. A row is identified by the seq of the event with which the order
+ * entered the state. A table in memory has a slot for each of the last LEFT_SLOTS seqs. When an
+ * order leaves a state, the slot of its row is set to the seq of the last event in that commit
+ * (store_commit()). A reader skips the row if its view (its snapshot of the store) includes this
+ * commit.
  *
  * After LEFT_SLOTS events, another seq uses the slot. Then readers must read the record to find out
  * whether the earlier row is stale. After a restart, all slots are empty.
@@ -31,8 +32,8 @@ struct left {
 void left_open(struct left *left);
 void left_close(struct left *left);
 
-/* Records that the order that entered a state with event `entered_seq` has left it, in the commit
- * whose last event is `committed_seq`. Thread: state. */
+/* Records that an order has left its state. It entered the state with event `entered_seq`, and left
+ * it in the commit whose last event is `committed_seq`. Thread: state. */
 static inline void
 left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq)
 {

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns the number of flushes of a family. This is the number of files that were written to its
- * level 0, since each flush writes one. RocksDB's C interface reports this number only in a table
- * for human readers, in column Comp(cnt) of row L0. Returns 0 if the table has another layout. */
+/* Returns the number of flushes of a column family. This is the number of files that were written
+ * to its level 0, since each flush writes one. RocksDB's C interface reports this number only in a
+ * table for human readers, in column Comp(cnt) of row L0. Returns 0 if the table has another
+ * layout. */
 static uint64_t
 count_flushes(const struct rocks *rocks, enum family family)
 {
@@ -29,7 +30,7 @@ count_flushes(const struct rocks *rocks, enum family family)
             named = strcmp(name, "Comp(cnt)") == 0;
             column += !named;
         }
-        column++; /* In the row, the size has two words, such as `1.23 KB`. */
+        column++; /* The column Size is one word in the header but two in the row: `1.23 KB`. */
         char *word = named ? strtok_r(row + 1, " ", &rest) : NULL;
         for (; word != NULL && column > 0; column--) {
             word = strtok_r(NULL, " ", &rest);

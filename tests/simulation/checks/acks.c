@@ -17,9 +17,9 @@ acks_watch(unsigned id, unsigned looks)
     held = 0;
 }
 
-/* Returns false if a check shows that the entry is not on the member's disk. An idle disk has all
- * entries that are in memory, so it needs no check. The check is also skipped if the entry was
- * checked before, or if the number of checks given to acks_watch() is used up. */
+/* Returns false if a check shows that the entry is not on the member's disk. If the disk is idle,
+ * all entries in memory have been written, so no check is needed. The check is also skipped if the
+ * entry was checked before, or if the number of checks given to acks_watch() is used up. */
 static bool
 is_stored(unsigned id, uint64_t index)
 {

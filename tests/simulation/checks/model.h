@@ -59,7 +59,7 @@ struct model_version {
     uint64_t index;        /* The log index of the entry that created this version. */
     uint64_t version, seq; /* Both are 0 if the order was removed. */
     enum model_state state;
-    uint32_t note;
+    uint32_t note; /* The value of the order's attribute `note`. */
 };
 
 struct model_event {
@@ -81,7 +81,7 @@ struct model_outcome {
     enum model_state from, to; /* After an error, `to` is the current state of the order. */
     int64_t at;
     bool replayed, changed;
-    uint32_t holder; /* For QO_NOT_UNIQUE, the order that has the same key. */
+    uint32_t holder; /* For QO_NOT_UNIQUE, the order that already has the unique value. */
     enum forget_progress forget;
 };
 
@@ -89,6 +89,7 @@ struct model_result {
     enum command_kind kind;
     uint32_t request; /* The number in the request id, or 0 if there is none. */
     bool failed;
+    /* The position of the operation that failed, if any, and the number of `outcomes`. */
     uint32_t index, count;
     struct model_outcome outcomes[MODEL_GROUP_MAX];
 };
@@ -114,7 +115,8 @@ const struct model_version *model_order_at(uint32_t order, uint64_t index);
 /* Returns the seq of the first event that was not removed. */
 uint64_t model_first_kept(void);
 /* Returns the number of orders that the cluster still has to act on: NEW orders with a deadline at
- * or before `time`, and ended orders that order.forget has not erased yet. */
+ * or before `time`, and ended orders for which order.forget was accepted but has not finished
+ * erasing. */
 uint32_t model_overdue(int64_t time);
 
 /* Convert the number of an order or a request to its id, and an id back to its number. `text` must

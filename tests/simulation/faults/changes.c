@@ -30,7 +30,8 @@ static bool stopped;
 
 /* Compares the reported outcome of a change with the committed configuration. The simulator notices
  * a committed configuration only at the end of the event that reports the outcome, so this check
- * runs as a separate event after that one. No other change requests the same role in between. */
+ * runs as a separate event after that one. In between, no other change can give the member the same
+ * role. */
 static void
 check_outcome(void *context)
 {
@@ -66,7 +67,7 @@ is_well(unsigned id)
 
 /* Returns whether healthy voters would still be a majority if member `id` had this role. */
 static bool
-can_go_on(unsigned id, enum role role)
+keeps_healthy_majority(unsigned id, enum role role)
 {
     unsigned voters = 0, well = 0;
     for (unsigned other = 1; other <= members_count(); other++) {
@@ -77,7 +78,8 @@ can_go_on(unsigned id, enum role role)
     return voters > 0 && voters <= VOTERS_MAX && well > voters / 2;
 }
 
-/* Chooses another role for a member, mostly the next higher or lower one. */
+/* Chooses another role for a member. Usually this is the next role in the sequence none, spare,
+ * standby, voter; a voter usually becomes a standby. */
 static enum role
 draw_role(unsigned id)
 {
@@ -131,8 +133,8 @@ change_some_member(void *context)
     unsigned id = 1 + (unsigned)chance_below(members_count());
     enum role role = draw_role(id);
     if (member_leads(leader) && member_stopped_until_us(leader) <= events_now_us() &&
-        !roles_was_removed(id) && can_go_on(id, role)) {
-        /* It is never freed, because each seed runs in its own short process. */
+        !roles_was_removed(id) && keeps_healthy_majority(id, role)) {
+        /* The wish is never freed, because each seed runs in its own short process. */
         struct wish *wish = mem_zalloc(sizeof *wish);
         *wish = (struct wish){.leader = leader, .id = id, .role = role, .index = roles_index()};
         member_run(leader, request_on_leader, wish);

@@ -23,15 +23,15 @@
                             [timers :as timers]]))
 
 ;; Mistakes to avoid in a new workload:
-;; - Knossos accepts a read of nil in any state, as "value unknown". Use a value such as :absent for missing
-;;   data.
+;; - Knossos, Jepsen's linearizability checker, accepts a read of nil in any state, as "value unknown". Use a
+;;   value such as :absent for missing data.
 ;; - :fail means "had no effect", and no checker looks at such operations. If the state machine rejects a
 ;;   request, return :ok with the rejection as its value.
 ;; - Writes with an unknown outcome make Knossos's search grow fast: 260 operations on one order, eight of them
 ;;   unknown, took minutes. Use more --orders, `expect_version`, or repeat writes with their request id until
 ;;   the outcome is known (rpc/insist!).
-;; - Beyond 1,024 possible states, Knossos passes the model an operation that cannot be destructured. Use
-;;   (:value op).
+;; - If a model has more than 1,024 possible states, Knossos passes it operations that Clojure cannot
+;;   destructure. Read their fields with (:value op) instead.
 (def workloads
   {:append    append/workload
    :feed      feed/workload

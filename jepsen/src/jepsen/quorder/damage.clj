@@ -26,8 +26,8 @@
     (catch ExceptionInfo _ :not-repaired)))
 
 (defn- damage!
-  "Damages one part of a file while the node is down. Spares a new member without a log, because `quorderd rebuild`
-  cannot repair it: an operator would remove it and let it join again."
+  "Damages one part of a file while the node is down. A new member that has no log yet is not damaged, because
+  `quorderd rebuild` could not repair it: an operator would have to remove it and let it join again."
   [db _ node]
   (let [rolls-back? (< (rand) 0.5)]
     (when rolls-back?

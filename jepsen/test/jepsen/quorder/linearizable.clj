@@ -1,5 +1,5 @@
 (ns jepsen.quorder.linearizable
-  "Checks histories of the workload order-cas without the checker Knossos.
+  "Checks histories of the workload order-cas for linearizability, without Jepsen's checker Knossos.
 
   Each operation takes effect at one moment between its call and its return. The check tracks all states that are
   still possible. A state is a pair: the value of the order, and the set of pending operations that have already
@@ -7,7 +7,7 @@
   (:require [jepsen.quorder.models.order :as order]))
 
 (defn- steps
-  "Returns the steps of a history: `[:call index operation]`, where the operation has its answer, and
+  "Returns the steps of a history: `[:call index operation]`, where the operation includes its result, and
   `[:return index]`. Failed operations have no effect and are omitted. Operations with an unknown outcome
   never return."
   [history]

@@ -5,7 +5,7 @@
  *   entry    index:le64 term:le64 size:le32 crc:le32, then the entry's bytes. The CRC-32C covers
  *            all other fields and the bytes. Raft's own entries (barriers, configurations) have no
  *            bytes.
- *   segment  a file of consecutive entries. It only grows.
+ *   segment  an append-only file of consecutive entries.
  *
  * Thread: any. Memory: a decoded entry points into the bytes from which it was read.
  */

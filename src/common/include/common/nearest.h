@@ -7,8 +7,8 @@
  *
  * A similar name differs by one letter that is missing, added, replaced or swapped with the next
  * one. If the typed name has 6 letters or more, two such changes are allowed, and if it has 12 or
- * more, three. If it has only 1 or 2 letters, no change is allowed. Upper and lower case are equal,
- * and so are `-`, `_`, `.` and spaces. Among equally similar names, the first one wins.
+ * more, three. If it has only 1 or 2 letters, no change is allowed. Case is ignored, and `-`, `_`,
+ * `.` and space count as the same character. Among equally similar names, the first one wins.
  *
  * Thread: any; pure. Memory: the names are borrowed.
  */

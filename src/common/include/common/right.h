@@ -2,8 +2,8 @@
  * right: the rights of principals, as bits of a mask. A principal is a service or a person with a
  * token.
  *
- * The store keeps the mask of each principal, so the numbers never change. include/PROTOCOL.md,
- * "Rights", lists the methods that each right allows.
+ * The store keeps the mask of each principal, so the values of the bits must never change.
+ * include/PROTOCOL.md, "Rights", lists the methods that each right allows.
  *
  * Thread: any; constants.
  */

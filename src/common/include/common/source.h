@@ -37,9 +37,9 @@ void source_blank_fences(uint8_t *text, size_t size);
 
 /* Returns whether a word in an unknown code page is unambiguous. It must read the same in all
  * European code pages with Latin letters: Windows-1250, -1252, -1254, -1257 and ISO 8859-1, -2 and
- * -15. `Müller` does, but `Genève` could also be `Genčve`. A word is also ambiguous if the case of
- * an accented letter does not fit, as in `REPéBLICA`. That word may be `REPÚBLICA` in a code page
- * of DOS or an old Mac, where the same bytes stand for other letters. A word is a sequence of ASCII
+ * -15. `Müller` does, but `Genève` could also be `Genčve`. A word is also ambiguous if an accented
+ * letter is in the wrong case, as in `REPéBLICA`. That word may be `REPÚBLICA` in a code page of
+ * DOS or an old Mac, where the same bytes stand for other letters. A word is a sequence of ASCII
  * letters and bytes from 0x80 on. */
 bool source_word_is_clear(struct bytes word);
 
@@ -60,8 +60,9 @@ struct source_odd {
 /* Finds the first odd character in the range [from, to). */
 bool source_find_odd(struct bytes text, size_t from, size_t to, struct source_odd *odd_out);
 
-/* Finds the odd character that may be the cause of a YAML error at `at`: the last one in that line
- * or in the previous non-empty one, at a position where YAML expects syntax. */
+/* Finds the odd character that may be the cause of a YAML error at `at`: the last odd character
+ * that is at a position where YAML expects syntax, in the line of `at` or in the previous non-empty
+ * line. */
 bool source_blame_odd(struct bytes text, size_t at, struct source_odd *odd_out);
 
 #endif

@@ -6,8 +6,8 @@
  * implements struct consensus_client.
  *
  * Entry: the bytes of one proposal, padded with zeros to a multiple of 8. The client includes the
- * real length and a unique name in these bytes. It recognizes its own proposals among the delivered
- * entries by that name, never by index.
+ * length without padding and a unique name in these bytes. It recognizes its own proposals among
+ * the delivered entries by that name, never by index.
  *
  * Committed: a majority has the entry on disk; it will never change.
  *
@@ -23,7 +23,8 @@
  *
  * Configuration: a log entry with the list of members. This module creates such entries itself.
  *
- * Order: deliver() is called once for each index, in order, but not for the first configuration.
+ * Order of delivery: deliver() is called once for each index, in ascending order, except for the
+ * first configuration.
  *
  * Thread: all functions and callbacks run on the libuv loop that is passed to consensus_open(). The
  * exceptions are `checkpoint`, which runs on a thread of libuv's pool, and functions whose comment
@@ -68,14 +69,14 @@ struct consensus_identity {
     char cluster_id[QO_CLUSTER_ID_MAX + 1]; /* [a-z0-9-], the same on every member. */
     uint32_t node_id;                       /* One of `members`. */
     uint64_t incarnation; /* Random number of this directory, from consensus_init_directory(). */
-    uint32_t shards;
+    uint32_t shards;      /* The number of parts of the feed (include/PROTOCOL.md). */
     /* The epoch of the cluster's events (include/PROTOCOL.md), or 0 if the first entry of the log
      * sets it. See also `recovered`. */
     uint64_t epoch;
     uint64_t boot; /* How many times the directory was opened, including now. */
     uint32_t members_count;
-    /* The first configuration, in which all members vote. A member that joined later has the
-     * members that it knew at that time instead. */
+    /* The first configuration, in which all members vote. If this member joined later, the array
+     * instead lists the members that it knew when it joined. */
     struct consensus_member members[QO_MEMBERS_MAX];
     /* These two fields are for a member that joined later. `joined_index` is the index of the log
      * entry that added the member; the member's state must include that entry. `joined_origin` is
@@ -106,8 +107,8 @@ bool consensus_read_address(const char *directory, uint32_t id,
                             char address_out[QO_ADDRESS_MAX + 1]);
 
 /* Returns whether a node directory can be created at this path: it does not exist, is an empty
- * directory, or contains only files of a creation or restore that was interrupted. Otherwise sets
- * errno. Thread: any; blocks on disk. */
+ * directory, or contains only files of a creation or restore that was interrupted. If it returns
+ * false, it sets errno. Thread: any; blocks on disk. */
 bool consensus_directory_is_free(const char *directory);
 
 /*
@@ -167,7 +168,7 @@ void consensus_finish_recovery(struct consensus *consensus);
  *             that the state includes, `joined_origin` is a number that differs for every restored
  *             state, and `epoch` is the epoch of the old cluster.
  *   term      the term of the entry at `joined_index`
- *   manifest  from `checkpoint`
+ *   manifest  the description of the state, from the client's callback `checkpoint`
  *
  * Thread: main; blocks on disk.
  */
@@ -181,8 +182,9 @@ void consensus_cancel_restore(const char *directory);
 
 /*
  * Call this once, first thing in main(). It starts libuv's pool with at least 8 threads, which
- * block all signals, because an interrupted system call would look like a failed disk. It ignores
- * SIGPIPE, and gives libraft zeroed memory from mem_alloc(). Further calls do nothing.
+ * block all signals, because an interrupted system call would look like a failed disk. It also
+ * makes the process ignore SIGPIPE, and makes libraft allocate zeroed memory with mem_alloc().
+ * Further calls do nothing.
  */
 void consensus_prepare_process(void);
 
@@ -192,8 +194,8 @@ void consensus_prepare_process(void);
 struct consensus_client {
     void *context;
     /* Returns whether an entry of `size` bytes can be delivered now. If not, committed entries wait
-     * in the log, and the node still stores and acknowledges new ones. Asked again after every
-     * event and tick, and by consensus_resume(). */
+     * in the log, and the node still stores and acknowledges new ones. This callback is called
+     * again after every event and tick of the loop, and by consensus_resume(). */
     bool (*room)(void *context, size_t size);
     /* Delivers a committed entry. Its index is above the applied index that was passed to
      * consensus_start(). The bytes are valid until return. Must not block or fail. `entry` is
@@ -213,8 +215,8 @@ struct consensus_client {
     /* Called inside consensus_start(), with the manifest of the snapshot with which the log begins.
      * The client must end the process if its state does not include the entries up to `index`. */
     void (*restore)(void *context, struct bytes manifest, uint64_t index);
-    /* This member needs entries that the leader's log no longer has: the log starts at
-     * `first_index`. Called repeatedly as long as that is so. */
+    /* Called repeatedly as long as this member needs entries that the leader's log no longer has.
+     * The leader's log starts at `first_index`. */
     void (*behind)(void *context, uint64_t first_index);
     /* Returns the index of the last entry that the client has executed. While a node has many
      * entries left to execute, it lets other members lead. */
@@ -230,19 +232,19 @@ struct consensus_options {
     struct uv_loop_s *loop; /* Must stay valid until the process ends. */
     uint32_t heartbeat_ms;  /* 0 means 50. */
     uint32_t election_ms;   /* 0 means 500. At least 4 heartbeats. */
-    /* A snapshot is taken when the log has grown by this many bytes since the last one. After a
-     * snapshot, as many bytes of older entries are kept. Both apply to the disk and to memory. 0
-     * means the default. At most QO_LOG_BYTES_MAX_MOST. */
+    /* A snapshot is taken when the log has grown by this many bytes since the last snapshot. The
+     * same number of bytes of entries before the snapshot is then kept. Both rules apply to the log
+     * on disk and to the log in memory. 0 means the default. At most QO_LOG_BYTES_MAX_MOST. */
     uint64_t log_bytes_max;
     /* The highest level that this build supports (common/level.h), which is sent to the other
      * members. 0 means 1. */
     uint8_t level;
     /* A secret that all members share. A member that opens a link proves that it knows the secret.
-     * QO_SECRET_BYTES_MIN to QO_SECRET_BYTES_MAX, or BYTES_NONE for no check. Valid until return.
-     */
+     * It has QO_SECRET_BYTES_MIN to QO_SECRET_BYTES_MAX bytes, or is BYTES_NONE for no check. It
+     * must stay valid until consensus_open() returns. */
     struct bytes secret;
-    /* While the secret is being replaced, `old_secret` is also accepted from members. If
-     * `old_secret` is BYTES_NONE, members without a secret are accepted. */
+    /* Set `has_old_secret` while the secret is being replaced. Then members may also use
+     * `old_secret`, or no secret if `old_secret` is BYTES_NONE. */
     bool has_old_secret;
     struct bytes old_secret;
     bool tls;                       /* Encrypt the links to members that accept TLS. */
@@ -252,8 +254,9 @@ struct consensus_options {
 
 /*
  * Opens and locks a node directory, and increments its counter `boot`. Ends the process
- * (FATAL_DIRECTORY) with advice for the operator if the directory is empty, foreign, incomplete or
- * in use. Sends and answers nothing yet. The result lives until the process ends.
+ * (FATAL_DIRECTORY) with advice for the operator if the directory is empty, incomplete or in use,
+ * or belongs to another node or user. Sends and answers nothing yet. The result lives until the
+ * process ends.
  */
 struct consensus *consensus_open(const struct consensus_options *options);
 
@@ -280,18 +283,19 @@ void consensus_stop(struct consensus *consensus);
 /*
  * Loads the log and joins the cluster. `applied_index` is the last entry that the client's state
  * has executed, `applied_term` its term; both are 0 for a new state. Later entries are delivered.
- * Ends the process (FATAL_CORRUPT) unless snapshot index <= applied index <= last index, and the
- * log's entry at the applied index has this term: otherwise acknowledged data is missing. In a
- * cluster of one, `leadership` may be called before this function returns.
+ * The applied index must be in the range from the log's snapshot index to its last index, and the
+ * entry there must have `applied_term`. Otherwise acknowledged data is missing, and the process
+ * ends (FATAL_CORRUPT). In a cluster of one, `leadership` may be called before this function
+ * returns.
  */
 void consensus_start(struct consensus *consensus, uint64_t applied_index, uint64_t applied_term);
 
-/* Returns the latest time that the clocks of a majority of all voters have reached, in microseconds
- * since the Unix epoch, or false if too few clocks are known. */
+/* Sets `*time_us_out` to the latest time that the clocks of a majority of all voters have reached,
+ * in microseconds since the Unix epoch. Returns false if too few clocks are known. */
 bool consensus_time(const struct consensus *consensus, int64_t *time_us_out);
 
 /* Each member's build supports the levels up to some number (common/level.h). Returns the lowest of
- * these numbers, and a member that has it. */
+ * these numbers, and sets `*member_out` to a member that has it. */
 uint8_t consensus_level(const struct consensus *consensus, uint32_t *member_out);
 /* Returns the highest level that one member supports, or 1 if the member has not reported its level
  * recently. */
@@ -319,14 +323,15 @@ typedef void (*consensus_read_cb)(void *context, enum qo_error status, uint64_t 
 /*
  * Requests a read point. That takes one round of messages to the other members, and no log entry.
  * One round serves all requests that were made before it; later ones wait for the next round.
- * Returns the same errors as consensus_propose(), with two differences: the limit is
- * QO_READ_POINTS_MAX requests, and a transfer of the leadership is no reason for QO_UNAVAILABLE.
+ * Returns the same errors as consensus_propose(), with two differences: the limit for QO_OVERLOADED
+ * is QO_READ_POINTS_MAX requests, and a transfer of the leadership does not cause QO_UNAVAILABLE.
  */
 enum qo_error consensus_read_point(struct consensus *consensus, consensus_read_cb callback,
                                    void *context) __attribute__((warn_unused_result));
 
-/* The outcome of a transfer. If `why` is NULL, `leader_id` leads now. Otherwise `why` is a clause
- * about the target such as "it does not answer", and `leader_id` is the leader, 0 if unknown. */
+/* Receives the outcome of a transfer of the leadership. If `why` is NULL, `leader_id` leads now.
+ * Otherwise `why` is a clause about the target such as "it does not answer", and `leader_id` is the
+ * leader, 0 if unknown. */
 typedef void (*consensus_transfer_cb)(void *context, uint32_t leader_id, const char *why);
 
 /*
@@ -344,21 +349,22 @@ enum qo_error consensus_transfer(struct consensus *consensus, uint32_t id,
                                  consensus_transfer_cb callback, void *context)
     __attribute__((warn_unused_result));
 
-/* Sets whether this node's free disk space is below the reserve. Such a node lets others lead. */
+/* Records whether this node's disk is nearly full. Such a node lets other members lead. */
 void consensus_set_disk_low(struct consensus *consensus, bool low);
-/* Reports whether this node should not lead and another member can. If it leads, it is about to
- * transfer the leadership. */
+/* Reports whether this node should not lead, because its disk is slow or nearly full, and another
+ * voter is fit to lead. If so, and this node is the leader, it will soon transfer the leadership.
+ */
 bool consensus_should_yield(const struct consensus *consensus);
 
 /* Returns whether consensus_propose() returns QO_UNAVAILABLE because of a transfer. The transfer
  * ends soon, whether it succeeds or not, so proposals can wait for its end. */
 bool consensus_is_transferring(const struct consensus *consensus);
 
-/* Starts to remove from this node's disk all entries that its log has now, because the client has
- * erased data that they contain. This takes some time: a few more entries must be appended first,
- * and the next entry that is committed after them starts the checkpoint that allows the old entries
- * to be removed. The old entries stay in memory, so other members can still receive them.
- * consensus_is_clean() returns whether the removal is complete. */
+/* Starts to remove all current log entries from this node's disk. The client calls this after it
+ * has erased data that these entries contain. The removal takes some time. First, a few more
+ * entries must be appended. The next entry that is committed after them starts a checkpoint. After
+ * that checkpoint, the old entries can be removed. The old entries stay in memory, so other members
+ * can still receive them. consensus_is_clean() returns whether the removal is complete. */
 void consensus_clean(struct consensus *consensus);
 bool consensus_is_clean(const struct consensus *consensus);
 
@@ -394,16 +400,18 @@ bool consensus_read_entry(const struct consensus *consensus, uint64_t index, uin
 /* Appends at most QO_START_BYTES_MAX bytes to `out`. They describe where a log continues after a
  * state with all entries up to `index`. `term` is the term of the entry at `index`. `manifest` is
  * from `checkpoint`. The description includes the members at `index`. Returns false if this node
- * does not know them, for example because they have changed since: try again with a later state. */
+ * does not know these members, for example because the configuration has changed since. In that
+ * case, try again with a later state. */
 bool consensus_describe_start(const struct consensus *consensus, uint64_t index, uint64_t term,
                               struct bytes manifest, struct buf *out);
 
 /* Makes this member abstain: it grants no votes, starts no elections and does not confirm the
  * leader for reads. This is needed before its log is discarded, because the new log may be missing
- * entries that the member has acknowledged. The abstention ends when the member has another state
- * and has caught up (abstention.h). Returns false if this node leads. */
+ * entries that the member has acknowledged. The abstention ends when the member has installed a
+ * fetched state and has caught up (abstention.h). Returns false if this node leads. */
 bool consensus_abstain(struct consensus *consensus);
-/* Returns whether this member abstains: a candidate that needs its vote cannot be elected. */
+/* Returns whether this member abstains. While it does, a candidate that needs its vote cannot be
+ * elected. */
 bool consensus_abstains(const struct consensus *consensus);
 
 /*
@@ -442,7 +450,7 @@ void consensus_set_post(struct consensus *consensus, const struct consensus_post
 
 /* Sends a parcel of at most QO_LINK_PARCEL_BYTES_MAX, which is copied. Parcels to one member arrive
  * in order, each at most once. Returns false if the parcel was certainly not sent: there is no
- * link, too many bytes wait for it, or the member's build does not support parcels. */
+ * link, too many bytes are queued on the link, or the member's build does not support parcels. */
 bool consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t kind,
                            struct bytes body) __attribute__((warn_unused_result));
 
@@ -489,8 +497,8 @@ enum qo_error consensus_assign(struct consensus *consensus, uint32_t id, enum co
                                consensus_change_cb callback, void *context)
     __attribute__((warn_unused_result));
 
-/* Removes a member. It is notified, and ends (`removed`). A leader that removes itself leads until
- * that is committed; then the others elect the next one. */
+/* Removes a member. That member is notified through its callback `removed`, and ends. A leader that
+ * removes itself leads until that is committed; then the remaining voters elect a new leader. */
 enum qo_error consensus_remove(struct consensus *consensus, uint32_t id,
                                consensus_change_cb callback, void *context)
     __attribute__((warn_unused_result));
@@ -499,9 +507,9 @@ enum qo_error consensus_remove(struct consensus *consensus, uint32_t id,
  * Once the change is in the log, it cannot be cancelled. */
 void consensus_end_promotion(struct consensus *consensus);
 
-/* Gives this module the facts about members that are in the client's state but not in the log's
- * configuration: the highest id that was ever used, and the addresses of members that have moved.
- * May be called at any time, even before consensus_start(). `moved` is copied. */
+/* Gives this module two facts that the client's state has and the log's configuration does not: the
+ * highest member id that was ever used, and the addresses of members that have moved. May be called
+ * at any time, even before consensus_start(). `moved` is copied. */
 void consensus_set_members(struct consensus *consensus, uint32_t last_id,
                            const struct consensus_member *moved, uint32_t count);
 
@@ -513,7 +521,8 @@ bool consensus_address_valid(const char *address);
 
 /* -- The shared port -----------------------------------------------------------------------------
  *
- * Members connect to each other through the port for clients, which belongs to the caller. */
+ * Members connect to each other through the same port as applications. The caller listens on this
+ * port, and passes the connections of members to this module. */
 
 /* Returns whether a connection that starts with these bytes is a link of a member. MAYBE means that
  * they are too few to decide. Thread: any. */
@@ -545,8 +554,8 @@ struct consensus_member_status {
     uint64_t match_index; /* The last entry that is certainly on its disk. */
     bool reachable;       /* It has sent something within two election timeouts. */
     bool needs_rebuild;   /* The leader's log no longer has the entries that it needs. */
-    /* Difference between its wall clock and the median of the voters' clocks. Every member knows
-     * this, not only the leader. */
+    /* If `clock_known`, `clock_off_ms` is the difference between this member's wall clock and the
+     * median of the voters' clocks. Followers report it too, not only the leader. */
     bool clock_known;
     int64_t clock_off_ms;
 };

@@ -14,11 +14,12 @@
  *          order *holds* the attributes that it has. In the definition, an event has one or more
  *          *entries*: YAML maps, each with its own `from`. A *rule* consists of the conditions and
  *          actions of an entry.
- * Compiled The form is format:u8 line:le32 column:le32 content (language/definition.h). `line` and
- *          `column` are the position of the value of `version` in the source. The content does not
- *          depend on comments, on the sequence of keys, or on the sequence of items in lists that
- *          represent sets. One entry for two states gives the same content as two entries with the
- *          same rule. The checksum is SHA-256 of the content only.
+ * Compiled The compiled form is format:u8 line:le32 column:le32 content (language/definition.h).
+ *          `line` and `column` are the position of the value of `version` in the source. The
+ *          content does not depend on comments, on the sequence of keys, or on the sequence of
+ *          items in lists that represent sets. An entry whose `from` lists two states gives the
+ *          same content as one entry for each state, if they have the same rule. The checksum is
+ *          SHA-256 of the content only.
  * Thread   any. A `struct machine` is immutable: several threads may use it at the same time.
  * Memory   names and the checksum belong to the machine and live as long as it does.
  */
@@ -47,7 +48,8 @@ struct machine;
 enum qo_error machine_compile(struct bytes source, struct buf *compiled_out,
                               struct machine_error *error_out);
 
-/* The machines of the cluster. Some warnings compare a definition with them. */
+/* Gives access to the machines that the cluster already has. machine_check() compares a definition
+ * with them to find some of its warnings. */
 struct machine_others {
     /* Returns the latest version of a machine, or NULL if there is no such machine. */
     const struct machine *(*find)(void *context, struct bytes name);
@@ -87,8 +89,8 @@ uint32_t machine_version_column(const struct machine *machine);
  * `text_out` to this period as the source writes it, such as `30d`. If they are kept forever,
  * returns 0, and `text_out` has no data. */
 int64_t machine_keep(const struct machine *machine, struct bytes *text_out);
-/* Reads a period in the form of `keep`, such as `30d`. Returns false if it is not from 1s to
- * 36500d. */
+/* Parses a retention period as it is written under `keep` in a definition, such as `30d`. Returns
+ * false if it is not from 1s to 36500d. */
 bool machine_read_keep(struct bytes text, int64_t *us_out);
 
 uint16_t machine_state_count(const struct machine *machine);
@@ -119,8 +121,8 @@ bool machine_state_timeout(const struct machine *machine, uint16_t state, int64_
  * the timeout started at `since`. Returns 0 if it never expires. */
 int64_t machine_deadline(const struct machine *machine, uint16_t state, struct bytes held,
                          int64_t since);
-/* Writes the events that the state accepts to the caller's array of at least QO_EVENTS_MAX, sorted
- * by name, and returns their number. */
+/* Writes the events that the state accepts to `events_out`, sorted by name, and returns their
+ * number. The array must have room for QO_EVENTS_MAX events. */
 uint32_t machine_allowed(const struct machine *machine, uint16_t state, uint16_t *events_out);
 bool machine_accepts(const struct machine *machine, uint16_t state, uint16_t event);
 
@@ -135,9 +137,10 @@ bool machine_attribute_personal(const struct machine *machine, uint16_t attribut
 /* The unique attributes, sorted by name. */
 const uint16_t *machine_uniques(const struct machine *machine, uint16_t *count_out);
 
-/* Whether the definition has conditions, computed values, resources, effects or other rules
- * (definition_uses_rules()). Then the checks of a command run in a different sequence (README.md),
- * and whether an event is accepted can depend on more than the order's state and attributes. */
+/* Whether the definition has conditions, computed values, resources, effects or another feature
+ * that definition_uses_rules() lists. The comments below call this a machine "with rules". For such
+ * a machine, the checks of a command run in a different sequence (README.md), and whether an event
+ * is accepted can depend on more than the order's state and attributes. */
 bool machine_has_rules(const struct machine *machine);
 /* Whether a condition depends on the time, so that a refused event may be possible later though
  * nothing else has changed. */
@@ -175,8 +178,8 @@ struct machine_refusal {
     enum qo_error error; /* QO_INVALID_TRANSITION, QO_FORBIDDEN or QO_INVALID_ATTRIBUTE. */
     struct bytes when; /* With QO_INVALID_TRANSITION: the last condition that failed, or no data. */
     /* With QO_INVALID_ATTRIBUTE: the name of the wrong attribute. With QO_INVALID_TRANSITION: the
-     * name of the absent attribute that the condition needs, or `actor`, or no data. The name
-     * points into the machine or the command. */
+     * name of the attribute that the condition needs but that is absent, or `actor` if the actor is
+     * absent. Otherwise it has no data. The name points into the machine or the command. */
     struct bytes attribute;
     enum machine_why why;
     /* With QO_FORBIDDEN: the sender needs one of these roles. The machine owns them. */
@@ -191,7 +194,7 @@ enum { MACHINE_NO_RULE = UINT16_MAX };
 struct machine_step {
     uint16_t to; /* The next state. */
     /* The rule that applied, for machine/rules.h. MACHINE_NO_RULE for a manual correction
-     * (machine_amend()), and for a creation if the definition has no entries of `create`. */
+     * (machine_amend()), and for a creation if the definition has no entries under `create`. */
     uint16_t rule;
     /* The state does not change. The order keeps `entered_at`, and its place in the list of the
      * state. */
@@ -203,9 +206,9 @@ struct machine_step {
      * if the declared type is `number`, and a creation omits attributes that are nil.
      *
      * If the machine has rules (machine_has_rules()), both lists are in the command's arena.
-     * Otherwise, an unchanged list points to the command's own list. A changed list is in `out`,
-     * the buffer that machine_create() and machine_transition() append to, and is valid until this
-     * buffer changes. */
+     * Otherwise, a list that is the same as in the command points to the command's list, and a
+     * changed list is in `out`, the buffer that machine_create() and machine_transition() append
+     * to, and is valid until this buffer changes. */
     struct bytes brought, held;
     const struct machine_effect *effects; /* Effects on other orders, in the command's arena. */
     uint32_t effects_count;
@@ -260,19 +263,20 @@ enum qo_error machine_transition(const struct machine *machine,
 bool machine_event_admits(const struct machine *machine, struct bytes state, uint16_t event,
                           const struct machine_sender *sender, struct machine_refusal *refusal);
 
-/* Some client languages cannot tell an empty list from an empty map. If `*brought` has an empty
- * list where the machine declares a map, or the reverse, replaces `*brought` by a corrected list in
- * the arena and returns true. A command that was refused with MACHINE_TYPE may then be decided
- * again. */
+/* Some client languages cannot tell an empty list from an empty map. If an attribute in `*brought`
+ * is an empty list where the machine declares a map, or the reverse, replaces `*brought` by a
+ * corrected copy in the arena and returns true. A command that was refused with MACHINE_TYPE may
+ * then be decided again. */
 bool machine_read_empty(const struct machine *machine, struct arena *arena, struct bytes *brought);
 
 /*
  * Decides a manual correction: moves the order to the state `command->state` of `machine`, whether
  * or not events lead there. `before` is the order's current machine, which may be another version.
  * The order must then satisfy everything that the state and the attributes demand, but immutable
- * attributes may change. An attribute that `before` declares and `machine` does not must be removed
- * with nil. If the order holds an integer in an attribute that `machine` declares as `number`, the
- * value is converted, and the event records it too. The results are in the command's arena.
+ * attributes may change. If `before` declares an attribute and `machine` does not, the command must
+ * remove the attribute by setting it to nil. If the order holds an integer in an attribute that
+ * `machine` declares as `number`, the value is converted, and the event records it too. The results
+ * are in the command's arena.
  */
 enum qo_error machine_amend(const struct machine *machine, const struct machine *before,
                             const struct machine_command *command, struct machine_step *step_out,

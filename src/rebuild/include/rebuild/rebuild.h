@@ -1,26 +1,26 @@
 /*
  * rebuild: copies the state of one member to another.
  *
- * A member needs this if it is new, or if it has been down for longer than the others keep their
- * logs. It fetches the state from another member, file by file, into a separate directory. Once the
- * state is complete and checked, the process restarts and installs it (consensus.h, "Rebuilding a
- * member"). Until then the member keeps its old state and answers requests as far as it can. It
- * also votes, unless its new log may be missing entries that it has acknowledged. In that case it
- * abstains (consensus_abstains()).
+ * A member needs this if it is new, or if it was down for so long that the other members no longer
+ * have the log entries that it needs. It fetches the state from another member, file by file, into
+ * a separate directory. Once the state is complete and checked, the process restarts and installs
+ * it (consensus.h, "Rebuilding a member"). Until then the member keeps its old state and answers
+ * requests as far as it can. It also votes, unless its new log may be missing entries that it has
+ * acknowledged. In that case it abstains (consensus_abstains()).
  *
  * Words
  *   sender, receiver  the member that has the state, and the member that fetches it
  *   session           the transfer of one state from one sender to one receiver
  *   listing           name, size and checksum of each file of the state (store/files.h)
- *   piece             QO_REBUILD_PIECE_BYTES of a file
+ *   piece             a part of a file, of QO_REBUILD_PIECE_BYTES
  *   round             the transfer of one listing and its files. The member gets the entries after
  *                     that state from the leader's log. If the round took so long that the log may
  *                     no longer have these entries, another round fetches the files that are new
  *                     since then.
  *
  * Limits    The receiver limits the bandwidth: by default it requests one piece per tick
- *           (QO_TICK_MS). It has at most QO_REBUILD_PIECES in flight, which limits the memory of
- *           both members.
+ *           (QO_TICK_MS). At most QO_REBUILD_PIECES pieces are in flight, which limits the memory
+ *           that both members need.
  * Failures  A message may be lost: the receiver repeats its request, and after a while asks another
  *           sender. Complete files stay on the disk, even across a restart, and are reused if they
  *           are in the next listing.

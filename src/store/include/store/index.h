@@ -17,7 +17,7 @@
 #include "store/store.h"
 
 /* An index row. `machine` and `attribute` are numbers from store/registry.h, and `value` is
- * canonical MessagePack. */
+ * MessagePack in the canonical encoding, in which equal values have equal bytes. */
 struct store_indexed {
     uint16_t machine, attribute;
     struct bytes value;
@@ -29,17 +29,19 @@ struct store_indexed {
  * written later (src/store/lists/late.h). Thread: state. */
 void store_put_indexed(struct store *store, const struct store_indexed *row);
 void store_delete_indexed(struct store *store, const struct store_indexed *row);
-/* Deletes the rows of all attributes that the order has. */
+/* Deletes the order's row for each indexed attribute that it has. */
 void store_delete_indexes(struct store *store, const struct definition *definition, struct bytes id,
                           const struct order_record *record);
 
 /* Finds the orders whose attribute has the value `from->value`. The search starts after the order
  * that `from->created_at` and `from->id` identify. If the id is BYTES_NONE, the search begins with
- * the first order. Results are valid until the next call. Thread: the view's. */
+ * the first order. Each result of store_matches_next() is valid until its next call. Thread: the
+ * one that began the view. */
 struct store_matches;
 struct store_matches *store_matches_begin(struct store_view *view, const struct store_indexed *from,
                                           bool descending);
-/* Returns false at the end, or if `*looks` is 0. Each row that is read reduces `*looks` by one. */
+/* Finds the next order. `*looks` is the number of rows that may still be read, and each row reduces
+ * it by one. Returns false if there are no more orders, or if `*looks` is 0. */
 bool store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes *id_out,
                         struct bytes *record_out);
 /* Sets `place_out` to the last row that was read, so that another search can continue after it.
@@ -50,8 +52,9 @@ void store_matches_end(struct store_matches *matches);
 /* Reports whether the index contains all orders. If a machine with orders gets a new index, the
  * index is filled in the background. */
 bool store_index_complete(struct store_view *view, uint16_t machine, uint16_t attribute);
-/* Continues to fill new indexes. Reads at most `events_max` events or orders. Call it several times
- * per second. Thread: any, one at a time; the state thread may write meanwhile. */
+/* Continues to fill new indexes. To find the existing orders, it scans the events, or the state
+ * lists if old events were removed. One call reads at most `events_max` events or orders. Call it
+ * several times per second. Thread: any, one at a time; the state thread may write meanwhile. */
 void store_fill_indexes(struct store *store, uint32_t events_max);
 
 #endif

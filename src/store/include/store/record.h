@@ -5,9 +5,9 @@
  * stored under its seq, and serves as history, audit trail and feed. It never changes, except that
  * order.forget erases personal data and recomputes the chain hashes, which link each event to the
  * previous event of its order. The first byte of an encoded order or event is the version of its
- * format; order_record.c and record.c describe the encodings. Machines, states and events are
- * stored as numbers. The meaning of a number never changes, since definitions are never changed or
- * removed (store/registry.h).
+ * format; order_record.c and record.c describe the encodings. The names of machines, states and
+ * events are stored as numbers. The meaning of a number never changes, since definitions are never
+ * changed or removed (store/registry.h).
  *
  * Thread: any; pure. Memory: decoded records point into the bytes from which they were decoded.
  */
@@ -34,7 +34,7 @@ struct content_digest {
 
 struct order_record {
     uint16_t definition; /* Number in the registry. */
-    uint16_t state;      /* Index in that definition. */
+    uint16_t state;      /* Index among the states of that definition. */
     uint64_t version;    /* The number of events so far. */
     uint64_t seq;        /* The seq of the last event. */
     int64_t created_at, updated_at;
@@ -44,16 +44,15 @@ struct order_record {
     int64_t entered_at;
     int64_t deadline;    /* When the state's timeout expires, in microseconds, or 0. */
     struct sha256 chain; /* Chain hash of the last event. */
-    /* Shortcuts into the order's history (see struct version_place): the seq of the event of
-     * `version`, and the seqs of the versions that result from repeatedly clearing the lowest set
-     * bit of `version`, oldest first. For version 13, these are the seqs of versions 8, 12 and 13.
-     * There are popcount(version) of them. The `jump` of the next event (struct event_record) is
-     * one of them, or 0. */
+    /* Shortcuts into the order's history (see struct version_place): the seqs of popcount(version)
+     * of its events, oldest first. Their versions are `version` and the numbers that result from
+     * repeatedly clearing its lowest set bit. For version 13, these are the versions 8, 12 and 13.
+     * The `jump` of the next event (struct event_record) is one of them, or 0. */
     uint32_t prefixes_count;
     uint64_t prefixes[RECORD_PREFIXES_MAX];
-    /* Low 32 bits of XXH64 of the request ids of the last QO_FINGERPRINTS_MAX versions. Version v
-     * uses slot v % QO_FINGERPRINTS_MAX. `fingerprints_set` has a bit for each slot whose version
-     * has a request id. */
+    /* A fingerprint of the request id of each of the last QO_FINGERPRINTS_MAX versions: the low 32
+     * bits of its XXH64. Version v uses slot v % QO_FINGERPRINTS_MAX. `fingerprints_set` has a bit
+     * for each slot whose version has a request id. */
     uint32_t fingerprints[QO_FINGERPRINTS_MAX];
     uint32_t fingerprints_set;
     struct bytes attributes; /* A canonical list (common/attributes.h). */
@@ -76,8 +75,8 @@ struct event_record {
     uint16_t operations; /* The number of operations in this group. */
     uint32_t epoch;
     uint16_t definition, event, from, to;
-    /* The definition to which the state `from` belongs. It differs from `definition` only if an
-     * amendment has changed the order's version of the machine. */
+    /* The definition to which the state `from` belongs. It differs from `definition` only if
+     * order.amend has moved the order to another version of its machine. */
     uint16_t left;
     uint8_t shard;
     uint64_t version;
@@ -92,14 +91,14 @@ struct event_record {
     struct sha256 chain;
     /* `data` is NULL if the event has no request id or no trace. */
     struct bytes id, request_id, trace;
-    /* The name of the client's principal, if it is not the actor (from LEVEL_5 on). Otherwise
-     * `data` is NULL. */
+    /* The name of the authenticated client (its principal), if this differs from `actor` and the
+     * cluster has at least LEVEL_5. Otherwise `data` is NULL. */
     struct bytes principal;
     /* Personal data. The chain hash covers only a hash of this data: see event_record_chain(). The
      * `data` of an absent field is NULL. */
-    struct bytes actor, reason; /* data NULL: absent. */
-    /* The attributes that the command has changed, as a canonical list. The value nil means that
-     * the attribute was removed. */
+    struct bytes actor, reason;
+    /* The attributes that the command has changed, in the format of common/attributes.h. The value
+     * nil means that the attribute was removed. */
     struct bytes attributes;
     struct bytes held; /* All attributes, if version % QO_SNAPSHOT_EVERY == 0. */
     /* If the event is an effect of another order's event: the id of that order, and the seq of its
@@ -108,7 +107,7 @@ struct event_record {
     uint64_t cause_seq;
     /* These two fields also count as personal data. They are canonical MessagePack, as in the
      * protocol. `data` is NULL if the field is absent. */
-    struct bytes resources; /* The changes in free resources. */
+    struct bytes resources; /* How the event changed the free amount of each resource. */
     struct bytes not_done;  /* Optional effects that were refused. */
 };
 
@@ -130,8 +129,9 @@ bool event_record_decode(uint64_t seq, struct bytes encoded, struct event_record
 uint16_t event_record_definition(struct bytes encoded);
 
 /* The chain hash of an event: SHA-256(hash of the previous version || body || SHA-256(personal)),
- * where the body is every other field. So a reader that knows only the hash of the personal data
- * can verify the chain, too. `previous` is zero for version 1. Does not read event->chain. */
+ * where the body is every other field. So a reader that knows the hash of the personal data, but
+ * not the data, can still verify the chain. `previous` is zero for version 1. Does not read
+ * event->chain. */
 struct sha256 event_record_chain(const struct event_record *event, struct sha256 previous);
 /* Appends the encoded event with its new chain hash, and returns this hash. */
 struct sha256 event_record_append(const struct event_record *event, struct sha256 previous,

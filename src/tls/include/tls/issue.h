@@ -28,10 +28,10 @@ void tls_pair_free(struct tls_pair *pair);
 /* Creates an authority. `now_s` is the time in seconds since the Unix epoch. */
 void tls_issue_ca(int64_t now_s, struct tls_pair *ca_out);
 
-/* Creates a certificate for servers and clients. `name` is its common name, `hosts` are host names
- * or IP addresses. `ca` is from tls_issue_ca(), or another authority. Returns false if the
- * authority or a host is invalid, there are more than TLS_HOSTS_MAX hosts, or the name does not
- * have 1 to TLS_NAME_MAX bytes. */
+/* Creates a certificate that both servers and clients can use. `name` is its common name, `hosts`
+ * are host names or IP addresses. `ca` is from tls_issue_ca(), or another authority. Returns false
+ * if the authority or a host is invalid, there are more than TLS_HOSTS_MAX hosts, or the name does
+ * not have 1 to TLS_NAME_MAX bytes. `why_out` (TLS_WHY_MAX bytes) then receives the reason. */
 bool tls_issue(const struct tls_pair *ca, const char *name, const char *const *hosts,
                size_t hosts_count, int64_t now_s, struct tls_pair *pair_out, char *why_out);
 

@@ -1,7 +1,8 @@
 /*
  * writer: appends MessagePack to a buffer, always in the shortest form.
  *
- * After the head of an array or a map the caller must write all its elements; nothing counts them.
+ * After the head of an array or a map the caller must write all its elements. The writer does not
+ * check their number.
  *
  * Thread: any, one at a time per buffer.
  */
@@ -41,8 +42,8 @@ wire_put_object(struct buf *buf, struct bytes object)
 #define wire_put_key(buf, literal)                                                                 \
     wire_put_text((buf), (struct bytes){(const uint8_t *)("" literal), sizeof(literal) - 1})
 
-/* Appends a canonical attribute list (common/attributes.h) as a map. BYTES_NONE gives an empty
- * map. */
+/* Appends a list of attributes, in the format of common/attributes.h, as a map. BYTES_NONE gives an
+ * empty map. */
 void wire_put_attributes(struct buf *buf, struct bytes list);
 
 /* These two functions write an array whose length is not known in advance. The caller opens it,

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.models.feed
-  "Each watcher receives every event once and in order.
+  "Checks that each watcher receives every event once and in order.
 
   A watcher is a thread that reads the feed. The events that the first watcher receives are the reference, called
   the whole log. The events of the other watchers, and the answers to writes, must agree with it. The mark is the

@@ -1,6 +1,7 @@
-/* Writes a change, the result of one accepted operation (state.h), to the store's batch. Also
- * writes it to the cache and the overlays (overlay.h), so that later commands of the same log entry
- * see it. Thread: state. */
+/* A change is the result of one accepted operation (state.h). This file adds a change to the
+ * store's write batch. It also puts the change into the cache of orders and into the overlays,
+ * which are maps in memory (overlay.h), so that later commands of the same log entry see it.
+ * Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"

@@ -8,9 +8,10 @@
 #include "common/assert.h"
 #include "common/level.h"
 
-/* All machines must use a kind of resources in the same way: either an attribute names the
- * resources that an order uses, or it counts how many of each. If the machine uses a kind
- * differently from earlier definitions, returns false and writes an error message to `sentence`. */
+/* All machines must use a kind of resources in the same way: the order's attribute either names a
+ * resource, such as a table, or has a count for each resource, such as {mug: 2}. If the machine
+ * uses a kind differently from earlier definitions, returns false and writes an error message to
+ * `sentence`. */
 static bool
 kinds_agree(const struct apply *apply, const struct machine *machine, char *sentence,
             size_t sentence_size)

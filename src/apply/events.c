@@ -1,5 +1,5 @@
-/* Keeps the events of the log entry that is being executed, and reads these events or older ones
- * from the store. state.h describes the functions. Thread: state. */
+/* While a log entry is executed, this file keeps its events in memory. It reads the events of
+ * earlier entries from the store. state.h describes the functions. Thread: state. */
 #include "state.h"
 
 #include "common/assert.h"

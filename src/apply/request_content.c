@@ -2,13 +2,14 @@
  *
  * Actor and reason do not count as content: a payment remains the same payment if another client
  * reports it or gives another reason. The events of a command record its digest, a hash of the
- * command. This digest includes actor and reason nevertheless, because clusters of level 1
- * (common/level.h) do compare them. So if the digests differ, the new command is hashed again with
- * the actors and reasons of the earlier one, which are in its events.
+ * command. This digest includes actor and reason nevertheless, because they did count as content in
+ * clusters of level 1 (common/level.h). So if the digests differ, the new command is hashed again
+ * with the actors and reasons of the earlier command, which are stored in its events.
  *
  * From level 5 on, an event of a batch records a digest of only its own operation, without actor
- * and reason. If it recorded a digest of the whole batch, personal values that order.forget has
- * erased from another order of the batch could be guessed and checked against this digest. */
+ * and reason. A digest of the whole batch would leak personal values that order.forget has erased
+ * from another order of the batch: an attacker could guess a value and check the guess against the
+ * digest. */
 #include "common/assert.h"
 #include "common/level.h"
 #include "state.h"
@@ -86,8 +87,10 @@ request_event_content(struct apply *apply, const struct command *command,
     return content_of(wire_content_of_operation(&apply->encoded, &wire));
 }
 
-/* Compares each operation with its own event. If the batch is from before level 5, the events have
- * the digest of the whole batch, except events whose personal data was erased since. */
+/* Compares each operation of a batch with the event of the same operation in the earlier batch. If
+ * that batch was executed before level 5, its events have the digest of the whole batch, so that
+ * digest matches too. An event whose personal data was erased has no digest any more, and matches
+ * any operation. */
 static bool
 equal_operations(struct apply *apply, const struct command *command, uint64_t first)
 {

@@ -13,7 +13,8 @@ resource_key(struct apply *apply, uint16_t kind, struct bytes name)
 {
     uint8_t *key = arena_alloc(&apply->scratch, 2 + name.size);
     put_le16(key, kind);
-    if (name.size > 0) { /* The row of the kind itself has no name. */
+    /* The name is empty for the row that stores the default capacity of the whole kind. */
+    if (name.size > 0) {
         memcpy(key + 2, name.data, name.size);
     }
     return bytes_make(key, 2 + name.size);
@@ -90,7 +91,8 @@ resource_refused(struct apply *apply, uint32_t number, struct command_result *re
     trail_refusal(apply, number, 0, result->outcomes);
 }
 
-/* Sets the capacity of a kind, which applies to all its resources without their own capacity. */
+/* Sets the default capacity of a kind of resources, such as `stock`. It applies to each resource of
+ * this kind that has no capacity of its own. */
 static void
 put_kind_capacity(struct apply *apply, uint16_t number, int64_t capacity)
 {

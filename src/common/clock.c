@@ -9,8 +9,8 @@ read_clock(clockid_t clock)
 {
     struct timespec now;
     if (clock_gettime(clock, &now) != 0) {
-        /* Fails only for an unknown clock. An assertion would log the time, which reads a clock
-         * again. */
+        /* The call fails only for an unknown clock. This is not an assertion, because a failed
+         * assertion logs the time, and so would call this function again. */
         abort();
     }
     return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;

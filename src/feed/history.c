@@ -91,10 +91,11 @@ feed_read_history(struct store_view *view, const struct feed_history *history, f
 }
 
 /* Reads the newest event that is not later than `time`. Returns false if there is none. Times never
- * decrease from version to version, so this function can search as walk_to() does, with the `prev`
- * and `jump` of each event (walk.h). At the start of each step, the event of version `at` has been
- * read and is later than `time`. The step follows `jump` if the event to which it leads is also
- * later than `time`, otherwise `prev`. */
+ * decrease from version to version, so this function can search backwards as walk_to() does. Each
+ * event has two links (walk.h): `prev` leads to the previous version, and `jump` may skip several
+ * versions. At the start of each step, the event of version `at` has been read and is later than
+ * `time`. The step follows `jump` if the event to which it leads is also later than `time`,
+ * otherwise `prev`. */
 static bool
 walk_to_time(struct walk *walk, int64_t time)
 {

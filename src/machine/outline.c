@@ -36,7 +36,8 @@ append_kinds(struct buf *out, const char *title, const struct definition *defini
     }
 }
 
-/* Appends `payment: void` for an event of another order, or `makes parcel` for a new order. */
+/* Describes an effect, for example as `payment: void` if it sends the event `void` to the order in
+ * the attribute `payment`, or as `makes parcel` if it creates an order of the machine `parcel`. */
 static void
 append_effect(struct buf *out, const struct definition *definition,
               const struct definition_effect *effect)
@@ -89,7 +90,7 @@ describe_rule(const struct definition *definition, const struct definition_rule 
     return note;
 }
 
-/* -- Ways ------------------------------------------------------------------------------------ */
+/* -- Ways: transitions from one state to one state by one event ------------------------------- */
 
 uint32_t
 machine_ways_count(const struct machine *machine)

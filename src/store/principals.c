@@ -1,13 +1,15 @@
 /*
- * See store/principals.h. Thread: state writes; any thread reads under the lock.
+ * See store/principals.h. Thread: only the state thread writes; any thread may read while it holds
+ * the lock.
  *
- * The table shows the keys of the rows, and their values after the format byte (keys.h). `on` is 1
- * if access control is on.
+ * The rows are in the column family `index`. The table shows the key of each row, and its value
+ * after the format byte (keys.h). The first row stores whether access control is on. Each principal
+ * has a row of the second form.
  *
  *   index 'S'        on:u8
  *   index 'S' name   rights:le32 roles machines tokens
- *   roles, machines  count:u8, for each name:bytes8
- *   tokens           count:u8, for each SHA-256
+ *   roles, machines  count:u8, then that many name:bytes8
+ *   tokens           count:u8, then the SHA-256 of each token
  */
 #include "principals.h"
 

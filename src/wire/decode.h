@@ -52,8 +52,8 @@ bool decode_reject_as(struct decoding *d, struct wire_failure failure);
  * `inner` after a dot if it is not BYTES_NONE, and `element` in brackets if it is not negative. */
 struct bytes decode_path(struct decoding *d, struct bytes key, struct bytes inner, int64_t element);
 
-/* Reads the value of a parameter, which is not nil, into its field. Does not decode the parameter
- * `operations`, which is left to the caller. */
+/* Reads the value of a parameter into its field. The value must not be nil. Does not decode the
+ * parameter `operations`, which is left to the caller. */
 bool decode_param(struct decoding *d, const struct wire_param *param);
 
 /* decode_lists.c: lists of numbers and of maps. */

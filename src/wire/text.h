@@ -11,7 +11,8 @@
 
 #include "common/bytes.h"
 
-/* Sets of control characters that a string may contain. Bit 0 is U+0000, bit 1 is U+0001. */
+/* Sets of control characters that a string may contain. Bit n stands for the character with the
+ * code n. */
 #define TEXT_ONE_LINE UINT32_C(0)
 #define TEXT_LINES (UINT32_C(1) << '\n' | UINT32_C(1) << '\t')
 #define TEXT_ANYTHING UINT32_MAX
@@ -20,8 +21,8 @@ enum { TEXT_PREDICATE_SIZE = 64 };
 
 /* Reports whether `text` is UTF-8 and has no control characters except those in `allowed`. */
 bool text_is_valid(struct bytes text, uint32_t allowed);
-/* Describes the first error in an invalid string, and appends `where` to the description. An
- * example is "must not contain a newline in a key". */
+/* Describes the first error in an invalid string, and appends `where` to the description. For
+ * example, if `where` is " in a key", the result may be "must not contain a newline in a key". */
 void text_fault(struct bytes text, uint32_t allowed, const char *where,
                 char predicate_out[TEXT_PREDICATE_SIZE]);
 

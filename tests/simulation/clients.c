@@ -157,8 +157,8 @@ some_write(struct client *client, struct request *request)
         }
         for (uint32_t before = 0; before < i; before++) {
             if (request->wishes[before].order == request->wishes[i].order) {
-                /* A request may name each order only once, because the model looks up the events of
-                 * a request by their order. */
+                /* A request may name each order only once, because the model (checks/model.h) looks
+                 * up the events of a request by the order that they belong to. */
                 request->count = i;
             }
         }
@@ -286,8 +286,8 @@ alarm_due(void *context)
     }
     if (client->reads_at_one) {
         /* The client gives up this read, and sends a new request instead of a repeat. A repeat
-         * could not reveal a stale read, because it may correctly return any state since the first
-         * copy was sent. */
+         * could not reveal a stale read, because the member may correctly answer it with any state
+         * that the order has had since the first copy was sent. */
         client->busy = false;
         client->reads_at_one = parted.until_us > events_now_us();
     }

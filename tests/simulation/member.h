@@ -3,8 +3,9 @@
  * environment (ground.h), a store, a server (server.h), and clocks. Each start after a crash begins
  * a new life. The log's disk and the flushed data of the store survive a crash.
  *
- * The code under test runs inside member_run(). If it ends the process (qo_fatal()), only this
- * member ends. The memory of ended lives is never freed. Thread: the simulator has only one.
+ * The code under test runs inside member_run(). If that code calls qo_fatal(), only this member
+ * ends, not the simulator. The memory of ended lives is never freed. Thread: the simulator has only
+ * one.
  */
 #ifndef SIMULATION_MEMBER_H
 #define SIMULATION_MEMBER_H
@@ -70,28 +71,30 @@ void member_may_die(unsigned id);
 bool member_is_to_die(unsigned id);
 _Noreturn void member_die(const char *why);
 void member_set_deaths(uint32_t permille);
-/* From now on, the member may end itself because of a planned failure of its disk. */
+/* Declares that the simulator will make the member's disk fail. From now on, the run does not fail
+ * if the member calls qo_fatal() with FATAL_STORAGE. */
 void member_expect_end(unsigned id);
 /* Called by fatal.c when the code under test has called qo_fatal(). */
 _Noreturn void member_fatal(enum fatal_reason reason, const char *text);
 /* Returns the member whose code is running, or 0 outside member_run(). */
 unsigned member_running(void);
 
-/* Flips a bit of the durable data while the member is down (disk_flip()). Returns false if none
- * could be flipped. At the next start the log may be rejected. Then the member abstains: it grants
- * no votes and starts no elections until it has fetched the state of another member and caught
- * up. */
+/* Flips a bit on the member's disk while the member is down (disk_flip()). Returns false if no bit
+ * could be flipped. At its next start, the member may find that its log is damaged. Then the member
+ * abstains: it grants no votes and starts no elections until it has fetched the state of another
+ * member and caught up. */
 bool member_flip(unsigned id);
 bool member_flipped(unsigned id);
 bool member_abstains(unsigned id);
 /* Makes the member abstain, because its log is damaged. `why` is written to the story. */
 void member_abstain(unsigned id, const char *why);
-/* Returns whether the member's log is damaged and cannot be replaced. */
+/* Returns whether the member's log is lost: it is damaged in such a way that the member cannot
+ * replace it, and so cannot start. */
 bool member_lost(unsigned id);
 /* Returns whether the member has learned that it was removed, and has ended permanently. */
 bool member_removed(unsigned id);
 
-/* Pauses the member for this time, like a stopped process or a sleeping machine. */
+/* Pauses the member for `for_us`, like a stopped process or a sleeping machine. */
 void member_stop(unsigned id, int64_t for_us);
 int64_t member_stopped_until_us(unsigned id);
 
@@ -99,8 +102,9 @@ int64_t member_stopped_until_us(unsigned id);
 
 int64_t member_monotonic_us(unsigned id);
 int64_t member_wall_us(unsigned id);
-/* Returns the member's wall clock as other members may know it. For a short time after the clock
- * was set back, they still use an older reading, so the result does not include that jump yet. */
+/* Returns the member's wall clock as other members may know it. This is member_wall_us(), except
+ * for a short time after the clock was set back. During that time, other members still use a
+ * reading from before the jump, so the result ignores the jump. */
 int64_t member_reached_us(unsigned id);
 /* Converts a duration on the member's monotonic clock to simulated time. */
 int64_t member_true_us(unsigned id, int64_t local_us);
@@ -117,8 +121,9 @@ struct store *member_store(unsigned id);
 bool member_needs_rebuild(unsigned id);
 /* Returns whether the member's disk has room for another file. */
 bool member_has_room(unsigned id);
-/* These describe the member's log. They read it from memory or, if the member is down, from its
- * disk. member_log_term() returns 0 if the term is unknown. */
+/* These functions return the first index, the last index, and the term of an entry of the member's
+ * log. They read the log from memory or, if the member is down, from its disk. member_log_term()
+ * returns 0 if the term is unknown. */
 uint64_t member_log_first(unsigned id);
 uint64_t member_log_last(unsigned id);
 uint64_t member_log_term(unsigned id, uint64_t index);

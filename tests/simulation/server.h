@@ -50,7 +50,9 @@ struct request {
     uint32_t number; /* The number in the request id. Not used by REQUEST_READ. */
     uint32_t count;
     struct wish wishes[MODEL_GROUP_MAX]; /* REQUEST_READ uses only the order of the first one. */
-    uint64_t floor; /* The highest log index of any answer before the request was first sent. */
+    /* The highest log index that any answer to any client had reflected when this request was first
+     * sent. The answer to this request must not reflect an older state (checks/truth.h). */
+    uint64_t floor;
     int64_t timeout_us;
     /* For REQUEST_CONSUMER, the output of consumer_command_encode(). An empty command means that a
      * worker asks for events. */
@@ -64,8 +66,8 @@ struct answer {
      * client must try again. */
     bool decided;
     uint64_t version; /* If `error` is QO_OK, the version of the last order in the request. */
-    /* For a worker, its lease and the seqs of the events that the lease reserves for a limited
-     * time. */
+    /* If a worker has asked for events, the seqs of the events that it gets, and the lease that
+     * reserves them for this worker for a limited time. */
     char lease[CONSUMER_LEASE_MAX];
     uint64_t taken[TAKEN_MAX];
     uint32_t taken_count;

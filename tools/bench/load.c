@@ -75,7 +75,8 @@ start_due_ops(struct load *load)
 
 /* -- Regular checks -------------------------------------------------------------------------- */
 
-/* Moves the connections to a new leader. */
+/* If the leader has changed, closes all connections, so that they are reopened to the new leader.
+ * Connections that are spread over all nodes stay open. */
 static void
 follow_leader(struct load *load)
 {

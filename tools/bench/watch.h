@@ -18,7 +18,7 @@
 
 enum { WATCH_NODES_MAX = 16, WATCH_VALUES_MAX = 48, WATCH_NAME_SIZE = 48 };
 
-/* The counters of one node: the map `store` of cluster.status. */
+/* The counters of one node, from the map `store` in its answer to cluster.status. */
 struct watch_node {
     char endpoint[ENDPOINT_SIZE];
     uint64_t node_id;
@@ -40,12 +40,12 @@ struct watch;
 struct watch *watch_open(const struct endpoints *endpoints, struct qo_client *client);
 void watch_close(struct watch *watch);
 
-/* Copies the address of the leader and returns a number that increases with each change. If no
- * leader is known yet, the address is "" and the number is 0. */
+/* Copies the address of the leader and returns a number that increases whenever the leader changes.
+ * If no leader is known yet, the address is "" and the number is 0. */
 uint64_t watch_leader(struct watch *watch, char endpoint_out[ENDPOINT_SIZE]);
 /* Sends the next status requests if they are due. */
 void watch_tick(struct watch *watch);
-/* Shortens the interval until the next requests to 10 ms. */
+/* Makes the next status requests due 10 ms after the previous ones, instead of 250 ms. */
 void watch_hurry(struct watch *watch);
 /* Copies the known addresses: those given to watch_open() and those of the members. */
 void watch_endpoints(struct watch *watch, struct endpoints *endpoints_out);

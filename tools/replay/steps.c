@@ -7,7 +7,8 @@
 #include "common/bytes.h"
 #include "machine/outline.h"
 
-/* The event that a time of a row implies (steps.h). */
+/* A row of the input describes one order, with a timestamp for each step, such as its approval
+ * (steps.h). This is the event that one of these timestamps stands for. */
 struct implied {
     struct plan_step plan;
     uint16_t to; /* The state after it. */
@@ -27,8 +28,8 @@ compare_steps(const void *left, const void *right)
     return a->rank < b->rank ? -1 : 1; /* Ranks differ within a row. */
 }
 
-/* For each time of a row, finds the event that requires it as an attribute. The request of the
- * creation contains all other attributes. */
+/* For each timestamp column of the input, finds the event that requires the attribute in which
+ * this timestamp is stored. All other attributes are sent when the order is created. */
 static void
 find_implied(const struct machine *machine, struct implied implied_out[ROW_STEPS])
 {

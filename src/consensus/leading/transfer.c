@@ -8,8 +8,8 @@
 #include "raft/shim_parts.h"
 #include "state.h"
 
-/* Heartbeat intervals between two signals (TimeoutNow) that tell the target to start an
- * election. */
+/* The leader signals the target to start an election by sending TimeoutNow. It repeats the signal
+ * after this many heartbeat intervals. */
 enum { HEARTBEATS_BETWEEN = 2 };
 
 static raft_time
@@ -31,8 +31,8 @@ phase_exceeds(const struct transfer *transfer, raft_time most_ms)
     return transfer_time_ms(transfer) - transfer->since_ms > most_ms;
 }
 
-/* Logs the outcome and calls back. `why` is the reason for a failure, or NULL if the target
- * leads. */
+/* Logs the outcome and calls back. `why` is the reason for a failure, or NULL if the transfer has
+ * succeeded. */
 static void
 end_transfer(struct transfer *transfer, raft_id leader, const char *why)
 {
@@ -75,8 +75,8 @@ count_missing(const struct raft *raft, raft_id id)
 }
 
 /* Returns the voter that is missing the fewest entries, or 0 if none responds. A member that should
- * not lead (fitness.h) is chosen only if there is no other. In a tie, a voter that was already
- * signalled but has started no election loses. */
+ * not lead (fitness.h) is chosen only if there is no other. A voter that was already signalled but
+ * has started no election counts as missing one more entry, so that another voter wins a tie. */
 static raft_id
 choose_target(const struct transfer *transfer)
 {
@@ -117,8 +117,8 @@ wait_for_target(struct transfer *transfer)
 
 /* Reports whether the target and a majority have stored the last entry. The majority is needed
  * because a member does not vote for the target while it is still writing entries to its disk. The
- * entry need not be committed: libraft commits only entries that this node has stored, and this
- * node's slow disk may be the reason for the transfer. */
+ * function does not wait for the commit of the entry. libraft commits an entry only after this node
+ * has stored it too, and this node's slow disk may be the reason for the transfer. */
 static bool
 is_target_ready(const struct transfer *transfer)
 {
@@ -135,7 +135,7 @@ is_target_ready(const struct transfer *transfer)
 }
 
 /*
- * Rule transfer_stored, which works around a fault of libraft (raft/shim.h): libraft signals the
+ * Works around a libraft bug (the rule `transfer_stored` in raft/shim.h). libraft signals the
  * target to start an election when the last entry has been sent. If the target has not stored the
  * entry yet, it ignores the signal. libraft never repeats the signal, and nothing can be proposed
  * in the meantime. So this function sends the signal only when the target has acknowledged
@@ -165,7 +165,9 @@ signal_target(struct transfer *transfer)
     shim_enter(shim);
     int status = raft_transfer(raft, &transfer->request, transfer->target, NULL);
     shim_leave(shim);
-    QO_ASSERT(status == 0); /* This node leads, the target votes, and a send never fails at once. */
+    /* raft_transfer() cannot fail: this node is the leader, the target is a voter, and errors in
+     * sending are only reported later. */
+    QO_ASSERT(status == 0);
 }
 
 static void

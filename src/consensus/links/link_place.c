@@ -27,9 +27,10 @@ is_connecting(const struct conn *dial)
     return dial->state == CONN_CONNECTING && !link_stream_is_accepted(dial->stream);
 }
 
-/* Dials the member's address if connections wait for the result. Keeps an earlier dial that is
- * connected: it will be answered soon, and the other side may depend on it. Replaces a dial that is
- * still connecting: its first packets may have been lost while the address was not reachable. */
+/* Dials the member's address if accepted connections wait for this check. If an earlier dial has
+ * already connected, it is kept instead: it will be answered soon, and the other side may depend on
+ * it. An earlier dial that is still connecting is replaced, because its first packets may have been
+ * lost while the address was not reachable. */
 void
 place_dial(struct peer *peer)
 {
@@ -76,8 +77,9 @@ refuse_displaced(struct conn *conn)
     conn_refuse(conn, REFUSED_PLACE);
 }
 
-/* Refuses the waiting connections that were accepted before the dial with the number `before`
- * started. That dial has shown that they do not come from the process at the member's address. */
+/* Refuses the waiting connections that were accepted before a certain dial started. `before` is the
+ * number of that dial; dials and accepted connections are numbered in one sequence. The dial has
+ * shown that these connections do not come from the process at the member's address. */
 static void
 refuse_waiting(const struct peer *peer, uint64_t before, void (*refuse)(struct conn *conn))
 {
@@ -126,7 +128,7 @@ place_answered(struct conn *dial)
         conn_admit(waiting);
     }
     if (dial->state == CONN_CLOSED) {
-        return false; /* `waiting` has become the link. */
+        return false; /* `waiting` is now the link to the member, so the dial was closed. */
     }
     place_refuse_copies(dial);
     bool is_linked = peer->link != NULL && peer->link->theirs.process == peer->answering;

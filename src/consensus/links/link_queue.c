@@ -5,8 +5,8 @@
 #include "frame.h"
 #include "message.h"
 
-/* Size of the buffer for the copied bytes of one write. It never grows, because pieces point into
- * it. */
+/* One write to the socket consists of pieces (ranges of bytes). Small pieces are copied into a
+ * buffer of this size. The buffer never grows, because the list of pieces points into it. */
 enum { COPIED_MAX = QO_LINK_WRITE_BYTES + FRAME_PAYLOAD_MAX + 2 * FRAME_HEADER };
 
 /* -- Items ------------------------------------------------------------------------------------- */
@@ -175,7 +175,8 @@ add_piece(struct filling *filling, struct bytes piece, bool borrowed)
     filling->pieces[filling->count++] = piece;
 }
 
-/* Returns the next contiguous bytes of an item, at most `most`, or BYTES_NONE at its end. */
+/* Returns up to `most` contiguous bytes of the item that have not been returned before, or
+ * BYTES_NONE at the end of the item. */
 static struct bytes
 next_bytes(struct link_item *item, size_t most)
 {
@@ -227,7 +228,8 @@ put_frame(struct filling *filling, struct link_item *item)
         put_le32(total, (uint32_t)item->bytes);
         add_piece(filling, bytes_make(total, sizeof total), false);
     }
-    /* The payload alternates between copied bytes and large pieces. */
+    /* The payload alternates between bytes in the buffer `copied` and large pieces of log entries,
+     * which are not copied. */
     struct bytes payload[LINK_PIECES_MAX];
     size_t payload_count = 0, left = QO_LINK_PART_BYTES;
     size_t copied_from = payload_at;
@@ -249,7 +251,7 @@ put_frame(struct filling *filling, struct link_item *item)
     frame_seal(header, type, payload, payload_count);
 }
 
-/* Returns whether the item's next frame fits, even if all of it is copied. */
+/* Returns whether the item's next frame fits into this write, even if all of it is copied. */
 static bool
 frame_fits(const struct filling *filling, const struct link_item *item)
 {

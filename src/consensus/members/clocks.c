@@ -107,8 +107,8 @@ learn_offset(const struct clocks *clocks, struct clocks_member *member, int64_t 
     int64_t now_us = clocks->host->monotonic_us(clocks->host->context);
     int64_t trip_us = now_us - asked_us;
     if (trip_us >= 0 && trip_us <= QO_CLOCK_TRIP_MS_MAX * INT64_C(1000)) {
-        /* The member read its clock before `now_us`. So its clock is now at least `offset_us` ahead
-         * of this node's monotonic clock. */
+        /* The member read its clock before `now_us`. So its wall clock now shows at least this
+         * node's monotonic clock plus `offset_us`. */
         member->offset_us = wall_us - now_us;
         member->answered_us = now_us;
     }

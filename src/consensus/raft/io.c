@@ -1,4 +1,5 @@
-/* See io.h. Thread: the loop; run_raft_work(): one of the host's threads. */
+/* See io.h. Thread: the loop, except for run_raft_work(), which runs on a background thread (see
+ * `work` in struct host). */
 #include "io.h"
 
 #include <stdio.h>
@@ -172,9 +173,10 @@ run_on_host(struct raft_io *raft, struct raft_io_async_work *request,
 
 /* -- The log ----------------------------------------------------------------------------------- */
 
-/* set_term() and set_vote() block until the disk has stored the value, and then update the host's
- * time. libraft starts an election timeout after them. If that timeout were measured from before
- * the write, a candidate with a slow disk would have no time left to receive votes. */
+/* set_term() and set_vote() block until the disk has stored the value, and then refresh the cached
+ * time that libraft sees. libraft starts an election timeout after these calls. If that timeout
+ * were measured from before the write, a candidate with a slow disk would have no time left to
+ * receive votes. */
 static int
 set_term(struct raft_io *raft, raft_term term)
 {
@@ -193,8 +195,8 @@ set_vote(struct raft_io *raft, raft_id vote)
     return 0;
 }
 
-/* An append of libraft, with its entries in the form that the log needs. It has its own memory,
- * because libraft may free `request` in the callback. */
+/* A request of libraft to append entries, with the entries in the form that the log needs. This
+ * struct is allocated separately, because libraft may free `request` in the callback. */
 struct append {
     struct log_append below;
     struct io *io;
@@ -311,8 +313,8 @@ io_recover(const struct log_disk *disk, const struct raft_configuration *members
     *index_out = loaded->first_index + loaded->count - 1;
     *term_out = loaded->count > 0 ? loaded->entries[loaded->count - 1].term : loaded->snapshot_term;
     /* The configuration gets the term of the last entry. libraft's own raft_uv backend writes term
-     * 1 here. But logs are compared by the term of their last entry, so the log of a member that
-     * was not recovered would then count as newer. */
+     * 1 here. That would be wrong: Raft compares logs by the term of their last entry, so the log
+     * of a member that was not recovered would count as newer than this one. */
     bool written = members == NULL || append_configuration(log, members, *term_out);
     log_free(log);
     return written || fail_with(failure_out, FATAL_STORAGE, "cannot write the new configuration");
@@ -336,7 +338,7 @@ snapshot_put(struct raft_io *raft, unsigned trailing, struct raft_io_snapshot_pu
 {
     struct io *io = io_of(raft);
     struct buf manifest = {0};
-    /* In libraft, 0 means: discard the whole log. */
+    /* libraft would pass a `trailing` of 0 to discard the whole log, which is not supported. */
     QO_PRE(io->put.request == NULL && trailing > 0);
     io->put.request = request;
     io->put.callback = callback;

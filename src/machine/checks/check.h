@@ -4,9 +4,9 @@
  * In a valid definition, every state can be reached, and every state that is not final can be left.
  * If the machine is `acyclic`, no order returns to a state that it has left. Every order has the
  * attributes that its state lists under `has`. The event of a timeout leads to another state and
- * requires no attributes. In definitions with rules (conditions, `set`, resources and others: see
- * definition_uses_rules()), it must also be impossible for this event to be refused. A valid
- * definition may get warnings about parts that the author probably did not intend.
+ * requires no attributes. If the definition uses conditions, `set`, resources or another feature
+ * that definition_uses_rules() lists, there must also be no case in which the event of a timeout is
+ * refused. A valid definition may get warnings about parts that the author probably did not intend.
  *
  * Thread: any.
  */

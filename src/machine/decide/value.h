@@ -27,7 +27,8 @@ struct attribute_values {
 bool value_fits(const struct machine *machine, uint16_t attribute, const struct attribute *brought,
                 enum machine_why *why_out);
 
-/* Returns the value in the declared type: an integer becomes a binary64 for type `number`. */
+/* Converts the value to the declared type of the attribute: if that type is `number`, an integer
+ * becomes a 64-bit float. */
 struct value value_as_declared(const struct machine *machine, uint16_t attribute,
                                struct value value, struct arena *arena);
 
@@ -39,7 +40,7 @@ struct bytes value_finish_list(struct arena *arena, struct attributes_builder *b
 struct bytes value_list(const struct machine *machine, const struct attribute_values *values,
                         struct arena *arena);
 
-/* Fills the refusal of an attribute. Returns false. */
+/* Fills `*refusal_out` with the error that `attribute` is invalid. Returns false. */
 static inline bool
 refuse_attribute(struct machine_refusal *refusal_out, struct bytes attribute, enum machine_why why)
 {

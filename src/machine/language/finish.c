@@ -1,10 +1,11 @@
-/* See draft.h: sorts the tables, so that equal definitions have equal bytes. Thread: any. */
+/* See draft.h: sorts a definition's rules and edges (transitions), so that equal definitions are
+ * encoded to the same bytes. Thread: any. */
 #include <stdlib.h>
 
 #include "draft.h"
 
 struct encoded_rule {
-    struct bytes encoded; /* The first field, as definition_compare() requires. */
+    struct bytes encoded; /* Must be the first field, because definition_compare() sorts by it. */
     uint32_t index;       /* The index in the draft's rules. */
 };
 

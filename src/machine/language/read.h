@@ -17,8 +17,8 @@
 /* Returns the node to blame for a wrong value: the value, or the key if there is no value. */
 const struct node *read_blame(struct pair pair);
 
-/* Returns whether `node` is a valid name. `what` describes it in errors ("a state"), which point at
- * `blamed`. */
+/* Returns whether `node` is a valid name. If it is not, adds an error at the position of `blamed`.
+ * `what` tells the reader of the error which name was expected, such as "a state". */
 bool read_name(struct draft *draft, const struct node *node, const struct node *blamed,
                const char *what);
 
@@ -32,11 +32,13 @@ void read_texts(struct draft *draft, struct pair pair, const char *what, uint32_
 /* Reads a list of distinct attributes. A missing key means the empty set. */
 void read_set(struct draft *draft, struct pair pair, struct attribute_set *set_out);
 
-/* Reads a list of distinct kinds of resources that orders can hold. Each kind is a bit of the
- * result. A missing key means 0. */
+/* Reads a list of distinct kinds of resources that orders can hold. Sets one bit of `*kinds_out`
+ * for each kind. A missing key means 0. */
 void read_kinds(struct draft *draft, struct pair pair, uint32_t *kinds_out);
 
-/* Finds the index of a name that is declared elsewhere. Errors point at `blamed`. */
+/* Looks up the name in `node` among the declared `names`, such as the states, and stores its index.
+ * If the name is invalid or not declared, adds an error at the position of `blamed` and returns
+ * false. */
 bool read_index(struct draft *draft, const struct draft_names *names, const struct node *node,
                 const struct node *blamed, uint16_t *index_out);
 
@@ -64,7 +66,8 @@ void read_attribute(struct draft *draft, uint16_t attribute);
 /* Reads `min` and `max` of all attributes, whose types must have been read. */
 void read_bounds(struct draft *draft);
 
-/* Reads `resources`, and the kinds that events supply. */
+/* Reads the kinds of resources: those under `resources`, and those that events list under
+ * `supplies`. */
 void read_resources(struct draft *draft, struct pair resources);
 
 void read_state(struct draft *draft, uint16_t state);
@@ -72,7 +75,8 @@ void read_state(struct draft *draft, uint16_t state);
 /* Reads all events, including `create`. */
 void read_events(struct draft *draft);
 
-/* Reads the conditions and actions of an event's entry (draft.h). */
+/* Reads the conditions and actions of an entry. An entry is one of the YAML maps with `from`, `to`
+ * and so on that define an event (draft.h). */
 void read_rule(struct draft *draft, const struct draft_entry *entry, struct definition_rule *rule);
 
 #endif

@@ -1,4 +1,5 @@
-/* See read.h: reads a rule, the conditions and actions of an event's entry. Thread: any. */
+/* See read.h: reads a rule, which consists of the conditions and actions in one entry. An entry is
+ * one of the YAML maps with `from`, `to` and so on that define an event. Thread: any. */
 #include <stdlib.h>
 
 #include "formula.h"
@@ -88,8 +89,8 @@ enum { EFFECT_WORDS = EFFECT_OPTIONAL + 1 };
 static const struct vocabulary effect_vocabulary = {
     "an effect", {"order", "event", "create", "id", "with", "optional"}};
 
-/* Reads an attribute of `with`, which is an item of a list or a key of a map. Returns false after
- * an error. */
+/* Reads one of the attributes that an effect passes to the other order under `with`. `item` is an
+ * element if `with` is a list, and a key if it is a map. Returns false after an error. */
 static bool
 read_with(struct draft *draft, struct pair with, const struct node *item,
           struct definition_with *out)
@@ -138,7 +139,8 @@ read_withs(struct draft *draft, struct pair with, struct definition_effect *effe
     effect->withs_count = count;
 }
 
-/* Reads the attribute that holds the ids of the other orders. */
+/* Reads `order` or `id` of an effect. Its value names the attribute that holds the ids of the
+ * orders that the effect changes or creates. */
 static void
 read_target(struct draft *draft, struct pair pair, struct definition_effect *effect)
 {

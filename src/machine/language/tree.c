@@ -189,8 +189,8 @@ add_event(struct builder *b, const yaml_event_t *event)
 
 /* -- Syntax errors --------------------------------------------------------------------------- */
 
-/* Whether there is an operator at `at` that follows a quoted string, as in `when: "a" = b`. This is
- * invalid, because the value ends with the second quote. */
+/* Returns whether an operator at offset `at` follows a quoted string, as in `when: "a" = b`. This
+ * is invalid YAML, because a quoted value ends at its closing quote. */
 static bool
 splits_expression(struct bytes source, size_t at)
 {

@@ -1,5 +1,6 @@
 /*
- * words: reads the keys of a map that has a fixed vocabulary, and reports the wrong ones.
+ * words: reads a YAML map whose keys must come from a fixed list of words (a vocabulary), and
+ * reports wrong keys.
  *
  * Thread: any.
  */
@@ -13,8 +14,10 @@ struct vocabulary {
     const char *words[12];
 };
 
-/* Fills `pairs_out` with the key and value of each of the `count` words. An unknown key is an
- * error. If it resembles one of the words, its value is used for that word. */
+/* For each of the first `count` words of the vocabulary, stores its key and value from `map` in
+ * `pairs_out`, at the index of the word. The key is NULL if the map does not have the word. An
+ * unknown key is an error. If it looks like a misspelling of a word, its value is still used for
+ * that word. */
 void words_read(struct draft *draft, const struct node *map, const struct vocabulary *vocabulary,
                 uint32_t count, struct pair *pairs_out);
 

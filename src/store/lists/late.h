@@ -1,5 +1,5 @@
 /*
- * late: writes the rows of attribute indexes up to a few thousand events later than all other rows.
+ * late: delays writing the rows of attribute indexes by up to a few thousand events.
  *
  * Index rows are sorted by the value of the attribute, and the values come in random order. So
  * inserting a single index row takes a search through the whole memtable. That is as much work as
@@ -18,13 +18,15 @@
 /* Collects the rows that were not written before the restart. Call it before census_open(), which
  * may produce a new census that must be written together with these rows. */
 void late_open(struct store *store);
-/* Reports whether the commit of the next event may write all collected rows. Thread: state. */
+/* Reports whether rows have been collected and a census is due with the next event. The commit of
+ * that event may then be slow, because it writes all these rows. Thread: state. */
 bool late_due(const struct store *store);
-/* Adds the collected rows to the batch that is about to be written, if `counted` is true, which
- * means that this batch contains a census. Thread: state. */
+/* Called before a batch is written. `counted` is true if the batch contains a census. Only then
+ * does this function add the collected rows to the batch. Thread: state. */
 void late_commit(struct store *store, bool counted);
 
-/* The position of an order among all orders with the same value. */
+/* The position of an order in an index, among all orders that have the same value of the
+ * attribute. */
 struct late_place {
     int64_t created_at;
     struct bytes id;
@@ -36,7 +38,8 @@ struct late_places {
     uint32_t count;
 };
 /* Finds the orders whose attribute `name` was set to `of->value` since the last census. Some of
- * them may have lost the value again, or may already have an index row. Thread: the view's. */
+ * them may have lost the value again, or may already have an index row. Thread: the one that began
+ * the view. */
 struct late_places late_find(struct store_view *view, const struct store_indexed *of,
                              struct bytes name, struct arena *arena);
 

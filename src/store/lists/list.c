@@ -1,10 +1,11 @@
 /*
  * See store/store.h. Thread: the one that began the view.
  *
- * A list of one state is a cursor over its rows. A list of several states has a cursor for each,
- * and merges them by `entered_seq`: the seq of the event with which the order entered its state.
- * When an order leaves a state, its row there becomes stale (left.h). Stale rows are skipped, so
- * each order appears once. Neighbouring rows are stored together as a run (runs.h).
+ * Lists the orders that are in given states. The store has one row for each time that an order
+ * entered a state. A list uses one cursor for the rows of each state, and merges the cursors by
+ * `entered_seq`: the seq of the event with which the order entered its state. When an order leaves
+ * a state, its row there becomes stale (left.h). Stale rows are skipped, so each order appears
+ * once. Neighbouring rows are stored together as a run (runs.h).
  */
 #include "store/store.h"
 
@@ -59,7 +60,8 @@ list_row_alive(struct store_view *view, const struct list_key *row, struct bytes
            definition->state_numbers[record.state] == row->state;
 }
 
-/* Opens the run at the current position of `cursor->runs`. `stands` is false if there is no run. */
+/* Opens the run at the current position of `cursor->runs`. `stands` is false if the last move of
+ * that iterator found no run; then the cursor ends. */
 static void
 cursor_open_run(struct list_cursor *cursor, bool stands)
 {
@@ -134,8 +136,8 @@ cursor_begin(struct list_cursor *cursor, struct store_view *view, uint16_t machi
 }
 
 /* Moves to the last row before `seq`, in this run or an earlier one. The run is read from its start
- * each time. This costs little: runs are short, and the caller needs more time to read each order's
- * record. */
+ * each time. This costs little: runs are short, and reading one takes less time than reading the
+ * record of an order, which the caller does for each row. */
 static void
 cursor_retreat(struct list_cursor *cursor, uint64_t seq)
 {

@@ -16,13 +16,14 @@
 #include "store_state.h"
 
 enum {
-    /* If more orders than this were forgotten, the whole family `orders` is compacted, because most
-       of its files contain some of these orders. */
+    /* If order.forget has erased data from more orders than this, the whole column family `orders`
+     * is compacted, because most of its files contain some of these orders. */
     ORDERS_ALONE_MAX = 32,
     /* If the seqs of two events differ by at most this, one compaction covers both. A file has
      * about 300,000 events. */
     EVENTS_APART = 65536,
-    /* More events than any run has. A run is a row with several events (lists/runs.h). */
+    /* An upper bound for the number of events in a run. A run is one row that stores several events
+     * (lists/runs.h). */
     RUN_EVENTS_MAX = 256,
 };
 
@@ -116,8 +117,8 @@ add_unclean(void *context, struct store_view *view, struct bytes id,
         buf_append(&unclean->ids, &key, sizeof key);
     }
     /* Visits the events of the order, from the last to the first. If the order was removed after it
-     * was forgotten, its events are missing, and the loop ends. If a later order with the same id
-     * was forgotten too, the loop visits the events of the later order. */
+     * was forgotten, its events are missing, and the loop ends. If its id was then reused for a new
+     * order that was forgotten too, the loop visits the events of the new order. */
     for (uint64_t seq = event.prev; seq != 0; seq = event.prev) {
         buf_clear(&bytes);
         if (!store_view_get_event(view, seq, &bytes) || bytes.size == 0 ||
@@ -219,9 +220,10 @@ compact_indexes(struct store *store, const struct unclean *unclean)
 }
 
 /* Erases the refusals of forgotten and removed orders. The value of a refusal begins with at:le64
- * id:bytes8 (apply/refusals.c). The rows are emptied instead of deleted, because after a restart
- * the next refusal gets the number of the newest row plus one. If the state thread deletes an old
- * row while this function runs, the function may write the row again, without content. */
+ * id:bytes8 (apply/refusals.c). The rows are emptied instead of deleted, so that their numbers are
+ * not used again: after a restart, the next refusal gets the number of the newest row plus one. If
+ * the state thread deletes an old row while this function runs, the function may write the row
+ * again, without content. */
 static void
 erase_refusals(struct store *store, struct store_view *view, store_judge_refusal *is_of_removed)
 {
@@ -253,8 +255,8 @@ erase_refusals(struct store *store, struct store_view *view, store_judge_refusal
     batch_free(&batch);
 }
 
-/* Reports whether a snapshot from this second or earlier is open. Compactions keep the old rows
- * that it shows. */
+/* Reports whether a snapshot is still open that was taken at or before the Unix time `second`. A
+ * compaction would keep the old rows that such a snapshot can see. */
 static bool
 has_snapshot_from(const struct store *store, int64_t second)
 {

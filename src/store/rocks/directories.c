@@ -67,7 +67,7 @@ directory_remove(const char *path)
 
 /* Makes the entries of the parent directory durable. */
 static void
-sync_names_beside(const char *path)
+sync_parent_directory(const char *path)
 {
     char parent[QO_PATH_MAX + 1];
     const char *end = strrchr(path, '/');
@@ -90,6 +90,6 @@ directory_rename(const char *from, const char *to)
     }
     /* Also syncs if `to` existed: the process may have crashed between an earlier rename and its
      * sync. */
-    sync_names_beside(to);
+    sync_parent_directory(to);
     return renamed;
 }

@@ -1,14 +1,15 @@
 (ns jepsen.quorder.append
-  "Elle's list-append on the histories of orders: transactions must be strict serializable.
+  "Runs Elle's list-append test, which checks that transactions are strict serializable.
 
-  The list of an order consists of the notes of its `add` events, in the order of its history. Quorder has
-  no transactions that read and write, so a transaction is one of these:
+  Each of Elle's lists is stored in one order. Its elements are the values of the attribute `note` in the
+  order's `add` events, oldest first. No single request of Quorder both reads and writes, so a transaction
+  has one of these forms:
 
     [[:r k nil] ...]            One linearizable order.get_many returns the version of each order. The
                                 client then reads each history up to that version, which can no longer change.
     [[:append k v] ...]         One atomic order.batch.
-    [[:r k nil] [:append k v]]  Reads as in the first form, then one atomic order.batch. The batch fails if
-    (once or twice)             an order no longer has the version that was read.
+    [[:r k nil] [:append k v]]  The client reads as in the first form, then sends one atomic order.batch. The
+    (for one or two keys)       batch fails if an order no longer has the version that was read.
 
   A write is repeated with its request id until its outcome is known."
   (:require [clojure.java.shell :refer [sh]]
@@ -43,8 +44,8 @@
 
 (defn- append!
   "Performs all `appends` atomically. Fails if one of the `lists` that the transaction has read has changed. The
-  padding only makes the Raft log longer. It is written to another order, so that the events of the lists, which are
-  read often, stay short."
+  string `padding` only serves to make the Raft log longer. It is written to a separate order, so that the events of
+  the lists, which are read often, stay short."
   [nodes request-id appends lists padding]
   (when (seq appends)
     (rpc/insist! nodes "order.batch"

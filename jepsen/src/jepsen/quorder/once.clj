@@ -26,7 +26,8 @@
       ["order.transition" (assoc (move (first orders)) :request_id request)])))
 
 (defn- outcome
-  "Returns the answer to one copy of a request: :receipts, or :error and :applied."
+  "Calls `answer!`, which sends one copy of a request. Returns a map with :receipts, or after an error with :error and
+  :applied. :applied is false if the request certainly had no effect."
   [answer!]
   (try
     (let [answer (answer!)]

@@ -1,10 +1,10 @@
 (ns jepsen.quorder.timers
-  "A timer fires once, never early, and not after its order has changed its state.
+  "Checks that a timer fires once, never early, and not after its order has changed its state.
 
   To arm an order is to move it to a state with a timeout of half a second or of three seconds. The clients arm
-  orders, arm them again, touch them (which must not restart the timeout) and disarm them. They often do
-  this just at the deadline, when the timer's event may already be in the Raft log. At the end, models/timers.clj
-  checks the histories of the orders."
+  orders, arm them again, disarm them, and send them the event `touch`, which must not restart the timeout. They
+  often do this just at the deadline, when the timer's event may already be in the Raft log. At the end,
+  models/timers.clj checks the histories of the orders."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]

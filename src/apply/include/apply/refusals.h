@@ -2,7 +2,8 @@
  * refusals: the latest refused operations, so that operators can look up why they were refused.
  *
  * The store keeps the last QO_REFUSALS_MAX refusals, which are the same on every member
- * (store_view_get_refusal()). A repeated request is not a refusal. Thread: any.
+ * (store_view_get_refusal()). If a client repeats a successful request and gets the first answer
+ * again, no refusal is recorded. Thread: any.
  */
 #ifndef APPLY_REFUSALS_H
 #define APPLY_REFUSALS_H
@@ -22,14 +23,14 @@ struct refusal {
     struct outcome outcome;
 };
 
-/* Decodes a refusal from the store. The strings point into `encoded`, except `what` and `field`,
- * which are copied to `arena`. Returns false if it does not decode. */
+/* Decodes a refusal from the store. The strings point into `encoded`, except `outcome.what` and
+ * `outcome.field`, which are copied to `arena`. Returns false if `encoded` is malformed. */
 bool refusal_decode(struct bytes encoded, const struct registry *registry, struct arena *arena,
                     struct refusal *refusal_out);
 
 /* Returns whether the order of the refusal has been removed because its machine keeps ended orders
- * for a limited time (`keep`). For a refused creation, the result can only be true if the error was
- * `already_exists`. */
+ * for a limited time (`keep`). A refused creation has an order only if the error was
+ * `already_exists`; with any other error, the result is false. */
 bool refusal_is_of_removed(struct store_view *view, const struct refusal *refusal);
 
 #endif

@@ -2,8 +2,8 @@
  * archive: stores one state of a cluster (a checkpoint of its store) in one plain tar file.
  *
  *   store/...   the files of a checkpoint (store/files.h)
- *   manifest    describes the state and has the checksum of each file. It is the last file, because
- *               the checksums are known only then.
+ *   manifest    describes the state and has the checksum of each file. It comes last, because
+ *               the checksums are known only after the other files have been written.
  *
  * Each byte is either determined by the manifest or covered by one of its checksums, so all damage
  * is detected. In particular, headers and padding have only one valid form (tar.h), and no data may

@@ -3,10 +3,11 @@
  *
  * The user of a table owns its slots, whose number is a power of two. The user also counts the used
  * slots, and enlarges the table before more than half of all slots are used. A slot begins with its
- * key and ends with eight bytes, which are 0 only in free slots.
+ * key. A slot is free if its last eight bytes are all 0, so they must never be all 0 in a used
+ * slot.
  *
- * Thread: any, one at a time. Inline, so that the compiler can optimize for a constant
- * `struct probing`.
+ * Thread: any, one at a time. The functions are inline, so that the compiler can optimize for a
+ * constant `struct probing`.
  */
 #ifndef COMMON_PROBING_H
 #define COMMON_PROBING_H
@@ -21,7 +22,7 @@ struct probing {
 };
 
 /* A hash for numbers. Spreads them over the slots even if they are evenly spaced, as long as the
- * distance is less than 2^32. */
+ * distance between them is less than 2^32. */
 static inline uint64_t
 probing_spread(uint64_t key)
 {

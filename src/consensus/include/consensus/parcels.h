@@ -1,8 +1,8 @@
 /*
  * parcels: the kinds of parcels. A parcel is a message outside the Raft protocol that one member
  * sends to another with consensus_send_parcel(). Members of different releases exchange them, so
- * the meaning of a kind never changes. The file that is named next to a kind describes the
- * contents.
+ * the meaning of a kind never changes. The comment next to each kind names the file that describes
+ * the contents of such a parcel.
  */
 #ifndef CONSENSUS_PARCELS_H
 #define CONSENSUS_PARCELS_H

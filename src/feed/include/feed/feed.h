@@ -25,8 +25,8 @@
 #include "common/limits.h"
 #include "store/store.h"
 
-/* Gets an event and its definition. Returns false if it has no room for the event: reading ends,
- * and the next read returns this event first. */
+/* A callback that receives an event and the definition of its machine. Returns false if it has no
+ * room for the event: reading ends, and the next read returns this event first. */
 typedef bool (*feed_event_fn)(void *context, const struct event_record *event,
                               const struct definition *definition);
 
@@ -36,8 +36,8 @@ struct feed_filter {
     uint64_t from_seq; /* The first event; 0 or 1: the oldest one that still exists. */
     uint32_t limit;    /* Maximum number of events: 1 to QO_LIMIT_MAX. */
     /* Each of the following lists is a filter, which accepts everything if its pointer is NULL. An
-     * empty list, or a list with unknown names only, matches nothing. Names are looked up in each
-     * read, so machines and states may be defined later. */
+     * empty list, or a list with unknown names only, matches nothing. Each read looks up the names
+     * again, so a filter may name machines and states that are only defined later. */
     const uint32_t *shards;
     size_t shards_count;
     const struct bytes *machines;
@@ -56,7 +56,7 @@ struct feed_page {
     uint32_t given;
     uint32_t looked; /* Events that were read, at most QO_FEED_LOOK_MAX. */
     bool full;       /* The callback had no room for event next_seq. */
-    bool lost;       /* Some events from from_seq on were removed. Nothing was read. */
+    bool lost;       /* Nothing was read, because events at or after from_seq were removed. */
 };
 
 /* Returns the first position from which all events of `machines` still exist. NULL stands for all
@@ -94,7 +94,8 @@ bool feed_read_history(struct store_view *view, const struct feed_history *histo
 enum feed_past {
     FEED_PAST_FOUND,
     FEED_PAST_NO_ORDER, /* The order does not exist, or was created after `at`. */
-    /* The order's first event was removed, and `at` is before its last event. */
+    /* The state at `at` is unknown: the order's first event was removed, and `at` is before its
+     * last event. */
     FEED_PAST_REMOVED,
 };
 /* Returns the order as it was at the time `at`, after its last event up to then. `order_out` points
@@ -105,11 +106,11 @@ enum feed_past feed_read_as_of(struct store_view *view, struct bytes id, int64_t
                                struct arena *arena, struct order_record *order_out);
 
 /* Checks that an order's record and events agree wherever they store the same information. This
- * covers chain hashes, consecutive versions, the links `prev` and `jump` (walk.h), the times of
- * entering states, and the copies of all attributes in some events. It also checks that the record
- * follows from the events. Checks that would need removed events are skipped. Returns false if the
- * order does not exist or is inconsistent, with a NUL-terminated reason in `why_out`. Reads each
- * event several times. */
+ * covers the chain of hashes over the events, consecutive versions, the links `prev` and `jump` to
+ * earlier events (walk.h), the times of entering states, and the full copy of the attributes in
+ * every 64th event. It also checks that replaying the events results in the record. Checks that
+ * would need removed events are skipped. Returns false if the order does not exist or is
+ * inconsistent, with a NUL-terminated reason in `why_out`. Reads each event several times. */
 #define FEED_WHY_MAX 256u
 bool feed_verify_order(struct store_view *view, struct bytes id, char why_out[FEED_WHY_MAX]);
 

@@ -6,8 +6,8 @@
  * bytes stay in the files of RocksDB, in checkpoints, and in the commands of the Raft log. A
  * cleaning deletes them in three steps:
  *   1. store_clean() rewrites the files of RocksDB.
- *   2. The caller turns store_replace_checkpoints() on, and makes the log take a checkpoint and
- *      drop its old segments.
+ *   2. The caller turns store_replace_checkpoints() on. Then it makes the Raft log take a new
+ *      checkpoint of the store and delete the old files of the log.
  *   3. store_cleaned() records that the data is gone.
  * If the process ends before step 3, the cleaning must begin with step 1 again after the restart.
  *
@@ -42,8 +42,8 @@ typedef bool store_judge_refusal(struct store_view *view, struct bytes refusal);
  * store/store.h), which shows the old data, is still open: call the function again later. Thread:
  * background, one at a time. */
 bool store_clean(struct store *store, store_judge_refusal *is_of_removed);
-/* While this is on, a new checkpoint replaces all earlier ones, not only the oldest. Thread: any.
- */
+/* Normally, the store keeps several checkpoints, and a new one replaces only the oldest. While `on`
+ * is set, a new checkpoint replaces all earlier ones. Thread: any. */
 void store_replace_checkpoints(struct store *store, bool on);
 /* Records that the data is gone. Called when the log and the checkpoints are clean, too. Returns
  * false if a member or a backup still reads a checkpoint from before the end of store_clean(): call

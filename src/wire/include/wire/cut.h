@@ -30,17 +30,18 @@ struct wire_cutter {
 enum wire_cut {
     WIRE_CUT_NEED_MORE,
     WIRE_CUT_MESSAGE,
-    WIRE_CUT_TOO_LARGE, /* Over `size_max`, counting one byte for each missing object. */
+    /* The message would exceed `size_max`, even if each missing object had only one byte. */
+    WIRE_CUT_TOO_LARGE,
     WIRE_CUT_MALFORMED, /* Not an array, or a byte that MessagePack does not use (0xc1). */
 };
 
 /*
  * Looks for the end of the message that begins at available.data[0].
  *
- * `cutter` must be zero before the first message, except `size_max`. After each message the
- * function resets it. Between calls the caller may move the bytes, but must not change or remove
- * those of an incomplete message. `available` may contain more than one message. `message_size_out`
- * is written on WIRE_CUT_MESSAGE only.
+ * Before the first message, all fields of `cutter` except `size_max` must be zero. The function
+ * resets them after each message. Between calls the caller may move the bytes, but must not change
+ * or remove those of an incomplete message. `available` may contain more than one message.
+ * `message_size_out` is written on WIRE_CUT_MESSAGE only.
  *
  * After WIRE_CUT_TOO_LARGE or WIRE_CUT_MALFORMED the next message cannot be found. The caller
  * answers (wire_refuse_cut() in wire/request.h) and closes the connection.

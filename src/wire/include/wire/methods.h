@@ -5,25 +5,26 @@
  * test of include/PROTOCOL.md.
  *
  * To add a method:
- *   Row      Add a line to WIRE_METHOD_MAP. A new parameter also needs a #define in
+ *   Table    Add a line to WIRE_METHOD_MAP. A new parameter also needs a #define in
  *            src/wire/methods.c and a field in struct wire_request (request.h).
- *   Page     `ctest -R wire/protocol` fails until PROTOCOL.md has the method, its parameters and
- *            its level, and prints the missing rows. Describe the result. If the result has a new
- *            form, add an example in hex.
- *   Node     The compiler reports each `switch` without the method. route() in server/methods.c
- *            passes a request to the leader or to a reader, by the class of its method. A write
- *            becomes a struct command (apply/entry.h), which apply/ decides and server/answers.c
- *            answers. A read is a job in server/reads/read_jobs.c. wire/answers.c encodes the
- *            results, or wire/response.c if libquorder has a struct for them.
- *   Level    Any change to the results of log entries belongs to the next cluster level
- *            (common/level.h), so that a member with the previous release never receives a command
- *            that it cannot execute. Add a row to NEWER in
- *            tests/integration/members/levels_test.py, which tests this.
- *   HTTP     Add a row to tools/gate/routes.c, and the schema of its answer to schemas.json
- *            there.
- *   Clients  libquorder calls every method by name (qo_request_new()). A struct for its result
- *            goes into client/results/result.c. The commands of quorderctl are in the table in
- *            tools/ctl/commands.c.
+ *   Docs     Add the method, its parameters and its level to the tables of PROTOCOL.md. Until then,
+ *            `ctest -R wire/protocol` fails and prints the missing rows. Also describe the result
+ *            there, and add an example in hex if the result has a new form.
+ *   Node     Handle the method in each `switch` that the compiler reports. route() in
+ *            server/methods.c passes a request to the leader or to a reader thread, depending on
+ *            its enum wire_class. A write becomes a struct command (apply/entry.h), which apply/
+ *            decides and server/answers.c answers. A read is a job in server/reads/read_jobs.c.
+ *            Encode the result in wire/response.c if libquorder has a struct for it, and otherwise
+ *            in wire/answers.c.
+ *   Level    If the method adds a command to the log or changes the result of one, require the next
+ *            cluster level for it (common/level.h). A cluster reaches that level only after all
+ *            members run the new release, so no member receives a command that it cannot execute.
+ *            To test this, add a row to NEWER in tests/integration/members/levels_test.py.
+ *   HTTP     Add a row to tools/gate/routes.c, and the schema of the answer to
+ *            tools/gate/schemas.json.
+ *   Clients  libquorder can call any method by its name (qo_request_new()). If the result needs a
+ *            struct, add it in client/results/result.c. The commands of quorderctl are in the table
+ *            in tools/ctl/commands.c.
  *
  * Thread: any; constants.
  */
@@ -47,16 +48,17 @@ enum wire_class {
 /*
  * X(enumerator, name, class, level, right, audit, parameters)
  *   class       A value of enum wire_class. A linearizable read becomes local if the client
- *               requests that with `consistency`. In a list of parameters, READ stands for
- *               `consistency` and `min_seq`.
+ *               requests that with the parameter `consistency`.
  *   level       The lowest cluster level at which the method exists.
- *   right       The right that a principal needs: a value of enum right (common/right.h), or NONE.
+ *   right       The right that the client's principal (its identity) needs: a value of enum right
+ *               (common/right.h), or NONE.
  *   audit       RECORDED: each success leaves an audit record. SILENT: it leaves none.
  *   parameters  PARAMS({KEY}, {KEY, REQUIRED}, ...) or NO_PARAMS, in the order in which clients
  *               send them. The keys are defined in src/wire/methods.c, each with its type, its
  *               limits, and its field in struct wire_request. Every method also takes `trace` and
  *               `timeout_ms`. OPERATION_PARAMS() also adds `op`, which is only sent in a batch.
  *               FROM_LEVEL(n) means that the parameter exists only at cluster level n or higher.
+ *               READ stands for the two parameters `consistency` and `min_seq`.
  */
 #define WIRE_METHOD_MAP(X)                                                                         \
     X(WIRE_HELLO, "hello", LOCAL, 1, NONE, SILENT, PARAMS({PROTOCOL}, {CLIENT}, {TOKEN}))          \
@@ -186,11 +188,13 @@ enum {
 #undef X
 };
 
-/* The type of a parameter, and the C type of its field in struct wire_request. */
+/* The type of a parameter. Each comment begins with the C type of the parameter's field in struct
+ * wire_request. `min`, `max` and `words` are fields of struct wire_param. An attribute list holds
+ * names and values in the format of common/attributes.h. */
 enum wire_type {
     WIRE_TYPE_TEXT,        /* struct bytes: a string of min to max bytes. */
     WIRE_TYPE_SOURCE,      /* struct bytes: UTF-8 with any character, up to max bytes. */
-    WIRE_TYPE_NAME,        /* struct bytes: a name, or one of `words`. */
+    WIRE_TYPE_NAME,        /* struct bytes: a name; one of `words`, if that is not NULL. */
     WIRE_TYPE_BINARY,      /* struct bytes: MessagePack bin. */
     WIRE_TYPE_NATURAL,     /* uint64_t: 0 to 2^64-1. */
     WIRE_TYPE_INTEGER,     /* int64_t */
@@ -199,19 +203,23 @@ enum wire_type {
     WIRE_TYPE_RANGE_64,    /* uint64_t: min to max. */
     WIRE_TYPE_BOOLEAN,     /* bool */
     WIRE_TYPE_CONSISTENCY, /* enum wire_consistency */
-    WIRE_TYPE_ATTRIBUTES,  /* struct bytes: a canonical attribute list. */
-    WIRE_TYPE_MATCH,       /* struct bytes: a canonical attribute list without nil values. */
-    WIRE_TYPE_FIRST_OF,    /* struct bytes: a canonical list of one attribute. */
-    WIRE_TYPE_VALUE,       /* `value` and `value_type` of a request. */
-    WIRE_TYPE_TEXTS,       /* struct wire_texts: min to max strings of 1 to QO_ID_MAX bytes. */
-    WIRE_TYPE_NAMES,       /* struct wire_names: up to max names. */
-    WIRE_TYPE_IDS,         /* struct wire_names: up to max ids of orders. */
-    WIRE_TYPE_SHARDS,      /* struct wire_shards */
-    WIRE_TYPE_SEQS,        /* struct wire_numbers: up to max seqs. */
-    WIRE_TYPE_DELAYS,      /* struct wire_numbers: up to max numbers of milliseconds. */
-    WIRE_TYPE_FAILED,      /* struct wire_failed_events: up to max maps. */
-    WIRE_TYPE_KIND,        /* enum wire_operation_kind: `op` of an operation in a batch. */
-    WIRE_TYPE_OPERATIONS,  /* min to max maps, each with `op` and the parameters of its method. */
+    WIRE_TYPE_ATTRIBUTES,  /* struct bytes: an attribute list. */
+    WIRE_TYPE_MATCH,       /* struct bytes: an attribute list without nil values. */
+    /* struct bytes: an attribute list with a single attribute. Its value is an array of candidates,
+     * of which the order gets the first possible one. */
+    WIRE_TYPE_FIRST_OF,
+    /* struct bytes: the value of an attribute that order.list searches for. The type of the value
+     * is stored in the field `value_type`. */
+    WIRE_TYPE_VALUE,
+    WIRE_TYPE_TEXTS,      /* struct wire_texts: min to max strings of 1 to QO_ID_MAX bytes. */
+    WIRE_TYPE_NAMES,      /* struct wire_names: up to max names. */
+    WIRE_TYPE_IDS,        /* struct wire_names: up to max ids of orders. */
+    WIRE_TYPE_SHARDS,     /* struct wire_shards */
+    WIRE_TYPE_SEQS,       /* struct wire_numbers: up to max seqs. */
+    WIRE_TYPE_DELAYS,     /* struct wire_numbers: up to max numbers of milliseconds. */
+    WIRE_TYPE_FAILED,     /* struct wire_failed_events: up to max events that a worker failed on. */
+    WIRE_TYPE_KIND,       /* enum wire_operation_kind: `op` of an operation in a batch. */
+    WIRE_TYPE_OPERATIONS, /* min to max maps, each with `op` and the parameters of its method. */
 };
 
 struct wire_param {
@@ -226,7 +234,7 @@ struct wire_param {
     /* The offset of the bool that is set if the parameter was sent, or 0 if there is no such
      * bool. */
     uint16_t has;
-    uint64_t min, max; /* Limits of numbers, sizes and counts, where the type mentions them. */
+    uint64_t min, max; /* Limits of the value, size or count: see enum wire_type. */
     /* For a name: the valid values, separated by spaces. If NULL, any name is valid. */
     const char *words;
     const char *about; /* A sentence for documentation. */

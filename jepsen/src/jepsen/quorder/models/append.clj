@@ -3,7 +3,7 @@
   for cycles between transactions, and an append that no transaction has read rarely causes a cycle.")
 
 (defn- lists
-  "Returns the final list of each key: the longest one of the final reads."
+  "Returns the final list of each key. This is the longest list that a final read (a read after all faults) returned."
   [history]
   (->> (for [{:keys [type final value]} history
              :when (and final (= :ok type))
@@ -12,8 +12,8 @@
        (apply merge-with (partial max-key count))))
 
 (defn judge
-  "Returns the verdict for a history. Ignores keys without a final read, because they cannot show a loss. final.clj
-  makes the verdict of such a run unknown."
+  "Returns the verdict for a history. Ignores keys without a final read, because they cannot show a loss. If a run
+  has such a key, the checker in final.clj makes its verdict unknown."
   [history]
   (let [lists    (lists history)
         appended (for [{:keys [type value]} history

@@ -3,7 +3,8 @@
   answers to writes. Each write has a unique :note, which identifies its event.")
 
 (defn of
-  "Returns the whole log that was read after all faults, with :epoch and :events, or nil."
+  "Returns the whole log that was read after all faults, as a map with :epoch and :events. Returns nil if no such
+  read succeeded."
   [history]
   (some #(when (= [:ok :log] [(:type %) (:f %)]) (:value %)) history))
 

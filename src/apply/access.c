@@ -2,8 +2,8 @@
  *
  * A principal is a service or a person with rights. Every member checks a command against the
  * principals as they are at the command's position in the log. So once a change of a principal is
- * acknowledged, it applies to all later commands, even if the proposing member did not know the
- * change. */
+ * acknowledged, it applies to all later commands, even if the member that proposed such a command
+ * did not know of the change yet. */
 #include "common/assert.h"
 #include "common/right.h"
 #include "state.h"
@@ -22,7 +22,7 @@ read_list(struct bytes list, struct bytes *items, uint32_t max)
     return count;
 }
 
-/* Changes the fields that the command contains. */
+/* Copies the fields that are present in the command to `principal`, and keeps the other fields. */
 static void
 change_principal(const struct access *access, struct principal *principal)
 {
@@ -190,7 +190,8 @@ is_other_actor(const struct caller *caller, struct bytes actor)
     return actor.data != NULL && !bytes_equal(actor, caller->principal);
 }
 
-/* Reports whether the command names an actor that is not its caller. */
+/* Reports whether the command names an actor other than its caller. The actor is the name that an
+ * event records as its author. */
 static bool
 has_other_actor(const struct command *command)
 {
@@ -241,9 +242,10 @@ caller_admitted(struct apply *apply, uint32_t number, const struct command *comm
     bool of_client = command->kind == COMMAND_GROUP || command->kind == COMMAND_TAKE;
     enum right needs = caller == NULL ? RIGHT_NONE : (enum right)caller->right;
     apply->principal = NULL;
-    /* Without a caller, operations on orders are treated as coming from a client without a
-     * principal, and all other commands as coming from a member. While access control is off, only
-     * commands that need RIGHT_ADMIN are checked. */
+    /* A command may have no caller. If it has operations on orders (`of_client`), it is then
+     * treated as coming from a client without a principal. Any other command without a caller
+     * counts as a member's own, and is admitted. While access control is off, only commands that
+     * need RIGHT_ADMIN are checked. */
     if ((caller == NULL && !of_client) || (caller != NULL && needs == RIGHT_NONE) ||
         (!on && needs != RIGHT_ADMIN)) {
         return true;

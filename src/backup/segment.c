@@ -85,9 +85,9 @@ struct resuming {
     bool failed;
 };
 
-/* Writes the entries after the mark again. The previous process may have ended because it could not
- * sync them. Then they are still in the page cache, but the kernel never writes them to the
- * disk. */
+/* Called for each entry of the growing segment. Entries that come after the mark are written a
+ * second time, because the previous process may have failed to sync them. Such entries can still be
+ * read from the page cache, but the kernel would never write them to the disk. */
 static bool
 resume_entry(void *context, const struct journal_entry *entry)
 {
@@ -192,8 +192,9 @@ segment_end(struct segment *segment)
     if ((segment->next == segment->first ? unlink(path) : rename(path, ended)) != 0) {
         return false;
     }
-    /* The name contains the last index, so nothing can be appended any more, even if the
-     * directory cannot be synced. segment_begin() will sync it again. */
+    /* The file's new name contains its last index, so nothing may be appended any more. So the file
+     * is closed even if the directory cannot be synced. segment_begin() will sync the directory
+     * again. */
     (void)close(segment->fd);
     segment->fd = -1;
     return sync_directory(segment->directory);

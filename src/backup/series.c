@@ -32,7 +32,8 @@ ends_with(const char *name, const char *end)
     return size > end_size && strcmp(name + size - end_size, end) == 0;
 }
 
-/* Reads a number and the text that must follow it. Returns the rest, or NULL. */
+/* Parses a decimal number at `at`, followed by `suffix`. Returns the position after the suffix, or
+ * NULL if the string does not match. */
 static const char *
 read_name_number(const char *at, const char *suffix, uint64_t *number_out)
 {
@@ -246,9 +247,9 @@ walk_series_segment(const struct series *series, const struct series_segment *se
     return right;
 }
 
-/* Called when entry `next` was not found. Returns false if the entry must exist: an entry must not
- * be missing if a later segment exists, or if the mark (series.h) shows that the entry was
- * durable. */
+/* Called when entry `next` was not found. Returns true if the log simply ends there. Returns false
+ * if the entry was lost: a later segment exists, or the mark (the file that names the last durable
+ * entry) shows that the entry was durable. */
 static bool
 check_series_end(const struct series *series, uint64_t epoch, uint64_t next, char *why_out)
 {
@@ -304,7 +305,8 @@ ignore_entry(void *context, const struct journal_entry *entry)
     return true;
 }
 
-/* `backup follow` may have removed the segment since series_open(). */
+/* Reports whether the file of the segment is gone. `quorderctl backup follow` may have removed it
+ * since series_open(). */
 static bool
 was_removed(const struct series *series, const struct series_segment *segment)
 {

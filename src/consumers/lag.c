@@ -57,9 +57,11 @@ count_order(struct counting *counting, struct bytes id, const struct consumer_or
     }
 }
 
-/* Counts the events of parked orders that no longer wait for a retry. After its failed event is
- * done or skipped, an order stays parked until it has caught up with its shard. count_stream()
- * skips the events of parked orders, so they are counted here. */
+/* Counts the events of parked orders that no longer wait for a retry. An order is parked when the
+ * consumer fails to handle one of its events: its later events are held back, while the consumer's
+ * position in the feed moves on (store/consumer.h). After the failed event is done or skipped, the
+ * order stays parked until its events up to that position were delivered. count_stream() skips the
+ * events of parked orders, so they are counted here. */
 static void
 count_orders_catching_up(struct counting *counting)
 {

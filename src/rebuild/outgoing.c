@@ -1,4 +1,6 @@
-/* See rebuild/outgoing.h. Thread: the loop; run_*() on other threads (consensus/host.h). */
+/* Creates a checkpoint of the store, and reads it in pieces for a member or a backup client that
+ * fetches it. See rebuild/outgoing.h. Thread: the loop; run_*() on other threads
+ * (consensus/host.h). */
 #include "rebuild/outgoing.h"
 
 #include "common/assert.h"
@@ -30,7 +32,7 @@ outgoing_has_pieces(const struct outgoing *outgoing)
     return any;
 }
 
-/* Asserts the invariants that hold between two events. */
+/* Asserts the invariants that hold between two callbacks of the loop. */
 static void
 check_outgoing(const struct outgoing *outgoing)
 {
@@ -79,7 +81,8 @@ static void
 run_removing(struct host_work *work)
 {
     const struct outgoing *outgoing = work->owner;
-    /* If it fails, the next checkpoint or the next start removes the rest. */
+    /* If this fails, the remaining files are removed when the next checkpoint is created, or when
+     * the node starts again. */
     (void)files_remove_all(outgoing->directory);
 }
 
@@ -99,8 +102,9 @@ checkpoint_removed(struct host_work *work)
     continue_outgoing(outgoing);
 }
 
-/* Starts the next step towards what was requested. Every function that changes the state calls this
- * one, so that no released checkpoint stays on the disk. */
+/* Starts to remove a released checkpoint, or to create a requested one, if that is possible now.
+ * Every function that changes the state calls this one, so that no released checkpoint stays on the
+ * disk. */
 static void
 continue_outgoing(struct outgoing *outgoing)
 {
@@ -176,7 +180,8 @@ piece_work_done(struct host_work *work)
     continue_outgoing(outgoing);
 }
 
-/* Reads the piece that was requested first, if the rate allows it. Returns whether it did. */
+/* Starts to read the piece that has waited longest, if the rate limit allows it. Returns whether it
+ * did. */
 static bool
 read_next(struct outgoing *outgoing)
 {

@@ -14,8 +14,10 @@ enum {
      * when it reaches about this size, but a single event may be larger. The blocks in RocksDB's
      * files have the same size, because RocksDB reads a whole block even for a single event. */
     RUN_BYTES = 8 * 1024,
-    SWEEP_BLOCK_SHIFT = 14, /* The blocks in lists/sweep.h have 2^14 seqs. */
-    /* The sweeper deletes a block with fewer rows only when all its rows are stale. */
+    /* The sweeper (lists/sweep.h) deletes stale rows from the lists of orders in blocks. Such a
+     * block is a range of 2^14 seqs, and has nothing to do with the blocks of RocksDB. */
+    SWEEP_BLOCK_SHIFT = 14,
+    /* If a block has fewer rows than this, the sweeper waits until all of them are stale. */
     SWEEP_LOOKED_ROWS_MIN = 256,
     SWEEP_COUNTERS_MAX = QO_SWEEP_COUNTERS_MAX,
     SWEEP_BACKLOG_MAX = QO_SWEEP_BACKLOG_MAX,

@@ -1,4 +1,6 @@
-/* See removal.h. Thread: the header names it for each function. */
+/* After retention has removed old events, they are still in RocksDB's files. This code deletes them
+ * from there. removal.h explains when events become *droppable*, and how open views of the store
+ * are counted in two generations. Thread: any; removal.h describes the locks. */
 #include "removal.h"
 
 #include "bounds.h"
@@ -103,9 +105,9 @@ removes_more(const struct removal *removal, const struct store_keep *keep)
 
 /* Makes removed events droppable when the removal is on disk and all earlier views have ended
  * (removal.h). removal_view_begins() reads the current generation before it counts the view. If the
- * generation changes in between, the view is counted in the earlier generation. So the earlier
- * generation can still gain a view, and this function checks that it has none before it makes it
- * the current generation again. */
+ * generation changes in between, the view is counted in the earlier generation. So the count of the
+ * earlier generation can still rise. There are only two counters, which are used in turn. So this
+ * function begins a new generation only if the count of the earlier one is 0. */
 static void
 advance_droppable(struct store *store)
 {
@@ -163,8 +165,9 @@ removal_filter(void *context, struct bytes key, struct bytes value, struct rocks
         kept += event.size > 0 && !drops;
         seq++;
         size_t left = drops ? 0 : event.size;
-        /* A run can be too large for `changed` only if it has a single event, or if none of its
-         * events is dropped. Such a run is kept or dropped as a whole, so `changed` is not used. */
+        /* A run is a row with one or more events. The filtered run can be too large for `changed`
+         * only if it has a single event, or if none of its events is dropped. Such a run is kept or
+         * dropped as a whole, so `changed` is not used. */
         if (size + 4 + left <= sizeof changed->bytes) {
             put_le32(changed->bytes + size, (uint32_t)left);
             memcpy(changed->bytes + size + 4, event.data, left);
@@ -204,9 +207,9 @@ note_cleaned(struct store *store, uint64_t from, uint64_t end, const uint64_t *d
     batch_free(&batch);
 }
 
-/* Compacts up to CLEAN_EVENTS seqs of the machine with the longest range of droppable events that
- * was not compacted yet. Does so only if this range has at least CLEAN_EVENTS seqs, or if `all` is
- * set. Returns whether nothing is left to do. */
+/* Each machine has a range of seqs whose events are droppable but not compacted yet. This function
+ * picks the longest range, and compacts up to CLEAN_EVENTS seqs at its start. It skips a range with
+ * fewer than CLEAN_EVENTS seqs, unless `all` is set. Returns whether nothing is left to do. */
 static bool
 clean_some(struct store *store, bool all)
 {

@@ -1,4 +1,5 @@
-/* See record.h. Thread: any. */
+/* Encodes a C struct (a *record*) as a MessagePack map, and decodes it again, using a table of its
+ * fields. See record.h. Thread: any. */
 #include "record.h"
 
 #include "common/assert.h"
@@ -141,7 +142,7 @@ read_texts(struct wire_reader *reader, struct arena *arena, struct wire_texts *t
 
 /* Reads a map of attributes. Nodes send attributes only in their canonical format
  * (common/attributes.h). So the function returns false if the names are not in order, or if a value
- * has a type or encoding that this format does not have. */
+ * has a type or encoding that this format does not allow. */
 static bool
 read_attributes(struct wire_reader *reader, struct bytes *map)
 {

@@ -1,9 +1,10 @@
 /* See token.h. Thread: any; pure.
  *
- * msgpack-c's template parses a whole object and passes each part to one of the macros below. Here
- * it only ever parses one token: a scalar is a whole object, and the macros for arrays and maps
- * stop the parser. So no tree is built, and the parser's stack, which would limit the nesting,
- * stays empty. */
+ * msgpack-c's parser is a template: a header that is customised with macros. Normally it parses a
+ * whole object and passes each part to one of the macros below. Here it parses only one token,
+ * which is a scalar or the head of an array or map. After a scalar, the parser stops by itself.
+ * After a head, the macro stops it. So no tree is built, and the parser's stack, which would limit
+ * the nesting, stays empty. */
 #include "token.h"
 
 #define MSGPACK_EMBED_STACK_SIZE 1
@@ -66,7 +67,9 @@ token_read(struct bytes bytes, struct wire_token *token_out, uint64_t *size_out)
     context.user = token_out;
     int result = token_execute(&context, (const char *)bytes.data, bytes.size, &size);
     switch (result) {
-    case MSGPACK_UNPACK_CONTINUE: /* The token needs `trail` bytes after the first `size`. */
+    /* The token is incomplete. The parser has consumed `size` bytes, and needs `trail` bytes after
+     * them. */
+    case MSGPACK_UNPACK_CONTINUE:
         *size_out = (uint64_t)size + context.trail;
         return TOKEN_CUT_OFF;
     case MSGPACK_UNPACK_NOMEM_ERROR:

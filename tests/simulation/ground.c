@@ -1,5 +1,5 @@
-/* The environment of a simulated member's consensus module. See ground.h. Thread: the simulator has
- * only one. */
+/* Provides the clocks, timers, thread pool and log that the consensus module of a simulated member
+ * uses. See ground.h. Thread: the simulator has only one. */
 #include "ground.h"
 
 #include <string.h>
@@ -13,8 +13,8 @@
 
 enum { SALT = 4711, MANIFEST_BYTES_MAX = 16 * 1024 };
 
-/* The host (consensus/host.h) of one life of a member, which lasts from a start to the next
- * crash. */
+/* Implements struct host (consensus/host.h) for one life of a member. A life lasts from a start to
+ * the next crash. */
 struct ground {
     unsigned id;
     struct host host;
@@ -76,7 +76,7 @@ now_ms(void *context)
 static void
 freshen(void *context)
 {
-    (void)context; /* Time does not pass during an event. */
+    (void)context; /* The simulated clock stands still while a callback runs. */
 }
 
 static int64_t

@@ -1,6 +1,6 @@
 /*
- * preload: calls the C library's own function from a preloaded library that replaces it.
- * Thread: any.
+ * preload: lets a library in LD_PRELOAD, which replaces a function of the C library, call the
+ * original function. Thread: any.
  */
 #ifndef SUPPORT_PRELOAD_H
 #define SUPPORT_PRELOAD_H

@@ -108,7 +108,7 @@ print_bench_help(void)
         "3 no node reachable, 5 no leader.\n");
 }
 
-/* Reads one `kind=percent` of the list and moves `at` past it. */
+/* Parses one item of --mix, such as `read=15`, and moves `at` past it. */
 static bool
 parse_share(const char **at, uint32_t mix[OP_KINDS])
 {
@@ -295,8 +295,8 @@ make_nonce(char nonce[OP_NONCE_SIZE])
     uint64_t random = 0;
     ssize_t got = getrandom(&random, sizeof random, 0);
     QO_ASSERT(got == (ssize_t)sizeof random);
-    /* The nonce is the random prefix of all request ids. To make it printable, reuse
-     * op_request_id(), which encodes 48 bits of `random` in the second half of its result. */
+    /* The nonce is the random prefix of all request ids. op_request_id() is called here only to
+     * make `random` printable: the second half of its result encodes 48 bits of `random`. */
     op_request_id(&world, random, request_id);
     memcpy(nonce, request_id + OP_NONCE_SIZE, OP_NONCE_SIZE);
 }

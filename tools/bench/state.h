@@ -1,7 +1,7 @@
 /*
- * state: the state of a running load, which sends operations (ops, see op.h) to a cluster and
- * measures them. load.c controls the time, connections.c sends and receives, and slots.c starts and
- * ends ops.
+ * state: the state of the load generator, which sends operations (ops, see op.h) to a cluster and
+ * measures them. load.c times the phases of a run, connections.c sends and receives, and slots.c
+ * starts and ends ops.
  *
  * Thread: main.
  */
@@ -15,8 +15,8 @@
 
 #include "run.h"
 
-/* Each op in progress has a slot of its connection (struct slot). The lowest bits of a message id
- * are the index of the slot, and the other bits are the slot's generation. */
+/* Each op in progress occupies one of its connection's slots (struct slot). The lowest bits of a
+ * message id are the index of the slot, and the other bits are the slot's generation. */
 enum { SLOT_BITS = 10 };
 #define SECOND_NS UINT64_C(1000000000)
 static_assert(QO_OUTSTANDING_MAX <= 1u << SLOT_BITS, "the index of a slot fits its message id");
@@ -50,7 +50,7 @@ struct connection {
     struct buf received; /* The beginning of an incomplete answer. */
     struct buf out;      /* Requests; the first `out_sent` bytes have been sent. */
     size_t out_sent;
-    bool greets;            /* The answer to hello is outstanding. */
+    bool greets;            /* The answer to `hello` is outstanding. */
     struct tls_stream *tls; /* NULL for a plain connection. */
     struct buf sealed;      /* With TLS: encrypted requests. `out_sent` then counts these bytes. */
     struct slot *slots;

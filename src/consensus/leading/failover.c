@@ -5,12 +5,13 @@
 #include "raft/peek.h"
 #include "raft/shim_parts.h"
 
-/* Heartbeat intervals between the elections that two voters start. */
+/* Voters start elections one after the other. This is the time from one voter's turn to the next,
+ * in heartbeat intervals. */
 enum { HEARTBEATS_BETWEEN = 2 };
 
 /* Returns this node's turn to start an election, counted from 0. The voters take turns in the order
- * of their ids. A node that is `behind` with executing entries comes after all voters that are
- * not. */
+ * of their ids. If `behind` is set, this node has a large backlog of entries to execute, and comes
+ * after all voters without such a backlog. */
 static unsigned
 rank_among_voters(const struct raft *raft, raft_id gone, bool behind)
 {

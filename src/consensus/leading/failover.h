@@ -2,9 +2,9 @@
  * failover: starts an election at once, instead of waiting for a timeout, when the leader's process
  * has ended or the cluster is new.
  *
- * The signal that a process has ended is only a hint. It makes a follower forget its leader and
- * start an election sooner. Raft stays safe if a follower does either at any time.
- * If the hint is wrong, the members that still follow the leader refuse the pre-vote, and no term
+ * A report that the leader's process has ended is only a hint. It makes a follower forget its
+ * leader and start an election sooner. Neither step can make Raft unsafe, whenever it happens. If
+ * the hint is wrong, the members that still follow the leader refuse the pre-vote, and no term
  * changes.
  *
  * Thread   the loop, not from inside libraft.
@@ -27,9 +27,9 @@
 void failover_member_gone(struct shim *shim, raft_id gone, bool behind);
 
 /*
- * Call it when a link to another member is up. A cluster that has never had a leader has none to
- * wait for, so the members start elections at once, one after the other. Otherwise this does
- * nothing.
+ * Call it when a link to another member is up. If the cluster has never had a leader, there is no
+ * point in waiting for a heartbeat, so the members start elections at once, one after the other. In
+ * any other cluster, this function does nothing.
  */
 void failover_member_linked(struct shim *shim);
 

@@ -5,7 +5,7 @@
  * Phases
  *   follow   the target catches up; the leader works as usual.
  *   hold     the leader takes no proposals. When the target has stored the last entry, the leader
- *            tells it to start an election, and repeats that while nothing happens.
+ *            tells it to start an election, and repeats that until one begins.
  *   look     another term has begun: the node waits for a message from the new leader.
  *
  * Limits   each phase has a timeout (QO_TRANSFER_*). When it expires, this node continues to lead,
@@ -28,7 +28,7 @@ struct transfer {
     enum transfer_phase phase;
     raft_time since_ms; /* Start of the phase. */
     raft_time begun_ms; /* Start of the transfer. */
-    raft_term term;     /* The term in which this node led at the start. */
+    raft_term term;     /* This node's term when the transfer began. */
     raft_id wanted;     /* The requested target, or 0 for the most up-to-date voter. */
     raft_id target;
     raft_time signalled_ms; /* When the target was last told to start an election, or 0. */
@@ -43,7 +43,8 @@ void transfer_init(struct transfer *transfer, struct shim *shim, const struct fi
 enum qo_error transfer_begin(struct transfer *transfer, raft_id id, consensus_transfer_cb callback,
                              void *context);
 
-/* Called after every event. Continues the transfer, and calls back when it has ended. */
+/* Called after the loop has handled any message, tick or other callback. Continues the transfer,
+ * and calls back when it has ended. */
 void transfer_settle(struct transfer *transfer);
 
 /* Returns whether the leader takes no proposals because of a transfer. */

@@ -65,9 +65,9 @@ conn_refuse(struct conn *conn, enum hello_refusal reason)
     buf_free(&payload);
 }
 
-/* Reports a refusal that ends this node: the node runs on a copy of a data directory, or was
- * removed from the cluster. The caller has checked that the sender of the refusal is the process at
- * a member's address, and that it knows the secret. */
+/* Notifies the user of this module if the refusal means that this node must stop, because the node
+ * runs on a copy of a data directory or was removed from the cluster. The caller has checked that
+ * the sender of the refusal is the process at a member's address, and that it knows the secret. */
 static void
 report_verdict(struct links *links, uint32_t by, uint8_t reason)
 {
@@ -133,8 +133,9 @@ conn_send_hello(struct conn *conn)
     link_stream_send(conn->stream, bytes_make(out, sizeof out));
 }
 
-/* Refuses a member that has returned with another data directory (incarnations.h). This check is
- * first made before this side sends its proof, so that neither side uses the connection as a
+/* Refuses a member that has returned with another data directory (incarnations.h), and returns
+ * false in that case. The check runs when the hello arrives, and again in conn_admit(). The first
+ * run comes before this side sends its proof, so that neither side uses the connection as a
  * link. */
 static bool
 check_incarnation(struct conn *conn)
@@ -154,9 +155,10 @@ was_removed(const struct links *links, uint32_t id)
     return id != 0 && id != links->id && id <= links->removed_to;
 }
 
-/* Chooses the first secret that fits the other side's hello, which shows only whether that side has
- * a secret. While a secret is being introduced or removed, some members have none. For them, the
- * list of secrets contains an empty one. */
+/* Chooses this side's secret for an accepted connection. The other side's hello shows only whether
+ * that side has a secret. If it has one, the first non-empty secret is chosen, otherwise the empty
+ * one. The list of secrets contains an empty one while a secret is being introduced or removed,
+ * because some members have no secret then. */
 static void
 choose_secret(struct conn *conn)
 {
@@ -273,8 +275,8 @@ void
 conn_admit(struct conn *conn)
 {
     const struct links *links = conn->links;
-    /* Since the first check, a process with another directory may have been admitted as this
-     * member. */
+    /* receive_hello() has made the same check. But since then, another process may have been
+     * admitted with the same member id and another data directory. */
     if (!check_incarnation(conn)) {
         return;
     }

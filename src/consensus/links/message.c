@@ -108,7 +108,8 @@ message_put_head(const struct raft_message *message, struct buf *out)
 
 /* -- Reading ----------------------------------------------------------------------------------- */
 
-/* Reads two values of one byte, each at most its maximum, and six zeros. */
+/* Reads eight bytes: two flags and six zeros. Fails the cursor if the first flag exceeds `most`,
+ * the second exceeds `second_most`, or another byte is not zero. */
 static void
 read_flags(struct cursor *cursor, uint8_t most, uint8_t second_most, uint8_t *first_out,
            uint8_t *second_out)
@@ -182,7 +183,7 @@ read_append(struct cursor *cursor, void *batch, struct raft_append_entries *appe
         fill_entries(table, base, batch, append->entries);
         return MESSAGE_TOOK;
     }
-    base = raft_malloc(data.size + 1); /* At least 1 byte, also if all entries are empty. */
+    base = raft_malloc(data.size + 1); /* Never 0 bytes, even if all entries are empty. */
     QO_ASSERT(base != NULL && append->entries != NULL);
     memcpy(base, data.data, data.size);
     fill_entries(table, base, base, append->entries);

@@ -1,5 +1,6 @@
-/* Creates and opens a log, and stores term, vote and the mark. log/log.h explains the terms.
- * Thread: the loop. */
+/* Creates and opens a log, and stores the Raft term, the vote and the mark, which records up to
+ * where the log was acknowledged. log/log.h explains the files and the vocabulary. Thread: the
+ * loop. */
 #include "log/log.h"
 
 #include <errno.h>
@@ -69,8 +70,8 @@ log_root_encode(const struct log_root *root, uint8_t out[LOG_ROOT_BYTES])
 {
     put_le64(out, root->salt);
     put_le64(out + 8, root->segment_bytes);
-    put_le64(out + 16, 1); /* The serial of the first segment. */
-    put_le64(out + 24, 1); /* The sequence of the first record. */
+    put_le64(out + 16, 1); /* The serial number of the first segment. */
+    put_le64(out + 24, 1); /* The sequence number of the first record. */
     put_le64(out + 32, root->base_index);
     put_le64(out + 40, 0); /* The checksum of the record before the first one. */
     put_le64(out + 48, root->snapshot_index);
@@ -213,7 +214,9 @@ static bool
 open_meta(struct log *log, uint64_t *mark_out, bool repair_out[2], struct log_failure *failure_out)
 {
     struct buf vote = {0}, mark = {0};
-    bool ignored; /* The copies of the mark differ by design: they are written alternately. */
+    /* Each of the three files holds two copies of its content. Those of the mark are written
+     * alternately, so they differ by design and are never repaired. */
+    bool ignored;
     bool valid = open_pair(log, &log->vote, LOG_PAIR_VOTE, &vote, &repair_out[0], failure_out) &&
                  open_pair(log, &log->mark, LOG_PAIR_MARK, &mark, &ignored, failure_out) &&
                  open_pair(log, &log->manifest, LOG_PAIR_MANIFEST, &log->loaded_manifest,
@@ -261,7 +264,7 @@ log_read_vote(const struct log_disk *disk, uint64_t *term_out, uint64_t *vote_ou
     return read;
 }
 
-/* Makes both copies of vote and manifest the same again. */
+/* Repairs the files `vote` and `manifest`, so that the two copies in each file are equal again. */
 static bool
 repair_copies(struct log *log, const bool repairs[2], struct log_failure *failure_out)
 {

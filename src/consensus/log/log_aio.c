@@ -1,4 +1,5 @@
-/* See log_aio.h. Thread: the loop. */
+/* Starts writes to the log with Linux's asynchronous I/O. A write that would block is left to a
+ * thread. See log_aio.h. Thread: the loop. */
 #include "log_aio.h"
 
 #include <errno.h>
@@ -23,9 +24,10 @@ struct log_aio {
     void *context;
 };
 
-/* Returns EAGAIN if a thread must repeat the write. This includes EOPNOTSUPP and EINVAL, because
- * some file systems (ext4 with data=journal) accept O_DIRECT but cannot write without blocking. If
- * the write is really invalid, the thread will get the same error. */
+/* Returns the errno of a finished write, or 0. EAGAIN means that a thread must repeat the write. A
+ * short write is reported as EAGAIN too. So are EOPNOTSUPP and EINVAL, because some file systems
+ * (ext4 with data=journal) accept O_DIRECT but cannot write without blocking. If the write is
+ * really invalid, the thread will get the same error. */
 static int
 error_of(const struct log_io *io, long result)
 {

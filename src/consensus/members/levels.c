@@ -1,4 +1,5 @@
-/* See levels.h. Thread: the loop. */
+/* Tracks the level of each member: the newest set of commands and formats that the member's build
+ * supports. See levels.h. Thread: the loop. */
 #include "levels.h"
 
 #include "common/assert.h"
@@ -85,8 +86,8 @@ levels_tick(struct levels *levels, uint64_t now_ms)
     }
 }
 
-/* A reported level expires, because the member may have been downgraded to the first release, which
- * does not report its level. */
+/* A reported level expires, because the member may have been downgraded to the first release of
+ * Quorder, which never reports a level. */
 static uint8_t
 level_of(const struct levels *levels, const struct levels_member *member)
 {

@@ -1,11 +1,13 @@
 /*
- * Rule own_entry_first, one of the shim's workarounds for faults of libraft (shim.h). libraft
- * commits entries of older terms by counting copies, which is unsafe (figure 8 of the Raft paper),
- * and does not start a term with a new entry. So when a node becomes the leader, the shim proposes
- * a barrier, which is an empty entry of the new term. It then holds back the followers'
- * acknowledgements until the barrier is on the leader's disk. libraft counts copies only of the
- * leader's last stored entry, so the first entry that it commits belongs to the new term.
- * Thread: the loop.
+ * Implements the rule `own_entry_first`. The shim (shim.h) is a layer around libraft that works
+ * around its bugs, and each workaround is called a rule.
+ *
+ * libraft commits entries of older terms by counting copies, which is unsafe (figure 8 of the Raft
+ * paper), and does not start a term with a new entry. So when a node becomes the leader, the shim
+ * proposes a barrier, which is an empty entry of the new term. It then holds back the followers'
+ * acknowledgements until the barrier is on the leader's disk. libraft only ever tries to commit the
+ * leader's last stored entry. By then that is the barrier or a later entry, so the first commit is
+ * for an entry of the new term. Thread: the loop.
  */
 #include "common/assert.h"
 #include "peek.h"

@@ -1,4 +1,5 @@
-/* See shim.h and shim_parts.h: the state that all parts of the shim share. Thread: the loop. */
+/* The state that all parts of the shim share. The shim is a layer around libraft that works around
+ * its bugs, and each workaround is called a rule. See shim.h and shim_parts.h. Thread: the loop. */
 #include "common/assert.h"
 #include "peek.h"
 #include "shim_parts.h"
@@ -91,8 +92,8 @@ shim_note_verified(struct shim *shim)
 
 /* -- Members ----------------------------------------------------------------------------------- */
 
-/* Rule reuse_slots: if no slot is free, a new member gets the slot of a former member to which no
- * messages are in flight. */
+/* Implements the rule `reuse_slots`: if `peers` is full, a new member gets the slot of a former
+ * member, provided that no messages to that member are in flight. */
 struct shim_peer *
 shim_peer(struct shim *shim, raft_id id)
 {

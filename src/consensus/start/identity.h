@@ -1,7 +1,8 @@
 /*
  * identity: the node and the cluster that a directory belongs to. The file `identity` has all of
- * struct consensus_identity except `boot`, with a checksum (files/checked.h). It is written when
- * the directory is created, and again when its cluster is recovered. Thread: any; blocks on disk.
+ * struct consensus_identity except `boot` (the number of starts), with a checksum
+ * (files/checked.h). It is written when the directory is created, and again by consensus_recover().
+ * Thread: any; blocks on disk.
  */
 #ifndef CONSENSUS_START_IDENTITY_H
 #define CONSENSUS_START_IDENTITY_H

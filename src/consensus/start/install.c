@@ -1,4 +1,5 @@
-/* See install.h. Thread: the loop's, before the loop runs. */
+/* At startup, replaces this member's store and log with a state that it has fetched from another
+ * member. See install.h. Thread: the loop's, before the loop runs. */
 #include "install.h"
 
 #include <errno.h>
@@ -20,7 +21,7 @@
 struct install {
     const char *directory;
     const struct consensus_identity *identity;
-    char ready[QO_PATH_MAX]; /* DIRECTORY/reborn */
+    char ready[QO_PATH_MAX]; /* DIRECTORY/reborn, which holds the fetched state. */
     uint8_t start[CHECKED_BYTES_MAX];
 };
 
@@ -115,7 +116,7 @@ replace_part(void *context, enum install_part part)
     const struct install *install = context;
     char from[QO_PATH_MAX], to[QO_PATH_MAX];
     if (!is_part_ready(context, part)) {
-        return; /* An earlier start has moved it, and was then interrupted. */
+        return; /* An earlier, interrupted installation has moved this part already. */
     }
     path_in(install->ready, part_names[part], from);
     path_in(install->directory, part_names[part], to);

@@ -2,8 +2,8 @@
  * See parts.h: reports events that can never happen, or only once. Thread: any.
  *
  * An immutable attribute can be set only once. As soon as an order has it, an event that requires
- * this attribute can no longer happen. An event that changes it with `set` is refused, unless the
- * new value is the same.
+ * the client to send this attribute can no longer happen. An event that changes the attribute with
+ * `set` is refused, unless the new value is the same.
  */
 #include "parts.h"
 
@@ -21,8 +21,9 @@ find_immutable(const struct draft *draft, const struct attribute_set *one,
     return -1;
 }
 
-/* Definitions without rules (definition_uses_rules()) get a warning instead of an error, because
- * earlier releases accepted them and they must remain valid. */
+/* An event that can never happen is an error only if the definition uses the newer features that
+ * definition_uses_rules() lists. Other definitions get a warning, because earlier releases accepted
+ * them and they must remain valid. */
 void
 check_events(struct draft *draft, const struct attribute_set *held)
 {

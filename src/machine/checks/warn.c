@@ -3,8 +3,9 @@
 #include "held.h"
 #include "parts.h"
 
-/* Warns if the edge belongs to a timeout that may be refused because the order has lost an
- * attribute. kept[s] has the attributes that no order in state s can have lost. */
+/* Warns if a timeout triggers this edge (a transition), and the transition may be refused because
+ * the next state needs an attribute that an earlier command has removed. kept[s] is the set of
+ * attributes that every order in state s still has. */
 static void
 warn_of_timeout(struct draft *draft, const struct draft_edge *edge,
                 const struct attribute_set *kept)
@@ -34,7 +35,9 @@ warn_of_all(struct draft *draft, struct attribute_set *held, const struct reach 
     warn_of_rules(draft, held);
     warn_of_others(draft);
     if (draft->definition.rules_used) {
-        return; /* With rules, check_timeouts() reports such timeouts as errors. */
+        /* If the definition uses rules (definition_uses_rules()), check_timeouts() reports a
+         * timeout that may be refused as an error, so no warning is needed. */
+        return;
     }
     held_solve_kept(draft, held);
     for (uint32_t i = 0; i < draft->edges_count; i++) {

@@ -95,8 +95,8 @@ read_brought(struct decision *decision)
 
 /* -- The rule -------------------------------------------------------------------------------- */
 
-/* Returns the position of the first of `count` rules whose condition holds, or -1 after a refusal.
- */
+/* Returns the position in `rules` of the first rule whose condition is true. If the command is
+ * refused, fills `decision->refusal` and returns -1. */
 static int32_t
 select_rule(struct decision *decision, const uint16_t *rules, uint32_t count)
 {
@@ -123,8 +123,9 @@ select_rule(struct decision *decision, const uint16_t *rules, uint32_t count)
     return -1;
 }
 
-/* Whether the command had to bring the attribute, but did not. A creation must bring the required
- * attributes that its rule does not set (`sets`). */
+/* Whether the command had to bring the attribute, but did not. A command that creates an order must
+ * also bring every attribute that is declared as `required`, unless the rule itself sets it. `sets`
+ * has the attributes that the rule sets. */
 static bool
 is_missing(const struct decision *decision, uint16_t attribute, const struct attribute_set *sets)
 {
@@ -145,7 +146,7 @@ is_accepted(const struct decision *decision, uint16_t attribute)
            set_contains(&rule->accepts, attribute);
 }
 
-/* Checks the brought attributes against `requires` and `accepts`. */
+/* Checks the brought attributes against the rule's lists `requires` and `accepts`. */
 static bool
 check_brought(const struct decision *decision)
 {
@@ -221,7 +222,7 @@ list_changes(const struct decision *decision)
     return value_finish_list(decision->command->arena, &builder);
 }
 
-/* Applies the selected rule. Returns false after a refusal. */
+/* Applies the selected rule. Returns false if the command is refused. */
 static bool
 apply_rule(struct decision *decision, struct machine_step *step)
 {
@@ -243,7 +244,7 @@ apply_rule(struct decision *decision, struct machine_step *step)
 
 /* -- Creations and transitions --------------------------------------------------------------- */
 
-/* Reads the attributes of order and command. Returns false after a refusal. */
+/* Reads the attributes of the order and of the command. Returns false if the command is refused. */
 static bool
 read_held_and_brought(struct decision *decision)
 {

@@ -1,4 +1,5 @@
-/* See result.h. Thread: any; pure. */
+/* Checks the attributes that an order would have after a command. See result.h. Thread: any;
+ * pure. */
 #include "result.h"
 
 #include "counts.h"
@@ -71,7 +72,7 @@ exceeds(const struct attribute_values *values, const struct definition_bound *bo
 
 /* -- The whole order ------------------------------------------------------------------------- */
 
-/* Returns whether the value, a string or a list, contains valid names of resources. */
+/* Returns whether the value is a valid resource name, or a list of valid resource names. */
 static bool
 names_resources(struct value value)
 {

@@ -1,4 +1,5 @@
-/* See definition.h: the tables. Thread: any. */
+/* Builds, searches and frees the tables (arrays) of a struct definition. See definition.h.
+ * Thread: any. */
 #include "definition.h"
 
 #include "common/assert.h"
@@ -24,7 +25,8 @@ definition_name_valid(struct bytes name)
 static void *
 append_element(void *table, uint32_t *count, const void *element, size_t size)
 {
-    /* Each element takes at least one byte of the source or of the compiled form. */
+    /* The limit is a size in bytes. It also bounds the count, because each element comes from at
+     * least one byte of the definition's source or compiled form. */
     QO_ASSERT(*count < QO_COMPILED_MAX);
     if ((*count & (*count - 1)) == 0) { /* The table is full, or does not exist yet. */
         table = mem_realloc(table, (*count == 0 ? 1 : 2 * (size_t)*count) * size);

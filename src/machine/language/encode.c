@@ -1,4 +1,5 @@
-/* See definition.h: encoding. Thread: any; pure. */
+/* Encodes a compiled definition. definition.h describes the formats, which are numbered from 1.
+ * Thread: any; pure. */
 #include "common/assert.h"
 #include "decode.h"
 

@@ -7,12 +7,17 @@
  * decide/evaluate.h runs the code.
  *
  *   code = operation*
- *   operation = u8, followed by a le64 (EXPRESSION_INTEGER), binary64:le64 (_NUMBER), bytes16
- *               (_TEXT) or attribute:u8 (_ATTRIBUTE, _THERE, _MISSING)
+ *   operation = u8 (enum expression_operation), followed by an argument for these operations:
+ *                 EXPRESSION_INTEGER             le64
+ *                 EXPRESSION_NUMBER              a double, as le64
+ *                 EXPRESSION_TEXT                bytes16: a le16 length, then the bytes
+ *                 EXPRESSION_ATTRIBUTE           the index of the attribute, as u8
+ *                 EXPRESSION_THERE, _MISSING     the index of the attribute, as u8
  *
  * _THERE and _MISSING test whether an attribute is present. For all other operations, an absent
- * integer is 0, and an absent attribute of type counts is an empty map. A comparison with any other
- * absent value is false, and a sum with an absent timestamp is absent.
+ * integer is 0, and an absent attribute of the type `counts` (a map from names to integers) is an
+ * empty map. A comparison with any other absent value is false, and a sum with an absent timestamp
+ * is absent.
  *
  * Thread: any; pure.
  */

@@ -21,13 +21,13 @@ bool findings_error(struct bytes source, size_t at, struct machine_findings *fin
 bool findings_warning(struct bytes source, size_t at, struct machine_findings *findings,
                       const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Adds an error about a character that is invisible or only looks like a common one. Returns
- * false. */
+/* Adds an error about a Unicode character that is invisible, or is easily mistaken for a common
+ * character. Returns false. */
 bool findings_odd_character(struct bytes source, const struct source_odd *odd,
                             struct machine_findings *findings);
 
-/* Part of a source for a message: valid UTF-8 without control characters, truncated if it is
- * long. */
+/* An excerpt of a definition's source, to be quoted in an error or a warning: valid UTF-8 without
+ * control characters, truncated if it is long. */
 struct quoted {
     char text[84];
 };

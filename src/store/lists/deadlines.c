@@ -1,4 +1,6 @@
-/* See deadlines.h. Thread: the header names it for each function. */
+/* Writes, reads and deletes the rows that list when timeouts expire. A row has one item for each
+ * order. deadlines.h explains the counters that show when a row can be deleted. Thread: state,
+ * except deadlines_sweep() (the sweeping thread) and store_scan_deadlines() (any). */
 #include "deadlines.h"
 
 #include <stdlib.h>
@@ -57,8 +59,8 @@ remove_counter(struct deadlines *deadlines, struct deadline_counter *counter)
     deadlines->count--;
 }
 
-/* Counts `orders` that got the deadline from entry `index`. `after` is the timestamp of the
- * previous log entry. */
+/* Adds `orders` to the deadline's counter. This is the number of orders to which the log entry
+ * `index` gave the deadline. `after` is the timestamp of the previous log entry. */
 static void
 count_orders(struct deadlines *deadlines, int64_t deadline, uint64_t index, int64_t after,
              uint32_t orders)
@@ -117,7 +119,7 @@ compare_items(const void *left, const void *right)
     return a->place < b->place ? -1 : 1;
 }
 
-/* Adds one row for each deadline of the batch. */
+/* Adds one row for each distinct deadline that store_put_deadline() got since the last commit. */
 static void
 put_rows_of_batch(struct store *store, uint64_t index)
 {

@@ -22,8 +22,8 @@ struct way {
 /* ways[from][to], by the ids of the sender and the receiver. */
 extern struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 
-/* While `lost` is true, requests for votes are lost, but requests for pre-votes arrive. So the term
- * rises although no leader is elected. */
+/* While `lost` is true, the network drops requests for votes, but delivers requests for pre-votes.
+ * So the term rises although no leader is elected. */
 void network_lose_votes(bool lost);
 
 /* Returns the transport of member `id` (links/transport.h), which stays the same when the member

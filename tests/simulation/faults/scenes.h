@@ -7,8 +7,8 @@
  *             write is answered within a few round trips.
  *   backlog   A member is cut off until it misses more entries than fit in one message. Then it
  *             must receive them in messages of limited size, which network.c checks.
- *   hang      A disk stops completing operations. Its member must end itself within the time limit
- *             that the shim (raft/shim.h) sets for the disk.
+ *   hang      A disk stops completing operations. Its member must notice that and exit within
+ *             QO_APPEND_STALL_MS_MAX.
  *   terms     The leader of three voters is cut off with entries that the two followers do not
  *             have. The elections of the followers fail until they are several terms ahead. Then
  *             one follower stays down, and the other one restarts and must elect a leader together
@@ -17,14 +17,16 @@
  *             removes old entries from its log, including the one after the last entry that the
  *             follower has acknowledged. Then the follower misses a few entries. In the end it must
  *             have all entries, like the other members.
- *   restarts  One of three voters is cut off from the leader. The third one crashes and restarts
- *             immediately, several times. Checked by elections.h.
+ *   restarts  There are three voters. One follower is cut off from the leader. The other follower
+ *             crashes and restarts immediately, several times. It must not vote against the leader,
+ *             which elections.h checks.
  *   turns     Only one of five voters receives the leader's last entries, and it takes a long time
  *             to write them. Another member becomes leader and can reach only that voter. Then the
- *             first leader is elected again and sends the same entries. Checked by acks.h.
- *   deposed   A leader is cut off with as many pending entries as it may have, and the others
- *             continue. After the old leader is reconnected, it must have the new entries within a
- *             few heartbeats.
+ *             first leader is elected again and sends the same entries. The voter must
+ *             acknowledge only entries that are on its disk, which acks.h checks.
+ *   deposed   A leader is cut off with the maximum number of uncommitted entries, and the other
+ *             members continue with a new leader. After the old leader is reconnected, it must have
+ *             the new entries within a few heartbeats.
  *
  * Thread: the simulator has only one.
  */

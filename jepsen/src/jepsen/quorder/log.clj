@@ -1,6 +1,6 @@
 (ns jepsen.quorder.log
-  "Reads all events of the cluster from its feed. The workloads call this list the log. The Jepsen history records
-  only the keys of each event that `brief` selects."
+  "Reads all events of the cluster from its feed. The workloads call this list the log. Of each event, the Jepsen
+  history records only the keys that `brief` selects."
   (:require [jepsen.generator :as gen]
             [jepsen.quorder.rpc :as rpc]))
 

@@ -2,9 +2,9 @@
   "The whole cluster is restored from backups several times, while clients write orders and consumers read
   the feed. models/restore.clj describes the guarantees.
 
-  Some writes are repeated during the test, and all of them are repeated at the end. Each restore begins a new epoch
-  of the feed. A consumer sends the epoch together with its position. If that epoch has ended, the consumer starts
-  from the beginning of the feed."
+  Clients repeat some writes, with the same request id, during the test, and all writes at the end. Each restore
+  begins a new epoch of the feed. A consumer sends the epoch together with its position. If that epoch has ended,
+  the consumer starts from the beginning of the feed."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]

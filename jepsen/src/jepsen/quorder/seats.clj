@@ -1,8 +1,9 @@
 (ns jepsen.quorder.seats
   "Orders never hold more of a resource than its capacity, and release everything at the end.
 
-  Orders hold scarce seats and change their number. An event or a timeout releases the seats. Other clients read
-  the number of free seats. models/seats.clj compares all answers with all events."
+  Clients make orders reserve scarce seats, and change how many seats an order holds. An event or a timeout releases
+  the seats. Other clients read the number of free seats. models/seats.clj checks all answers against the events in
+  the feed."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]

@@ -3,7 +3,8 @@
  *
  * Clients may rely on the limits that include/PROTOCOL.md lists, which are in the first section.
  * All others are internal. "Derived", "Measured" and "Guessed" in a comment tell how the number was
- * chosen. "Terms" in src/README.md explains words such as entry and command, and "Threads" the loop
+ * chosen. A comment that begins with "Between" describes an interval. In src/README.md, the section
+ * "Terms" explains words such as entry and command, and the section "Threads" describes the loop
  * and the state thread.
  */
 #ifndef COMMON_LIMITS_H
@@ -11,7 +12,7 @@
 
 #include <assert.h>
 
-/* These are shifts, so that the result has the type of `count`. */
+/* These macros shift instead of multiplying, so that the result has the type of `count`. */
 #define QO_KIB(count) ((count) << 10)
 #define QO_MIB(count) ((count) << 20)
 
@@ -42,15 +43,17 @@
 #define QO_STATES_MAX 256u
 #define QO_EVENTS_MAX 512u
 #define QO_DECLARED_ATTRIBUTES_MAX 128u
-#define QO_KINDS_MAX 32u         /* Kinds of resources in one definition. */
-#define QO_COUNTS_MAX 256u       /* Names in one attribute of type counts. */
+#define QO_KINDS_MAX 32u /* Kinds of resources in one definition. */
+/* Keys in an attribute of the type `counts`, which maps names to integers. */
+#define QO_COUNTS_MAX 256u
 #define QO_COUNT_MAX (1ll << 53) /* The largest integer that binary64 represents exactly. */
 #define QO_RESOURCE_NAME_MAX 128u
-#define QO_RESOURCE_HOLDERS_MAX 16u /* Orders listed in the row of one resource. Guessed. */
-#define QO_CLUSTER_KINDS_MAX 4096u  /* Kinds of resources in all definitions. */
-#define QO_TAKE_MAX 100u            /* Orders in one answer to order.take. */
-#define QO_REFUSALS_MAX 100000u     /* Rejected operations that order.refusals can show. */
-#define QO_AUDIT_MAX 100000u        /* Records that audit.read can show. */
+/* Orders that the row of a resource lists as its holders. Guessed. */
+#define QO_RESOURCE_HOLDERS_MAX 16u
+#define QO_CLUSTER_KINDS_MAX 4096u /* Kinds of resources in all definitions. */
+#define QO_TAKE_MAX 100u           /* Orders in one answer to order.take. */
+#define QO_REFUSALS_MAX 100000u    /* Rejected operations that order.refusals can show. */
+#define QO_AUDIT_MAX 100000u       /* Records that audit.read can show. */
 #define QO_PRINCIPALS_MAX 1000u
 /* Roles of one principal. The same limit applies to the machines that it may use. */
 #define QO_PRINCIPAL_NAMES_MAX 64u
@@ -79,8 +82,9 @@
 /* Before old events are removed, a check finds out whether a consumer still needs one of them. It
  * reads the events from the consumer's position to the last event that is being removed. If that
  * would be more events than this limit, the consumer loses its position without the check. Guessed:
- * the check takes a few milliseconds. The limit must exceed 1,000: when a consumer skips events
- * that it does not need, its position advances only in steps of 1,000. */
+ * the check takes a few milliseconds. The limit must exceed 1,000, because a consumer that is up to
+ * date can be that far behind: when it skips events that it does not need, its position advances
+ * only in steps of 1,000. */
 #define QO_CONSUMER_REMOVED_MAX 4096u
 #define QO_CONSUMER_BLOCKED_MS 10000u /* Between deliveries, after too many failures in a row. */
 #define QO_CONSUMER_LOOK_MS 1000      /* Between searches for events for a waiting worker. */
@@ -88,16 +92,22 @@
 #define QO_CONSUMER_REASON_MAX 256u
 #define QO_CONSUMER_URL_MAX 2048u
 #define QO_HOLDS_MAX 16u
-#define QO_KEEP_COUNT_MAX 20000u    /* Ended orders of a machine that keep.status counts. */
+/* keep.status counts a machine's ended orders whose retention period is over, up to this number. */
+#define QO_KEEP_COUNT_MAX 20000u
 #define QO_ENTRIES_OF_EVENT_MAX 16u /* Alternatives of one event in one state. */
-#define QO_EFFECTS_MAX 4u           /* Effects in one `then`. */
+/* Effects (operations on other orders) in one `then` of a definition. */
+#define QO_EFFECTS_MAX 4u
 #define QO_EFFECTS_OF_OPERATION_MAX 16u
 #define QO_EVENTS_OF_COMMAND_MAX 1024u
 #define QO_ERROR_MESSAGE_MAX 200u
-#define QO_FILTER_NAMES_MAX 4096u  /* Names in one filter of a feed: enough for all definitions. */
-#define QO_BATCH_ALLOWED_MAX 4u    /* Names in `allowed` within the errors of a batch. */
-#define QO_FEED_LOOK_MAX 10000u    /* Events that one feed.read examines. */
-#define QO_FEED_HEARTBEAT_MS 8000u /* Between empty feed.events; the protocol promises 10 s. */
+#define QO_FILTER_NAMES_MAX 4096u /* Names in one filter of a feed: enough for all definitions. */
+/* The error `invalid_transition` lists the events that the order's state allows. In the errors of a
+ * batch, the list is cut to this length. */
+#define QO_BATCH_ALLOWED_MAX 4u
+#define QO_FEED_LOOK_MAX 10000u /* Events that one feed.read examines. */
+/* An idle subscription gets an empty feed.events message at this interval. The protocol promises
+ * one every 10 s. */
+#define QO_FEED_HEARTBEAT_MS 8000u
 /* While a client's message is incomplete: the longest time without a new byte, and the longest time
  * for the whole message. */
 #define QO_HALF_MESSAGE_IDLE_MS 30000u
@@ -106,7 +116,8 @@
 /* After its last answer on a connection, the node discards input for this time before it closes the
  * socket. Closing with unread input would reset the connection, and the answer could be lost. */
 #define QO_CLOSE_DRAIN_MS 1000u
-/* A longer loop iteration means that the process was suspended. Guessed. */
+/* If a loop iteration takes longer than this, the node assumes that its process was suspended.
+ * Guessed. */
 #define QO_HALT_MS 200u
 
 /* -- A node ------------------------------------------------------------------------------------ */
@@ -116,7 +127,8 @@
 #define QO_SHARDS_MAX 256u /* Keys in the store have one byte for the shard. */
 #define QO_MEMBERS_MAX 9u  /* Guessed: five voters and four others. */
 
-/* Log entries. Measured: more than 256 commands in an entry gain little. */
+/* Log entries. Measured: putting more than 256 commands into an entry hardly raises the
+ * throughput. */
 #define QO_ENTRY_BYTES_MAX QO_MIB(2u)
 /* Once an entry that is being filled exceeds this size, no more requests are added to it. */
 #define QO_ENTRY_BYTES_TARGET QO_KIB(256u)
@@ -130,29 +142,31 @@
 #define QO_ENTRY_OPERATIONS_MAX 1024u
 #define QO_ENTRIES_IN_FLIGHT 4u
 
-/* Bytes that were proposed but not executed yet, on the leader. At the limit, writes are
- * `overloaded`. Creations are `overloaded` earlier, at QO_PENDING_CREATE_PERCENT of the limit. */
+/* Bytes that were proposed but not executed yet, on the leader. At the limit, writes fail with the
+ * error `overloaded`. Requests that create orders fail earlier, at QO_PENDING_CREATE_PERCENT of the
+ * limit. */
 #define QO_PENDING_BYTES_MAX QO_MIB(64u)
 #define QO_PENDING_CREATE_PERCENT 70u
 /* Operations that wait on the leader. At the limit, requests with several operations are
  * `overloaded`. QO_PENDING_BYTES_MAX does not limit them enough, because an operation can be small
- * and still take long to execute. Guessed: this is about a second of work, which delays all
- * clients. */
+ * and still take long to execute. Guessed: this many operations take about a second, during which
+ * all other clients wait. */
 #define QO_PENDING_BATCHED_MAX (1u << 16)
 /* Bytes and entries that wait for the state thread. At the limit, committed entries wait in the
  * log. */
 #define QO_APPLY_QUEUE_BYTES_MAX QO_MIB(64u)
 #define QO_APPLY_QUEUE_ENTRIES_MAX (1u << 14)
 /* Items of the state thread's queue that are kept for reuse. Each has two buffers, which keep up to
- * QO_APPLY_POOL_BUFFER_BYTES. Guessed: more than are in use under full load; 32 MiB in total. */
+ * QO_APPLY_POOL_BUFFER_BYTES. Guessed: full load uses fewer items, and the buffers take 32 MiB in
+ * total. */
 #define QO_APPLY_POOL_ITEMS 64u
 #define QO_APPLY_POOL_BUFFER_BYTES QO_KIB(256u)
 /* If no client waits for the queued entries, the state thread is woken once there are this many, or
  * at the next tick. */
 #define QO_APPLY_GROUP_ENTRIES 8u
-/* The size of an entry that the loop may execute itself (apply_light()), and how many such entries
- * it executes in a row before it sends the answers. Guessed: an entry of the maximum size takes
- * about 0.3 ms. */
+/* The loop executes small entries itself (apply_light()). The first two limits are the bytes and
+ * the commands of such an entry. The third is the number of entries that the loop executes in a row
+ * before it sends the answers. Guessed: an entry of the maximum size takes about 0.3 ms. */
 #define QO_LIGHT_ENTRY_BYTES_MAX QO_KIB(12u)
 #define QO_LIGHT_ENTRY_COMMANDS_MAX 64u
 #define QO_LIGHT_ENTRIES_MAX 4u
@@ -180,8 +194,9 @@
 
 /* The record of an order has the fingerprints (hashes) of its last request ids, up to this many. */
 #define QO_FINGERPRINTS_MAX 32u
-/* Request ids of one order with the same fingerprint. To distinguish them, the event of each one is
- * read. It is very unlikely that two ids share a fingerprint by chance. */
+/* Request ids of one order that may share a fingerprint. To tell them apart, the node reads the
+ * event that each of these requests has caused. It is very unlikely that two ids share a
+ * fingerprint by chance. */
 #define QO_FINGERPRINT_SHARED_MAX 16u
 /* Fingerprints of older request ids are stored in separate rows, called pages. A page has this many
  * blocks of 32 fingerprints, one fingerprint for each version of the order (2 KiB in total). The
@@ -190,12 +205,14 @@
 /* Pages of an order. A new page overwrites the oldest one. Measured: searching this many pages
  * takes as long as reading a fingerprint from a row of its own. */
 #define QO_FINGERPRINT_PAGES 8u
-#define QO_SNAPSHOT_EVERY 64u        /* Versions between events that contain all attributes. */
+/* Most events record only the changed attributes. Once in this many versions of an order, the event
+ * contains all attributes. */
+#define QO_SNAPSHOT_EVERY 64u
 #define QO_TIMERS_PER_ENTRY_MAX 256u /* A quarter of the commands in an entry. */
 /* Events that order.forget rewrites in one entry. Guessed: some 10 ms, in which no other entry is
  * executed. */
 #define QO_FORGET_EVENTS_MAX 256u
-/* order.forget can mark an order so that its data is erased once it has ended. Every
+/* order.forget can mark an order so that its data is erased once the order has ended. Every
  * QO_FORGET_SCAN_MS, the leader examines up to QO_FORGET_LOOK_MAX of these orders, and proposes
  * commands for up to QO_FORGETS_PER_ENTRY_MAX. Guessed: with 100,000 waiting orders, each one is
  * examined every 5 s. */
@@ -205,8 +222,8 @@
 /* A node starts to remove erased data from its files this long after the erasure
  * (src/server/cleans.h). Documentation promises that the data is gone after 24 hours. */
 #define QO_CLEAN_AFTER_MS (12ll * 3600 * 1000)
-/* To remove erased data from its log, a node needs a new log entry. This is the time between its
- * requests to the leader for one. */
+/* Before a node can remove erased data from its log, the leader must append a new entry. The node
+ * asks the leader for that at this interval. */
 #define QO_CLEAN_STEP_MS 200u
 /* Between attempts to remove erased data while an older snapshot or checkpoint of the store is
  * still in use. */
@@ -232,8 +249,10 @@
 #define QO_READ_CHUNK_MAX 64u      /* Reads that a reader answers on one snapshot. */
 /* If reads are slow, the reader takes a new snapshot after this time. Guessed. */
 #define QO_READ_CHUNK_MS 10u
-#define QO_READS_FEW 16u /* Clients with more pending requests use a separate queue. Guessed. */
-/* Reads in progress, half of which may wait for an event; more are `overloaded`. */
+/* If a client has more pending requests than this, its reads go to a separate queue. Guessed. */
+#define QO_READS_FEW 16u
+/* Reads in progress; more are `overloaded`. Half of them may be long polls, which wait for an
+ * event. */
 #define QO_READS_QUEUED_MAX (1u << 15)
 /* Bytes of the messages and filters of these reads. The filters of all subscriptions have the same
  * limit, but are counted separately. Above it, requests are `overloaded`. Guessed: enough for the
@@ -245,25 +264,26 @@
 #define QO_UNKNOWN_GRACE_MS 1000u
 #define QO_TICK_MS 20u                   /* Resolution of timeouts, timers and feed heartbeats. */
 #define QO_RETRY_AFTER_MS 100u           /* Sent with `overloaded` and `unavailable`. */
-#define QO_FEED_CHUNK_BYTES QO_KIB(256u) /* Events in one feed.events. */
+#define QO_FEED_CHUNK_BYTES QO_KIB(256u) /* Bytes of the events in one feed.events message. */
 #define QO_FORWARDS_MAX (1u << 14)       /* Forwarded requests without an answer. */
 /* How long a member still waits for a replaced leader to answer forwarded requests. */
 #define QO_FORWARD_FORMER_MS 250u
-/* If the leader runs the first release, a follower forwards requests to it over a client
+/* If the leader runs the first release of Quorder, a follower forwards requests to it over a client
  * connection. The first value is the pause after a failed connection. The second is the time that a
  * new connection has to become ready. */
 #define QO_OLD_LEADER_RETRY_MS 200u
 #define QO_OLD_LEADER_SILENCE_MS 2000u
-/* To forward a deadline, a follower measures how far the leader's clock is from its own. It uses a
- * measurement for at most this time, in which clocks drift apart by about a millisecond. */
+/* A forwarded request has a deadline. To convert it to the leader's clock, a follower measures how
+ * far that clock is from its own. It uses a measurement for at most this time, in which clocks
+ * drift apart by about a millisecond. */
 #define QO_FORWARD_CLOCK_MS 10000u
 #define QO_TIMER_SCAN_MS 50u /* Between scans for expired deadlines. */
 #define QO_CURSOR_MAX 160u   /* Bytes of a pagination cursor: a time and an id. */
 /* The sweep deletes stale rows from the lists of states (src/store/lists/sweep.h). It groups rows
- * into blocks, and has a counter of stale rows for each block. These limits apply to the counters,
- * to the blocks that wait to be deleted, and to the stale rows in blocks without a counter.
- * Guessed: the counters take 1 MiB and cover 2^29 rows; filling 4,096 blocks takes a minute; and
- * QO_SWEEP_UNKNOWN_MAX stale rows justify a scan of all lists. */
+ * into blocks, and has a counter of stale rows for each block. The three limits are guessed. The
+ * first is the number of counters, which take 1 MiB and cover 2^29 rows. The second is the number
+ * of blocks that wait to be deleted; filling that many takes a minute. The third is the number of
+ * stale rows in blocks without a counter; that many justify a scan of all lists. */
 #define QO_SWEEP_COUNTERS_MAX (1u << 15)
 #define QO_SWEEP_BACKLOG_MAX 4096u
 #define QO_SWEEP_UNKNOWN_MAX (1u << 16)
@@ -280,10 +300,11 @@
  * is an entry in the log. */
 #define QO_TAKE_RETRIES_MAX 10u
 #define QO_TAKE_RETRY_MS 1000u
-/* Events that are read at a time to fill a new index: 50,000 per second. Guessed. */
+/* Events that each sweep reads to fill a new index. There is one sweep per second. Guessed. */
 #define QO_INDEX_EVENTS_MAX 50000u
 #define QO_SWEEP_EVERY_MS 1000u
-/* Metrics of resources: rows that each sweep reads, and kinds that are counted. Guessed. */
+/* To compute the metrics of resources, each sweep reads this many rows of resources. The second
+ * limit is the number of resource kinds that get metrics. Guessed. */
 #define QO_RESOURCE_SUMS_ROWS 10000u
 #define QO_RESOURCE_SUMS_KINDS 256u
 /* Ended orders that one entry deletes. Measured: 8 ms of processor time. */
@@ -292,8 +313,8 @@
 /* Between removals of a machine's data. The protocol promises 10 s. */
 #define QO_KEEP_EVERY_MS 4000u
 /* `keep.hold` stops the removal of a machine's data. The periodic search for expired data also
- * finds the age of the oldest data that is held in this way. To do so, it reads up to this many
- * events of other machines, which takes about 10 ms. */
+ * finds the age of the oldest data that is held in this way. To reach the machine's oldest event,
+ * the search skips up to this many events of other machines, which takes about 10 ms. */
 #define QO_KEEP_LOOK_MAX 20000u
 /* Files are compacted once this many events of a machine were removed. One compaction covers the
  * same number of events at most: some 100 MB. Guessed. */
@@ -316,7 +337,7 @@
 /* The time that a spare connection has to send its first bytes. Guessed: a few round trips. */
 #define QO_CONNECTION_SPARE_MS 2000u
 /* Steps of TLS handshakes in one loop iteration; the others wait. Derived: 4 steps of 0.1 to 0.3 ms
- * delay no heartbeat, and 1,000 clients connect in a second. */
+ * are too short to delay a heartbeat, and still let 1,000 clients connect in a second. */
 #define QO_TLS_STEPS_MAX 4u
 #define QO_TLS_HANDSHAKE_MS 10000u /* For a whole handshake. Guessed. */
 #define QO_TLS_FILES_MS 2000u      /* Between checks for changed certificates. */
@@ -334,7 +355,8 @@
 
 /* -- The client library ------------------------------------------------------------------------ */
 #define QO_ADDRESS_MAX 280u /* "host:port"; a DNS name has at most 253 bytes. */
-/* Nodes that the caller has named, or other nodes have reported. Guessed: more than members. */
+/* Nodes that a client knows, from its caller or from other nodes. Guessed: more than
+ * QO_MEMBERS_MAX. */
 #define QO_CLIENT_NODES_MAX 16u
 #define QO_CLIENT_LOOKUPS_MAX 64u /* Threads of a process that wait for DNS. Guessed. */
 #define QO_CLIENT_CALLS_DEFAULT 4096u
@@ -354,10 +376,11 @@
  * node has not answered this long after that timeout, the client regards the node as stuck. */
 #define QO_CLIENT_ANSWER_GRACE_MS 1000u
 #define QO_CLIENT_LATE_MAX 1024u /* Remembered request ids of calls with unknown outcome. */
-/* Since clocks drift, a lost copy of a request may be executed this long after its timeout. */
+/* Since clocks drift, a node may still execute an unanswered request this long after its
+ * timeout. */
 #define QO_CLIENT_LATE_MARGIN_MS 100u
-/* The client checks each node with `hello` requests. These are the intervals while calls are
- * pending, while none are, and while calls are pending but no leader is known. */
+/* The client checks each node with `hello` requests. The interval is BUSY while calls are pending,
+ * IDLE while no call is pending, and SEEK while calls are pending but no leader is known. */
 #define QO_CLIENT_HELLO_BUSY_MS 500u
 #define QO_CLIENT_HELLO_IDLE_MS 10000u
 #define QO_CLIENT_HELLO_SEEK_MS 100u
@@ -384,10 +407,11 @@
 /* A feed that receives nothing for this time continues on another node. */
 #define QO_CLIENT_FEED_SILENCE_MS (3u * QO_FEED_HEARTBEAT_MS)
 #define QO_CLIENT_CONSUMER_WAIT_MS 5000 /* How long a node waits for an event of a consumer. */
-/* Between two requests while the consumer is stopped. */
+/* A worker asks for events at this interval while its consumer is stopped (consumer.stop). */
 #define QO_CLIENT_CONSUMER_STOPPED_MS 1000
-/* After this time, a worker reports its results and returns the other events of the lease. If the
- * process dies, only the events that it has handled since the last report are delivered twice. */
+/* A worker leases several events at a time. After this time, it reports its results and gives back
+ * the events that it has not handled yet. If the process dies, only the events that it has handled
+ * since the last report are delivered twice. */
 #define QO_CLIENT_CONSUMER_BATCH_MS 1000
 
 static_assert(QO_TIMERS_PER_ENTRY_MAX * 4 <= QO_ENTRY_COMMANDS_MAX,
@@ -414,8 +438,8 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* The maximum of the setting `log_bytes`. Derived: a longer log could use up all
  * QO_LOG_SEGMENTS_MAX segment files, and then its node could not start again. */
 #define QO_LOG_BYTES_MAX_MOST QO_MIB(8192ull)
-/* Entries between two snapshots, and older entries that stay in the log after a snapshot. Guessed:
- * a starting node reads them in a second. */
+/* The number of entries between two snapshots. The same limit applies to the entries that stay in
+ * the log although a snapshot covers them. Guessed: a starting node reads them in a second. */
 #define QO_LOG_ENTRIES_MAX 100000u
 /* The size of one AppendEntries message (guessed: a disk writes it in some 5 ms), and of all such
  * messages in flight to one member. */
@@ -434,7 +458,8 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* The log's files (src/consensus/log/). Guessed: full load fills a segment in some 0.1 s. */
 #define QO_LOG_SEGMENT_BYTES QO_MIB(8u)
 #define QO_LOG_SEGMENT_BYTES_MAX QO_MIB(256u)
-#define QO_LOG_SEGMENTS_MAX 4096u /* 32 GiB, which are only reached if snapshots fail for long. */
+/* This is 32 GiB. The log grows so large only if snapshots fail for a long time. */
+#define QO_LOG_SEGMENTS_MAX 4096u
 /* At least this many segments are prepared in advance. The log needs two to continue. */
 #define QO_LOG_SEGMENTS_AHEAD 3u
 #define QO_LOG_WRITE_BYTES_MAX QO_MIB(4u) /* Per write. Measured: some 3 ms. */
@@ -447,16 +472,16 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
  * acknowledged (log/log.h). */
 #define QO_LOG_MARK_TICKS 4u
 
-/* The cluster's secret. Guessed: attackers could find a shorter one by trying, and a longer one is
- * probably the wrong file. */
+/* The cluster's secret. Guessed: attackers could find a shorter secret by brute force, and a longer
+ * one probably means that the wrong file was given. */
 #define QO_SECRET_BYTES_MIN 16u
 #define QO_SECRET_BYTES_MAX 1024u
 /* An unknown token is looked up again for this time before it is rejected: the node may not have
  * executed the entry that adds it yet. */
 #define QO_TOKEN_WAIT_MS 300u
 #define QO_WRONG_TOKENS_MAX 5u /* A connection is closed after this many. */
-/* A root token contains the time of its creation, which may differ by this much from the clock of
- * the node that checks it. */
+/* A root token proves that a client knows the cluster's secret. It contains the time of its
+ * creation, which may differ by this much from the clock of the node that checks it. */
 #define QO_ROOT_TOKEN_S 300
 /* With access control, a connection that has not authenticated is closed after this time. */
 #define QO_STRANGER_MS 10000u
@@ -464,8 +489,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* If no leader has written the audit record of a request after this time, the response is sent
  * without one. */
 #define QO_RECORD_MS 5000u
-#define QO_TOKEN_MAX 512u          /* Bytes of a client's token. Guessed. */
-#define QO_LINK_NOTE_BYTES_MAX 64u /* A note is a short message to a member that may be lost. */
+#define QO_TOKEN_MAX 512u /* Bytes of a client's token. Guessed. */
+/* A note is a short message between members. Its delivery is not guaranteed. */
+#define QO_LINK_NOTE_BYTES_MAX 64u
 
 /* Links between members (src/consensus/links/). */
 #define QO_LINK_SECRET_MAX QO_SECRET_BYTES_MAX
@@ -480,7 +506,8 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_LINK_QUEUE_BYTES_MAX (QO_PEER_WINDOW_BYTES_MAX + QO_MIB(1ull))
 #define QO_LINK_MESSAGES_MAX (2u * QO_PEER_MESSAGES_MAX)
 #define QO_LINK_NOTES_BYTES_MAX QO_KIB(64u) /* Unsent notes to one member; more are dropped. */
-/* A parcel is a larger message that is not about Raft. A client's request must fit. */
+/* A parcel is a message between members that is larger than a note and is not part of Raft. A
+ * client's request must fit. */
 #define QO_LINK_PARCEL_BYTES_MAX (QO_PEER_MESSAGE_MAX + QO_KIB(1u))
 /* Unsent parcels to one member; more are rejected. */
 #define QO_LINK_PARCELS_BYTES_MAX QO_MIB(16u)
@@ -491,13 +518,13 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_LINK_OPENINGS_MAX 32u /* Accepted connections in their handshake. */
 /* Timeout for the handshake between two members, which has five messages. Guessed. */
 #define QO_LINK_OPENING_MS 2000u
-#define QO_LINK_ADDRESSES_MAX 4u /* Addresses of one name, tried in turn. */
+#define QO_LINK_ADDRESSES_MAX 4u /* IP addresses of one host name, tried in turn. */
 /* Backoff between dials. It doubles up to the maximum, and jitter shortens it by up to half. */
 #define QO_LINK_RETRY_MS_MIN 20u
 #define QO_LINK_RETRY_MS_MAX 500u
-/* If a link breaks after at least this time, the member is dialled again at once, to find out
- * quickly whether its process has ended. That causes at most 20 dials per second. If links keep
- * breaking earlier, dials are delayed. */
+/* If a link breaks after it has been up for at least this time, the member is dialled again at
+ * once, to find out quickly whether its process has ended. That causes at most 20 dials per second.
+ * If links keep breaking earlier, dials are delayed. */
 #define QO_LINK_STEADY_MS 50u
 /* If a member refuses connections within this time after its link was lost, its process has
  * ended. */
@@ -519,11 +546,12 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* If the client of an unfinished change has gone, the change continues for this time. Meanwhile the
  * client may repeat its request. */
 #define QO_MEMBERS_KEEP_MS 3000u
-#define QO_REPORT_MS 1000u       /* Between reports to the other members. */
+#define QO_REPORT_MS 1000u       /* Between status reports to the other members. */
 #define QO_REPORT_FETCH_MS 5000u /* Between log lines about a rebuild. */
 
-/* Copying a state to another member (src/rebuild/). One piece per tick is 50 MB per second. The
- * maximum that can be set is QO_REBUILD_PIECES per tick. */
+/* Copying a state to another member (src/rebuild/). The state is sent in pieces, and one piece per
+ * tick (QO_TICK_MS) is 50 MB per second. The highest rate that can be configured is
+ * QO_REBUILD_PIECES pieces per tick. */
 #define QO_TRANSFER_RATE_MAX (QO_REBUILD_PIECES * QO_REBUILD_PIECE_BYTES * (1000ull / QO_TICK_MS))
 #define QO_REBUILD_PIECE_BYTES QO_MIB(1u)
 #define QO_REBUILD_PIECES 4u /* In flight: enough for a round trip of 80 ms. */
@@ -539,21 +567,23 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
  * that the receiver does not have yet. If a round takes longer than this, another one follows,
  * because the log may no longer have the entries after the copied state. */
 #define QO_REBUILD_ROUND_MS 2000u
-/* The most rounds after the first one. The state from the last round is used however long the round
- * took, so the log must still have the entries that follow this state. */
+/* The most rounds after the first one. The receiver uses the state from the last round even if that
+ * round was slow. It can then catch up only if the log still has the entries that follow this
+ * state. */
 #define QO_REBUILD_ROUNDS_MAX 16u
 
 /* Comparing the wall clocks of members (src/consensus/members/clocks.h). */
 
-/* Interval at which a member asks the others for their time. If a clock is set, the cluster's time
- * reflects that after this interval. */
+/* Interval at which a member asks the others for their time. If a clock is adjusted, the cluster's
+ * time reflects that after this interval. The cluster's time is the latest time that a majority of
+ * the clocks has reached. */
 #define QO_CLOCK_ASK_MS 1000u
 /* Replaces QO_CLOCK_ASK_MS while the member knows the clocks of less than a majority. */
 #define QO_CLOCK_SEEK_MS 100u
 /* A slower answer is too inaccurate for comparing clocks. Guessed. */
 #define QO_CLOCK_ANSWER_MS_MAX 500u
-/* The longest round trip of an answer that is used to compute the cluster's time, which may be less
- * accurate than the comparison. */
+/* Computing the cluster's time needs less accuracy than comparing clocks, so it uses answers with a
+ * round trip of up to this time. */
 #define QO_CLOCK_TRIP_MS_MAX 4000u
 #define QO_CLOCK_OFF_MS_MAX 2000u  /* A larger difference is logged. */
 #define QO_CLOCK_REPORT_ROUNDS 60u /* A wrong clock is logged again after a minute. */
@@ -571,9 +601,11 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_TRANSFER_LOOK_MS 1000u
 
 /* Members that should not lead (src/consensus/leading/fitness.h). Guessed. */
-#define QO_FITNESS_TELL_MS 250u /* Between evaluations, and notes to the others. */
-#define QO_FITNESS_APPENDS 15u  /* The recent appends whose median is used. */
-/* If the other members append faster, their time is rounded up to this. */
+/* At this interval, a member evaluates its disk and sends the result to the other members. */
+#define QO_FITNESS_TELL_MS 250u
+#define QO_FITNESS_APPENDS 15u /* The recent appends whose median is used. */
+/* A member compares its append time with that of the other members. If theirs is shorter than this,
+ * it is rounded up to this. */
 #define QO_FITNESS_APPEND_MS_MIN 5u
 /* An append in progress is taken into account once it has taken this long. */
 #define QO_FITNESS_STALL_MS 500u
@@ -582,7 +614,8 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_FITNESS_SLOW_ROUNDS 3u   /* Evaluations in a row until a disk counts as slow. */
 #define QO_FITNESS_QUICK_ROUNDS 20u /* Evaluations in a row until it is fast again. */
 #define QO_YIELD_AGAIN_MS 10000u    /* Between transfers that a leader starts itself. */
-/* Election timeouts for which a member that should not lead lets others start elections first. */
+/* A member that should not lead waits this many extra election timeouts before it starts an
+ * election, so that other members come first. */
 #define QO_STANDS_LAST_TIMEOUTS 2u
 /* The time that a node has to flush its store when it shuts down. Guessed. */
 #define QO_ENDING_FLUSH_MS 5000u
@@ -597,8 +630,8 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
  * that is further behind is compared when it has caught up. */
 #define QO_DIGESTS_KEPT 256u
 
-/* Committed entries that are not executed yet. A member with more lets others become the leader
- * first (failover.h). About 100 ms of work on two busy cores. */
+/* If a member has more committed entries than this left to execute, it lets other members start
+ * elections first (failover.h). These entries are about 100 ms of work on two busy cores. */
 #define QO_FAILOVER_BEHIND_ENTRIES 1024u
 /* A new leader accepts commands, and a starting node is ready, once at most this many committed
  * entries remain to be executed. Guessed: they are executed within an election timeout, even if no

@@ -14,7 +14,7 @@
 #include "wire/request.h"
 #include "wire/types.h"
 
-/* Return the operation or command that the log gets for a client's request. */
+/* These two functions convert a client's request to the operation or command for the log. */
 struct operation render_operation(const struct wire_operation *wire);
 struct command render_capacity(const struct wire_request *wire); /* resource.put */
 
@@ -30,9 +30,10 @@ struct wire_order render_order(struct bytes id, const struct order_record *recor
 struct wire_event render_event(const struct event_record *event,
                                const struct definition *definition, const struct definition *left);
 
-/* render_failure() returns the error of a failed command. Its parameter `operation` is the index of
- * the command in an order.batch that is not atomic, RENDER_ALONE for a single request, or
- * RENDER_ATOMIC for an atomic batch. The error of an atomic batch names the failed operation. */
+/* render_failure() returns the error of a failed command. Its parameter `operation` is RENDER_ALONE
+ * for a single request, and RENDER_ATOMIC for an atomic order.batch, whose error names the failed
+ * operation. In a batch that is not atomic, each operation is a command of its own, and `operation`
+ * is its index in the batch. */
 enum { RENDER_ALONE = -1, RENDER_ATOMIC = -2 };
 struct wire_failure render_failure(const struct command_result *result, int operation,
                                    struct arena *arena);

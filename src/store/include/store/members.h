@@ -24,7 +24,7 @@ struct store_members {
     struct store_place moved[QO_MEMBERS_MAX]; /* Members with a new address, sorted by id. */
 };
 
-/* Adds the row to the batch that the next store_commit() writes. */
+/* Adds `members`, as a single row, to the batch that the next store_commit() writes. */
 void store_put_members(struct store *store, const struct store_members *members);
 /* Reads the row as of the last store_commit(). */
 void store_get_members(struct store *store, struct store_members *members_out);

@@ -38,12 +38,12 @@ extern const struct principal principal_root;
 
 /* Reports whether access control is on. */
 bool store_access_on(const struct store *store);
-/* Returns how often principals or the access control switch have changed since the store was
- * opened. */
+/* Returns the number of changes since the store was opened. A principal that is written or removed
+ * is a change, and so is turning access control on or off. */
 uint64_t store_access_changes(const struct store *store);
 
-/* Find a principal by its name, or by the hash of one of its tokens. Return NULL if there is no
- * such principal. Release the result with principal_release(). */
+/* These two functions find a principal by its name, or by the hash of one of its tokens. They
+ * return NULL if there is no such principal. Release the result with principal_release(). */
 const struct principal *store_find_principal(struct store *store, struct bytes name);
 const struct principal *store_principal_of_token(struct store *store, const struct sha256 *token);
 /* Returns the first principal whose name sorts after `name`, or NULL. If `name` is BYTES_NONE,
@@ -76,7 +76,8 @@ void store_drop_tokens(struct store *store);
 struct store_view;
 
 /* Stores an audit record (apply/audit.h) under `number`. Records are numbered consecutively from 1.
- * Removes the record `number` - QO_AUDIT_MAX. Thread: state. */
+ * Only the newest QO_AUDIT_MAX records are kept, so this may remove the oldest one. Thread:
+ * state. */
 void store_put_audit(struct store *store, uint64_t number, struct bytes record);
 /* The number of the newest record, or 0. Thread: state. */
 uint64_t store_last_audit(struct store *store);

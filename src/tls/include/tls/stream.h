@@ -31,8 +31,8 @@ struct tls_stream;
 struct tls_stream *tls_accept(const struct tls_context *context);
 
 /* Creates a stream for a connection that this side dialled. Appends the first bytes to send to
- * `out`. The certificate of the other side must contain `host`, a name or an IP address. `host` is
- * NULL with tls_context_unverified(). */
+ * `out`. The certificate of the other side must contain `host`, a name or an IP address. Pass NULL
+ * as `host` if the context comes from tls_context_unverified(). */
 struct tls_stream *tls_dial(const struct tls_context *context, const char *host, struct buf *out);
 
 /* NULL is ignored. */
@@ -63,7 +63,7 @@ void tls_finish(struct tls_stream *stream, struct buf *out);
  */
 const char *tls_why(const struct tls_stream *stream);
 /* Returns whether the stream failed because this side rejected the other side's certificate, or
- * because no certificate can contain the `host` of tls_dial(). */
+ * because the `host` given to tls_dial() is not a name that a certificate can contain. */
 bool tls_rejected_certificate(const struct tls_stream *stream);
 
 /* Returns the common name in the other side's verified certificate. Returns "" if there was no
@@ -71,10 +71,10 @@ bool tls_rejected_certificate(const struct tls_stream *stream);
  * tls_free(). */
 const char *tls_peer_name(const struct tls_stream *stream);
 
-/* Writes a secret that only the two ends of an open stream know to `out` (channel binding). Members
- * prove to each other that they know the cluster's secret. If such a proof also depends on the
- * secret of the stream, it is invalid on any other connection. So an attacker who relays between
- * two TLS connections cannot reuse the proof. */
+/* Writes the channel binding to `out`: a value that only the two ends of this open stream know.
+ * Members include it when they prove to each other that they know the cluster's secret, which makes
+ * the proof invalid on any other connection. So an attacker who relays between two TLS connections
+ * cannot reuse the proof. */
 void tls_binding(const struct tls_stream *stream, uint8_t out[TLS_BINDING_BYTES]);
 
 #endif

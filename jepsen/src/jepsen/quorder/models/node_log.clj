@@ -13,7 +13,7 @@
   " status=13 ")
 
 (defn- allowed
-  "Patterns of the lines that these faults explain."
+  "Returns patterns for the alarming log lines that are expected if the test injects `faults`."
   [faults]
   (cond-> []
     ;; log_no_room: the Raft log waits for disk space. A failed assertion of RocksDB ends the node with SIGABRT, 6.
@@ -23,8 +23,8 @@
     (:update faults)    (conj "ended by signal 15$"))) ; SIGTERM, if the node has only just started.
 
 (defn fault-pattern
-  "A pattern for lines that make a run with these faults invalid: errors, failed assertions, and every signal
-  except SIGKILL, 9, with which the nemesis ends nodes."
+  "Returns a pattern for the log lines that fail a test: errors, failed assertions, and every signal except
+  SIGKILL (9), with which the nemesis ends nodes. Lines that the injected `faults` explain do not match."
   [faults]
   (let [allowed (allowed faults)]
     (str (when (seq allowed)
@@ -32,7 +32,8 @@
          "( error |Assertion |ended by signal (?!9$))")))
 
 (def lost-log-bytes
-  "Matches the number of bytes that a killed node was about to write to its Raft log, which lost_writes.so reports
-  at the next start. These bytes prove that the fault took effect. Lost bytes of other files prove nothing: RocksDB
-  never syncs its info log, so any kill can lose some."
+  "The preloaded library lost_writes.so simulates a power failure: a killed node loses its unsynced writes. At the
+  next start, the library reports how many bytes the node was about to write to its Raft log. This pattern matches
+  that number, which proves that the fault took effect. Lost bytes of other files prove nothing: RocksDB never syncs
+  its info log, so any kill can lose some."
   #"lost_writes: (\d+) bytes were about to be written to the log")

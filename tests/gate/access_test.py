@@ -83,6 +83,23 @@ class Access(page.PageTest):
         self.cluster.caught_up()
         self.assertEqual(self.ask(token, "GET", "/orders?machine=bench").status, 200)
 
+    def test_only_a_valid_token_has_its_own_rate_limit(self):
+        limited = gate.Gate(self.cluster, "--requests-per-second", "5", port=12)
+
+        def status(token, path="/openapi.json"):
+            return limited.ask("GET", path, Authorization=f"Bearer {token}").status
+
+        def is_separate():
+            self.assertIn(429, (status(f"wrong-{n}") for n in range(200)))
+            return [status(self.reader) for _ in range(3)] == [200] * 3
+
+        try:
+            self.assertEqual(status(self.reader, "/machines"), 200)
+            quorder.eventually(is_separate, what="a separate limit for the valid token")
+            self.assertIn(429, (status(self.reader) for _ in range(200)))
+        finally:
+            self.assertEqual(limited.stop(), 0)
+
     def test_callers_learn_their_rights(self):
         self.assertEqual(self.ask(self.reader, "GET", "/principal").json,
                          {"principal": "screen", "may": ["read"], "roles": [], "machines": ["bench"]})

@@ -217,13 +217,13 @@ class Http(gate.GateTest):
             self.assertGreater(len(answers), len(refused))
             self.assertGreaterEqual(int(refused[0].headers["Retry-After"]), 1)
             self.assertEqual((refused[0].json["code"], refused[0].json["applied"]), ("overloaded", False))
-            # Requests from another address, or with a token, are counted separately.
+            # Requests from another address are counted separately.
             with one_of_many(("127.0.0.1", limited.port), 60) as other:
                 other.sendall(b"GET /machines HTTP/1.1\r\nHost: x\r\n\r\n")
                 self.assertIn(b" 200 ", other.recv(100))
-            with socket.create_connection(("127.0.0.1", limited.port), 60) as other:
-                other.sendall(b"GET /machines HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer a\r\n\r\n")
-                self.assertIn(b" 200 ", other.recv(100))
+            # Without access control, the nodes ignore invented tokens. These must not raise the limit.
+            self.assertIn(429, (limited.ask("GET", "/machines", Authorization=f"Bearer t{n % 100}").status
+                                for n in range(200)))
             for _ in range(10):
                 self.assertEqual(limited.ask("GET", "/livez").status, 200)
             eventually(lambda: limited.ask("GET", "/machines").status == 200, what="the next second")

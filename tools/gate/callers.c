@@ -8,6 +8,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "common/clock.h"
+#include "gate.h"
 #include "limits.h"
 #include "tools/endpoints.h"
 
@@ -16,6 +17,8 @@ struct caller {
     struct qo_client *client;
     uint32_t requests; /* Requests that use this caller now. */
     int64_t used_us;
+    _Atomic bool confirmed;
+    _Atomic bool confirming; /* A hello is in flight. */
 };
 
 struct callers {
@@ -87,17 +90,26 @@ open_caller(struct callers *callers, const char *token)
     return caller;
 }
 
+static struct caller *
+find_caller(const struct callers *callers, const char *token)
+{
+    for (uint32_t i = 0; i < callers->count; i++) {
+        if (strcmp(callers->items[i]->token, token) == 0) {
+            return callers->items[i];
+        }
+    }
+    return NULL;
+}
+
 struct caller *
 callers_acquire(struct callers *callers, const char *token)
 {
-    struct caller *found = NULL, *replaced = NULL;
+    struct caller *replaced = NULL;
     if (strlen(token) > QO_TOKEN_MAX) {
         return NULL;
     }
     pthread_mutex_lock(&callers->mutex);
-    for (uint32_t i = 0; i < callers->count && found == NULL; i++) {
-        found = strcmp(callers->items[i]->token, token) == 0 ? callers->items[i] : NULL;
-    }
+    struct caller *found = find_caller(callers, token);
     if (found == NULL && callers->count == GATE_CALLERS_MAX) {
         replaced = remove_unused(callers, 0);
     }
@@ -126,6 +138,41 @@ struct qo_client *
 caller_client(const struct caller *caller)
 {
     return caller->client;
+}
+
+bool
+callers_is_confirmed(struct callers *callers, const char *token)
+{
+    pthread_mutex_lock(&callers->mutex);
+    struct caller *caller = find_caller(callers, token);
+    bool confirmed = caller != NULL && atomic_load(&caller->confirmed);
+    pthread_mutex_unlock(&callers->mutex);
+    return confirmed;
+}
+
+/* The caller still exists, because closing its client waits for this callback. */
+static void
+receive_principal(struct qo_result *result, void *context)
+{
+    struct caller *caller = context;
+    struct qo_value principal = {0};
+    atomic_store(&caller->confirmed, qo_result_value(result, "principal", &principal) &&
+                                         principal.type == QO_TYPE_TEXT);
+    atomic_store(&caller->confirming, false);
+    qo_result_free(result);
+}
+
+void
+caller_note_result(struct caller *caller, struct gate *gate, const struct qo_result *result)
+{
+    if (qo_result_code(result) == QO_CODE_UNAUTHORIZED) {
+        atomic_store(&caller->confirmed, false);
+    } else if (!atomic_load(&caller->confirmed) && !atomic_exchange(&caller->confirming, true)) {
+        struct qo_request hello = {.method = QO_METHOD_HELLO};
+        if (gate_call(gate, caller->client, &hello, receive_principal, caller) != QO_CODE_OK) {
+            atomic_store(&caller->confirming, false);
+        }
+    }
 }
 
 void

@@ -3,6 +3,9 @@
  * caller` is a token with its client. The gateway has no rights of its own: it forwards each
  * request through the client of the request's token, and the nodes check that token's rights.
  *
+ * A token is *confirmed* once a node has named its principal, until a node rejects it. A successful
+ * call is no proof, because the nodes ignore invalid tokens while access control is off.
+ *
  * Limits: GATE_CALLERS_MAX tokens at a time. An unused client is closed after GATE_CALLER_IDLE_MS,
  * or earlier to make room for a new token. Thread: any; callers_end(): main.
  */
@@ -11,6 +14,7 @@
 
 #include "quorder.h"
 
+struct gate;
 struct callers;
 struct caller;
 
@@ -22,6 +26,11 @@ struct callers *callers_new(const struct qo_options *options);
 struct caller *callers_acquire(struct callers *callers, const char *token);
 void callers_release(struct callers *callers, struct caller *caller);
 struct qo_client *caller_client(const struct caller *caller);
+/* Reports whether the token is confirmed. Opens no client. */
+bool callers_is_confirmed(struct callers *callers, const char *token);
+/* Updates whether the token is confirmed, after a call with `result`. If the token is neither
+ * confirmed nor rejected, asks a node for its principal in the background. */
+void caller_note_result(struct caller *caller, struct gate *gate, const struct qo_result *result);
 /* Closes one client that has been unused for GATE_CALLER_IDLE_MS, if there is one. */
 void callers_tick(struct callers *callers);
 /* Closes all clients, which ends their calls. Call callers_free() after the last request has ended.

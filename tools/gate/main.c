@@ -55,8 +55,8 @@ static const struct option_spec specs[] = {
     {KEY_ALLOW_ORIGIN, 0, "allow-origin", "ORIGIN",
      "allow requests from pages of this origin, such as\nhttps://shop.example; repeatable"},
     {KEY_RATE, 0, "requests-per-second", "N",
-     "limit for each token, or else each client address; more\nrequests get status 429 (default: "
-     "no limit)"},
+     "limit for each valid token, or else each client address;\nmore requests get status 429 "
+     "(default: no limit)"},
     {KEY_STREAMS, 0, "streams-per-address", "N",
      "limit of open feeds for each client address; more get\nstatus 429 (default: no limit)"},
     {KEY_THREADS, 0, "threads", "N",

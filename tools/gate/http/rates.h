@@ -1,7 +1,7 @@
 /*
  * rates: limits the requests per second of each client.
  *
- * A client is a token, or an address if the requests have no token. A client may send a whole
+ * A client is a confirmed token (callers.h), or else an address. A client may send a whole
  * second's allowance in one burst. An IPv6 client usually has a whole network of addresses, so only
  * the first 64 bits of its address count.
  *

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/hash.h"
@@ -122,12 +123,13 @@ path_of(const char *target)
     return path != NULL ? path : "/";
 }
 
-/* Identifies the client by its token, or else by its address. */
+/* Identifies the client by its token if that is confirmed (callers.h), or else by its address.
+ * Otherwise, a client could get a new allowance with each token that it invents. */
 static uint64_t
 hash_client(const struct exchange *exchange)
 {
     const char *token = login_token(exchange);
-    if (token != NULL) {
+    if (token != NULL && callers_is_confirmed(exchange->gate->callers, token)) {
         return hash_xxh64(bytes_text(token));
     }
     const union MHD_ConnectionInfo *info =
@@ -279,6 +281,9 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
     if (exchange->then != NULL) {
         exchange_fn then = exchange->then;
         exchange->then = NULL;
+        if (exchange->gate->rates != NULL && exchange->caller != NULL && exchange->result != NULL) {
+            caller_note_result(exchange->caller, exchange->gate, exchange->result);
+        }
         return then(exchange);
     }
     return begin_route(exchange);

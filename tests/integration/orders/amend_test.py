@@ -7,7 +7,11 @@ Method: run quorderctl while a client changes the same orders. Kill quorderctl t
 leader once.
 """
 
+import contextlib
 import json
+import select
+import socket
+import socketserver
 import subprocess
 import threading
 
@@ -167,6 +171,29 @@ class Refusals(quorder.Test):
         self.assertIn("-a note:=null", output)
         self.amend(0, "--state", "PACKED=READY", "-a", "note:=null")
         self.assertEqual(self.client.call("order.get", id="b-1")["state"], "READY")
+
+    def interfere(self, tool, *_):
+        """Forwards a connection to the node, and changes the order `busy` before each `order.amend`."""
+        address = self.cluster.address(1).split(":")
+        with socket.create_connection(address) as node, contextlib.suppress(ConnectionError):
+            while data := (source := select.select([tool, node], [], [])[0][0]).recv(1 << 16):
+                if source is tool and b"order.amend" in data:
+                    self.client.call("order.transition", id="busy", event="mark")
+                (node if source is tool else tool).sendall(data)
+
+    def test_an_order_that_keeps_changing_is_reported(self):
+        for version in 1, 2:
+            self.client.call("machine.put", source=MACHINE.format(version=version, first="NEW", most=""))
+        self.client.call("order.create", id="busy", machine="crate", machine_version=1, attributes={"weight": 1})
+        with socketserver.ThreadingTCPServer(("127.0.0.1", 0), self.interfere) as proxy:
+            threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
+            line = [CTL, *LINE[:8], "-o", "json", "--node", f"127.0.0.1:{proxy.server_address[1]}"]
+            done = subprocess.run(line, capture_output=True, text=True, timeout=quorder.HANG, check=False)
+            proxy.shutdown()
+        self.assertEqual(self.client.call("order.get", id="busy")["machine_version"], 1)
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertEqual([(row["id"], row["code"]) for row in json.loads(done.stdout)["refused"]],
+                         [("busy", "version_conflict")])
 
     def test_dry_run_needs_no_reason(self):
         self.client.call("order.create", id="r-1", machine="box", machine_version=1)

@@ -164,6 +164,9 @@ explain_refusal(const struct amendments *all, const struct migration *migration,
         text_format(&out, "Version %llu has no attribute `%s`; remove it with -a %s:=null",
                     (unsigned long long)all->ctl->to_version, failure->attribute,
                     failure->attribute);
+    } else if (failure->code == QO_CODE_VERSION_CONFLICT) {
+        text_format(&out, "The order changed before each of %d attempts; run the command again.",
+                    ATTEMPTS_MAX);
     } else {
         text_format(&out, "%s", failure->message);
     }
@@ -214,10 +217,11 @@ finish_first(struct amendments *all)
 {
     struct migration *migration = &all->migrations[all->first % IN_FLIGHT_MAX];
     struct qo_result *result = pending_wait(&migration->pending);
-    bool is_gone = false; /* The order is no longer live, or has changed before every attempt. */
-    for (int attempts = 0; qo_result_code(result) == QO_CODE_VERSION_CONFLICT && !is_gone;
+    bool is_gone = false; /* The order is no longer live. */
+    for (int attempts = 1;
+         attempts < ATTEMPTS_MAX && qo_result_code(result) == QO_CODE_VERSION_CONFLICT && !is_gone;
          attempts++) {
-        is_gone = attempts == ATTEMPTS_MAX || !send_again(all, migration);
+        is_gone = !send_again(all, migration);
         result = pending_wait(&migration->pending);
     }
     enum qo_outcome outcome = qo_result_outcome(result);

@@ -178,8 +178,11 @@ read_other_option(struct ctl *ctl, int key, const char *value)
         ctl->graph_format = value;
         return read_choice("--format", value, graphs, 3, &choice);
     case KEY_SHARD:
-        if (ctl->shards_count == FILTERS_MAX ||
-            !parse_natural("--shard", value, 0, QO_SHARDS_MAX - 1, &natural)) {
+        if (ctl->shards_count == FILTERS_MAX) {
+            fprintf(stderr, "--shard can be given at most %u times.\n", ctl->shards_count);
+            return false;
+        }
+        if (!parse_natural("--shard", value, 0, QO_SHARDS_MAX - 1, &natural)) {
             return false;
         }
         ctl->shards[ctl->shards_count++] = (uint32_t)natural;

@@ -53,6 +53,10 @@ class Tools(quorder.Test):
         self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
         return done.stdout, done.stderr
 
+    def test_too_many_shards(self):
+        _, err = self.ctl(2, "feed", "tail", *["--shard", "0"] * 257)
+        self.assertIn("--shard can be given at most 256 times", err)
+
     def test_orders(self):
         out, _ = self.ctl(0, "order", "create", "t-1", "toggle", "-a", "note=hello", "-o", "json")
         self.assertEqual(json.loads(out)["to"], "A")

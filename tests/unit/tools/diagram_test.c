@@ -9,6 +9,7 @@
 #include "diagrams/diagram.h"
 #include "support/seed.h"
 #include "tools/picture.h"
+#include "tools/text.h"
 #include "unit/machine/support.h"
 
 /* Returns the definition of a diagram without its first comment, the hint about attributes, and
@@ -172,6 +173,78 @@ imports_pictures_of_shipped_machines(void **state)
     }
 }
 
+/* Appends `count` lines, each with its number between `before` and `after`. */
+static void
+add_lines(struct buf *out, uint32_t count, const char *before, const char *after)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        text_format(out, "%s%u%s\n", before, i, after);
+    }
+}
+
+/* Frees the diagram. */
+static void
+assert_too_large(struct buf *diagram)
+{
+    struct buf definition = {0};
+    struct machine_error error;
+    assert_false(diagram_import(buf_bytes(diagram), bytes_text("m"), &definition, &error));
+    assert_string_equal(error.why, "this diagram is too large: split it, or remove states");
+    buf_free(diagram);
+}
+
+static void
+rejects_too_many_open_arrows(void **state)
+{
+    (void)state;
+    struct buf text = {0};
+    text_format(&text, "@startuml\nstart\n:A;\nswitch (x)\n");
+    add_lines(&text, 65, "case (c", ")\n:B;");
+    text_format(&text, "endswitch\n:C;\n@enduml\n");
+    assert_too_large(&text);
+}
+
+/* Each arrow out of a composite state becomes one step for each inner state. */
+static void
+rejects_too_many_steps(void **state)
+{
+    (void)state;
+    struct buf text = {0};
+    text_format(&text, "stateDiagram\n[*] --> C\nstate C {\n");
+    add_lines(&text, 60, "A --> S", "");
+    text_format(&text, "}\n");
+    add_lines(&text, 70, "C --> D: e", "");
+    assert_too_large(&text);
+}
+
+static void
+rejects_deep_nesting(void **state)
+{
+    (void)state;
+    struct buf text = {0};
+    text_format(&text, "stateDiagram\n");
+    add_lines(&text, 17, "state C", " {");
+    text_format(&text, "A --> B\n");
+    assert_too_large(&text);
+    text_format(&text, "@startuml\n(*) --> A\n");
+    add_lines(&text, 17, "if \"q", "\" then\n--> B");
+    assert_too_large(&text);
+}
+
+static void
+keeps_all_arrows_from_the_start(void **state)
+{
+    (void)state;
+    struct buf text = {0};
+    text_format(&text, "stateDiagram\n");
+    add_lines(&text, 17, "[*] --> S", "");
+    buf_put_u8(&text, 0);
+    char *definition = imported((const char *)text.data);
+    assert_non_null(strstr(definition, "to: S16"));
+    mem_free(definition);
+    buf_free(&text);
+}
+
 /* An error is always about the diagram, never about the definition made from it. */
 static void
 changed_diagrams_become_valid_definitions_or_errors(void **state)
@@ -232,6 +305,10 @@ main(void)
         cmocka_unit_test(imports_state_diagrams),
         cmocka_unit_test(imports_activity_diagrams),
         cmocka_unit_test(imports_pictures_of_shipped_machines),
+        cmocka_unit_test(rejects_too_many_open_arrows),
+        cmocka_unit_test(rejects_too_many_steps),
+        cmocka_unit_test(rejects_deep_nesting),
+        cmocka_unit_test(keeps_all_arrows_from_the_start),
         cmocka_unit_test(changed_diagrams_become_valid_definitions_or_errors),
     };
     return cmocka_run_group_tests_name("tools/diagram", tests, NULL, NULL);

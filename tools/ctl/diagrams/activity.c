@@ -32,18 +32,20 @@ struct reader {
 };
 
 static void
-add_open(struct open_ways *ways, uint16_t from, struct bytes label)
+add_open(struct reader *reader, struct open_ways *ways, uint16_t from, struct bytes label)
 {
-    if (ways->count < OPEN_MAX) {
-        ways->items[ways->count++] = (struct open_way){from, label};
+    if (ways->count == OPEN_MAX) {
+        reader->sketch->full = true;
+        return;
     }
+    ways->items[ways->count++] = (struct open_way){from, label};
 }
 
 static void
-add_open_ways(struct open_ways *ways, const struct open_ways *more)
+add_open_ways(struct reader *reader, struct open_ways *ways, const struct open_ways *more)
 {
     for (uint32_t i = 0; i < more->count; i++) {
-        add_open(ways, more->items[i].from, more->items[i].label);
+        add_open(reader, ways, more->items[i].from, more->items[i].label);
     }
 }
 
@@ -76,7 +78,7 @@ read_step(struct reader *reader, struct bytes text)
     }
     connect_open_ways(reader, &reader->open, node);
     reader->open.count = 0;
-    add_open(&reader->open, node, BYTES_NONE);
+    add_open(reader, &reader->open, node, BYTES_NONE);
 }
 
 /* Returns the text in parentheses after `word`, or an empty string. For `if (paid?) then (yes)` and
@@ -122,7 +124,7 @@ next_branch(struct reader *reader, struct bytes label, bool has_else)
 {
     struct block *block = &reader->blocks[reader->blocks_count - 1];
     if (block->ended.count > 0 || reader->open.count > 0) {
-        add_open_ways(&block->ended, &reader->open);
+        add_open_ways(reader, &block->ended, &reader->open);
     }
     block->has_else = block->has_else || has_else;
     reader->open = block->before;
@@ -133,9 +135,9 @@ static void
 close_branches(struct reader *reader)
 {
     struct block *block = &reader->blocks[--reader->blocks_count];
-    add_open_ways(&reader->open, &block->ended);
+    add_open_ways(reader, &reader->open, &block->ended);
     if (!block->has_else) { /* Without `else`, all branches may be skipped. */
-        add_open_ways(&reader->open, &block->before);
+        add_open_ways(reader, &reader->open, &block->before);
     }
 }
 
@@ -202,7 +204,7 @@ read_block(struct reader *reader, struct bytes line)
     } else if (sketch_take(&rest, "endwhile")) {
         struct open_ways before = block->before; /* The loop may be skipped. */
         close_loop(reader, BYTES_NONE, brackets_after(line, "endwhile"));
-        add_open_ways(&reader->open, &before);
+        add_open_ways(reader, &reader->open, &before);
     } else if (sketch_take(&rest, "repeat")) {
         close_loop(reader, brackets_after(line, "is"), brackets_after(line, "not"));
     } else {
@@ -226,7 +228,7 @@ read_activity_line(struct reader *reader, uint32_t number, struct bytes line)
     }
     if (bytes_equal(line, bytes_text("start"))) {
         uint16_t start = sketch_node(reader->sketch, SKETCH_START, line, SKETCH_NONE);
-        add_open(&reader->open, start, BYTES_NONE);
+        add_open(reader, &reader->open, start, BYTES_NONE);
         return;
     }
     for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {

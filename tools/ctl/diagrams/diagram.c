@@ -68,13 +68,16 @@ import_diagram(struct bytes diagram, size_t at, struct bytes name, struct buf *o
         states += sketch.nodes[i].kind == SKETCH_STATE && !sketch.nodes[i].composite;
     }
     bool valid = states > 0 && states <= QO_STATES_MAX && !sketch.full;
+    if (valid) {
+        sketch_write(&sketch, name, out);
+        valid = !sketch.full; /* Writing adds steps and states. */
+    }
     if (!valid) {
         (void)fail_import(diagram, at,
                           states == 0 ? "this diagram has no states: add arrows between states"
                                       : "this diagram is too large: split it, or remove states",
                           error_out);
     } else {
-        sketch_write(&sketch, name, out);
         /* The compiler checks the other limits. */
         valid = machine_compile(buf_bytes(out), &compiled, error_out) == QO_OK;
     }

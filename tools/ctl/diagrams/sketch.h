@@ -45,7 +45,7 @@ struct sketch {
     struct sketch_way *ways;
     uint32_t nodes_count, ways_count;
     struct buf comments; /* YAML comments about lines of the diagram that were not understood. */
-    bool full;           /* The diagram has more nodes or ways than fit. */
+    bool full;           /* A part of the diagram exceeded a limit and was dropped. */
 };
 
 /* Returns the index of the node with this id, and adds the node if it does not exist. A START or

@@ -187,7 +187,10 @@ read_state(struct reader *reader, struct bytes line)
     if (line.size >= 10 && memcmp(line.data, "<<choice>>", 10) == 0) {
         node->kind = SKETCH_CHOICE;
     }
-    if (line.size > 0 && line.data[line.size - 1] == '{' && reader->depth < NESTING_MAX) {
+    bool opens = line.size > 0 && line.data[line.size - 1] == '{';
+    if (opens && reader->depth == NESTING_MAX) {
+        reader->sketch->full = true;
+    } else if (opens) {
         node->composite = true;
         reader->inside[reader->depth++] = index;
     }
@@ -218,6 +221,8 @@ read_if(struct reader *reader, struct bytes line)
     if (sketch_take(&line, "if")) {
         if (reader->ifs_count < NESTING_MAX) {
             reader->ifs[reader->ifs_count++] = reader->last;
+        } else {
+            reader->sketch->full = true;
         }
         return true;
     }

@@ -253,9 +253,9 @@ static void
 find_initial(struct writer *writer)
 {
     struct sketch *sketch = writer->sketch;
-    struct step starts[16];
+    struct step *starts = arena_zalloc(sketch->arena, SKETCH_WAYS_MAX * sizeof *starts);
     uint32_t count = 0;
-    for (uint32_t i = 0; i < sketch->ways_count && count < 16; i++) {
+    for (uint32_t i = 0; i < sketch->ways_count; i++) {
         const struct sketch_way *way = &sketch->ways[i];
         const struct sketch_node *from = &sketch->nodes[way->from];
         if (from->kind == SKETCH_START && from->inside == SKETCH_NONE) {

@@ -97,6 +97,12 @@ class Rest(gate.GateTest):
         self.assertEqual(self.gate.ask("GET", "/orders/values").json["attributes"], attributes)
         self.assertIn("19.99,", self.gate.ask("GET", "/orders/values").text)
 
+    def test_invisible_characters_are_escaped(self):
+        for order, items in (("hidden-1", ["é\u200b"]), ("hidden-2", ["é\u200b", 1.5])):
+            body = {"id": order, "machine": "order", "attributes": {**gate.SHOP, "items": items}}
+            self.assertEqual(self.gate.ask("POST", "/orders", body).status, 201)
+            self.assertIn('"é\\u200b"', self.gate.ask("GET", f"/orders/{order}").text)
+
     def test_reads(self):
         receipt = self.create("read").json
         for event, attributes in (("pay", {"payment_id": "p"}), ("ship", {"tracking_id": "t"})):

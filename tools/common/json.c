@@ -48,12 +48,16 @@ json_add(json_t *array, json_t *value)
     QO_ASSERT(failed == 0);
 }
 
-/* Escapes the control characters and invisible characters in a JSON text with \u. This does not
- * change the JSON value, because these characters occur only inside strings. Takes ownership of
- * `text`. */
-static char *
-escape_hidden(char *text)
+char *
+json_escape_hidden(char *text)
 {
+    const char *ascii_end = text;
+    while (*ascii_end != '\0' && (uint8_t)*ascii_end < 0x7f) {
+        ascii_end++;
+    }
+    if (*ascii_end == '\0') { /* The common case needs no copy. */
+        return text;
+    }
     struct bytes bytes = bytes_text(text);
     struct buf out = {0};
     for (size_t at = 0; at < bytes.size;) {
@@ -97,7 +101,7 @@ json_print(json_t *value, size_t flags)
         QO_ASSERT(text != NULL);
     }
     json_decref(read);
-    return escape_hidden(text);
+    return json_escape_hidden(text);
 }
 
 /* Returns the value of a token. For a list or a map, returns an empty container. Returns NULL if

@@ -32,7 +32,7 @@ print_json(json_t *value)
     QO_ASSERT(text != NULL);
     if (has_reals(text)) {
         free(text);
-        text = json_print(value, JSON_COMPACT);
+        return json_print(value, JSON_COMPACT);
     }
-    return text;
+    return json_escape_hidden(text);
 }

@@ -4,9 +4,8 @@
 
 #include <jansson.h>
 
-/* Returns the value as compact JSON, which the caller releases with free(). Uses the slower
- * json_print() (tools/json.h) only if the value has floating-point numbers, which most answers do
- * not. */
+/* Returns the same compact JSON as json_print() (tools/json.h), but is faster if the value has no
+ * floating-point numbers, as in most answers. The caller releases the result with free(). */
 char *print_json(json_t *value);
 
 #endif

@@ -33,6 +33,10 @@ json_t *json_natural(uint64_t value); /* INT64_MAX if the value is larger. */
  * printed as 19.989999999999998. If 15 digits would change a real in the value, all reals have 17.
  * Control characters and invisible characters (text.h) are escaped. */
 char *json_print(json_t *value, size_t flags);
+/* Escapes the control characters and invisible characters in a result of json_dumps() with \u. This
+ * does not change the JSON value, because these characters occur only inside strings. Takes
+ * ownership of `text`; free the result with free(). */
+char *json_escape_hidden(char *text);
 
 /* An iterator over a list or an object; initially all members except `container` are zero. Code
  * that visits a tree keeps one iterator for each level instead of recursing. */

@@ -42,7 +42,7 @@ add_custom_command(
         --keep-global-symbols=${CMAKE_CURRENT_SOURCE_DIR}/exports.txt "${static_object}"
     COMMAND ${CMAKE_COMMAND} -E rm -f "${static_library}"
     COMMAND ${CMAKE_AR} rcs "${static_library}" "${static_object}"
-    DEPENDS qo_client qo_wire qo_common exports.txt
+    DEPENDS qo_client qo_wire qo_tls qo_common exports.txt
     COMMAND_EXPAND_LISTS VERBATIM)
 add_custom_target(quorder_static ALL DEPENDS "${static_library}")
 

@@ -91,8 +91,7 @@ export class Worker {
     try {
       for (;;) {
         const taken = await this.#take();
-        if (refusal) throw /** @type {Error} */ (refusal);
-        if (!taken) return;
+        if (refusal || !taken) break;
         const stopRenewing = this.#renew(taken.lease);
         const steps = await this.#handle(taken.events);
         reporting = reporting
@@ -104,6 +103,7 @@ export class Worker {
     } finally {
       await reporting;
     }
+    if (refusal) throw /** @type {Error} */ (refusal);
   }
 
   async #readLeaseTime() {

@@ -132,6 +132,19 @@ test('endpoints may have blanks, and come from the environment by default', (t) 
   assert.throws(() => addressesOf(undefined), /not 'nowhere'/);
 });
 
+test('consume() throws if its last report is refused', async (t) => {
+  const leases = [{ lease: 'l-1', events: [{ seq: 1, id: 'o-1', kind: 'order' }] }];
+  const { client } = await start(t, (_, { method }) => {
+    if (method === 'consumer.list') return { result: { consumers: [{ lease_ms: 30000 }] } };
+    if (method === 'consumer.take') return { result: leases.pop() };
+    return { error: [103, 'The right is missing.', { code: 'forbidden', applied: false, needs: 'read' }] };
+  });
+  // After the abort, the loop ends without waiting for the cluster, and so before the report is refused.
+  const stop = new AbortController();
+  const consuming = client.consume('mail', () => stop.abort(), { signal: stop.signal });
+  await assert.rejects(consuming, { code: 'forbidden' });
+});
+
 test('unknown options are rejected without a request', async (t) => {
   const { peer, client } = await start(t, () => ({ result: {} }));
   const options = /** @type {any} */ ({ exact: true });

@@ -26,7 +26,8 @@ file(CONFIGURE OUTPUT builtin.h CONTENT "@builtin@" @ONLY)
 add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c orders.c resources.c routes.c
     waiting.c
-    feed/addresses.c feed/filters.c feed/index.c feed/match.c feed/removal.c feed/search.c feed/streams.c feed/window.c
+    feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
+    feed/stream.c feed/streams.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/print.c http/problems.c http/rates.c
     http/route.c http/server.c http/times.c http/url.c
     page/page.c

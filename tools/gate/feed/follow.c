@@ -1,0 +1,210 @@
+/* See streams.h. Checks a request for the feed and begins its stream. Thread: that of the HTTP
+ * request. */
+#include <stdlib.h>
+
+#include "common/assert.h"
+#include "http/rates.h"
+#include "search.h"
+#include "streams_state.h"
+
+/* Parses an event id of the form `EPOCH-SEQ`. */
+static bool
+parse_position(const char *text, uint64_t *epoch_out, uint64_t *seq_out)
+{
+    char *end = NULL;
+    if (text[0] < '0' || text[0] > '9') {
+        return false;
+    }
+    *epoch_out = strtoull(text, &end, 10);
+    if (*end != '-' || end[1] < '0' || end[1] > '9') {
+        return false;
+    }
+    *seq_out = strtoull(end + 1, &end, 10);
+    return *end == '\0' && *epoch_out <= INT64_MAX && *seq_out < INT64_MAX;
+}
+
+/* Reads the client's start position: after the event in the header Last-Event-ID, or else at
+ * `from_seq`. Returns false if the header is invalid. `*seq_out` is 0 if neither is given. */
+static bool
+read_start(const struct exchange *exchange, uint64_t *epoch_out, uint64_t *seq_out)
+{
+    const json_t *from_seq = json_object_get(exchange->given, "from_seq");
+    const char *last =
+        MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Last-Event-ID");
+    *epoch_out = 0;
+    *seq_out = 0;
+    if (last != NULL && last[0] != '\0') {
+        bool valid = parse_position(last, epoch_out, seq_out);
+        *seq_out += 1;
+        return valid;
+    }
+    if (from_seq != NULL) {
+        uint64_t seq = (uint64_t)json_integer_value(from_seq);
+        *seq_out = seq > 0 ? seq : 1;
+    }
+    return true;
+}
+
+static enum MHD_Result
+respond_stream(struct exchange *exchange, struct MHD_Response *response)
+{
+    QO_ASSERT(response != NULL);
+    (void)MHD_add_response_header(response, "Content-Type", "text/event-stream");
+    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    (void)MHD_add_response_header(response, "X-Accel-Buffering", "no"); /* For nginx as a proxy. */
+    exchange_count(exchange, false);
+    return exchange_respond(exchange, MHD_HTTP_OK, response);
+}
+
+static ssize_t
+read_nothing(void *context, uint64_t position, char *buffer, size_t size)
+{
+    (void)context;
+    (void)position;
+    (void)buffer;
+    (void)size;
+    return MHD_CONTENT_READER_END_OF_STREAM;
+}
+
+/* Responds to HEAD. With chunked encoding, libmicrohttpd 0.9.75 would send the last chunk after the
+ * headers, where clients expect the next response. So the connection is closed instead. */
+static enum MHD_Result
+respond_head(struct exchange *exchange)
+{
+    struct MHD_Response *response =
+        MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u), read_nothing, NULL, NULL);
+    (void)MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
+    return respond_stream(exchange, response);
+}
+
+/* Initializes a new `match` filter from `found`, the result of search_orders(), and applies the
+ * events since that search. Returns false if the window no longer has all of them. */
+static bool
+begin_match(struct streams *streams, struct filter *filter, const json_t *found)
+{
+    const struct window *window = &streams->window;
+    uint64_t seq = (uint64_t)json_integer_value(json_object_get(found, "seq")) + 1;
+    filter_set_orders(&streams->filters, filter, json_object_get(found, "ids"), seq - 1);
+    bool complete = streams->feed == NULL || seq >= window->first_seq;
+    for (; complete && seq < window->next_seq; seq++) {
+        const struct frame *frame = window_at(window, seq);
+        complete = frame != NULL;
+        if (complete) {
+            filter_learn(&streams->filters, filter, frame, 0);
+        }
+    }
+    return complete;
+}
+
+/* Returns a new stream. Returns NULL if there are too many filters, or if the window no longer has
+ * all events since the orders of `match` were read. */
+static struct stream *
+make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
+{
+    struct gate *gate = exchange->gate;
+    struct streams *streams = gate->streams;
+    const struct qo_page *page =
+        exchange_succeeded(exchange) ? qo_result_page(exchange->result) : NULL;
+    struct filter *filter =
+        streams->ending ? NULL : filter_join(&streams->filters, exchange->given);
+    if (filter == NULL) {
+        return NULL;
+    }
+    gate_note_event(gate, page != NULL ? page->epoch : 0, 0);
+    if (page != NULL && exchange->caller == NULL) {
+        streams_open_feed(streams, page->high_seq, page->epoch);
+    }
+    if (filter->match != NULL && filter->streams_count == 1 &&
+        !begin_match(streams, filter, exchange->kept)) {
+        filter_leave(&streams->filters, filter);
+        return NULL;
+    }
+    uint64_t seen = atomic_load(&gate->seen_seq) + 1;
+    uint64_t next = page != NULL && page->next_seq > seen ? page->next_seq : seen;
+    struct stream *stream = mem_alloc(sizeof *stream);
+    *stream = (struct stream){.streams = streams,
+                              .connection = exchange->connection,
+                              .filter = filter,
+                              .iso = exchange->iso,
+                              .epoch = seq == 0 && page != NULL ? page->epoch : epoch,
+                              .next_seq = seq != 0 ? seq : next,
+                              .send_alive = true};
+    streams->count++;
+    return stream;
+}
+
+static uint64_t
+address_of(const struct exchange *exchange)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+    return info != NULL ? rates_hash_address(info->client_addr) : 0;
+}
+
+/* Begins a stream after a node has accepted the filter and returned the end of the feed. If no node
+ * did so in time, only a client that gives its position gets a stream. */
+static enum MHD_Result
+begin_stream(struct exchange *exchange)
+{
+    struct streams *streams = exchange->gate->streams;
+    uint64_t address = address_of(exchange);
+    uint64_t epoch = 0;
+    uint64_t seq = 0;
+    (void)read_start(exchange, &epoch, &seq);
+    if (!exchange_succeeded(exchange) &&
+        (seq == 0 || exchange->result == NULL ||
+         qo_result_outcome(exchange->result) == QO_OUTCOME_REFUSED)) {
+        return exchange_failed(exchange);
+    }
+    if (exchange->is_head) {
+        return respond_head(exchange);
+    }
+    pthread_mutex_lock(&streams->mutex);
+    bool allowed = addresses_add(&streams->addresses, address, exchange->gate->address_streams_max);
+    struct stream *stream = allowed ? make_stream(exchange, epoch, seq) : NULL;
+    if (stream != NULL) {
+        stream->caller = exchange->caller; /* The stream releases it at its end. */
+        exchange->caller = NULL;
+        stream->address = address;
+    } else if (allowed) {
+        addresses_remove(&streams->addresses, address);
+    }
+    pthread_mutex_unlock(&streams->mutex);
+    if (!allowed) {
+        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
+                                "This address has too many open feeds.", 10);
+    }
+    if (stream == NULL) { /* Overload or shutdown. In both cases, the client should retry. */
+        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                                "Too many filters or events. Try again.", 10);
+    }
+    return respond_stream(exchange,
+                          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
+                                                            stream_read, stream, stream_free));
+}
+
+/* Asks a node for the current end of the feed. The same request validates the filter. */
+static enum MHD_Result
+read_end(struct exchange *exchange)
+{
+    json_t *wanted = filter_read_query(exchange->given);
+    struct qo_request *look = filter_make_request(wanted, 1);
+    look->timeout_ms = GATE_GREET_MS;
+    enum MHD_Result result = exchange_try(exchange, look, begin_stream);
+    qo_request_free(look);
+    json_decref(wanted);
+    return result;
+}
+
+enum MHD_Result
+feed_follow(struct exchange *exchange)
+{
+    uint64_t epoch = 0;
+    uint64_t seq = 0;
+    if (!read_start(exchange, &epoch, &seq)) {
+        return exchange_reject(exchange, "Last-Event-ID",
+                               "`Last-Event-ID` must be the `id` of an event, such as 1-42.");
+    }
+    return json_object_get(exchange->given, "match") != NULL ? search_orders(exchange, read_end)
+                                                             : read_end(exchange);
+}

@@ -1,0 +1,334 @@
+/* See streams_state.h. Writes the events of one stream, from the window or from its own pages.
+ * Thread: see streams.h. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "callers.h"
+#include "common/assert.h"
+#include "common/clock.h"
+#include "streams_state.h"
+#include "tools/results.h"
+#include "tools/times.h"
+
+/* Suspends the connection until the stream is removed from `list`. */
+static ssize_t
+suspend_in(struct stream **list, struct stream *stream)
+{
+    MHD_suspend_connection(stream->connection);
+    stream->next = *list;
+    *list = stream;
+    return 0;
+}
+
+/* Reports whether the next event of the stream is in the window or will arrive there. */
+static bool
+is_in_window(const struct stream *stream)
+{
+    const struct window *window = &stream->streams->window;
+    return stream->caller == NULL && stream->streams->feed != NULL &&
+           stream->next_seq >= window->first_seq &&
+           (stream->next_seq >= window->next_seq || window_at(window, stream->next_seq) != NULL) &&
+           (stream->epoch == 0 || stream->epoch == window->epoch);
+}
+
+/* -- Writing --------------------------------------------------------------------------------- */
+
+struct room { /* The unused part of libmicrohttpd's output buffer. */
+    char *at;
+    size_t left;
+};
+
+/* Writes as much as fits, and stores the remainder in `stream->rest`. */
+static void
+put_text(struct stream *stream, struct room *room, const char *text, size_t size)
+{
+    size_t fits = size < room->left ? size : room->left;
+    memcpy(room->at, text, fits);
+    room->at += fits;
+    room->left -= fits;
+    if (fits < size) {
+        buf_append(&stream->rest, text + fits, size - fits);
+    }
+}
+
+static void
+put_rest(struct stream *stream, struct room *room)
+{
+    size_t left = stream->rest.size - stream->rest_written;
+    size_t fits = left < room->left ? left : room->left;
+    if (fits > 0) {
+        memcpy(room->at, stream->rest.data + stream->rest_written, fits);
+    }
+    room->at += fits;
+    room->left -= fits;
+    stream->rest_written += fits;
+    if (fits == left) {
+        buf_free(&stream->rest);
+        stream->rest_written = 0;
+    }
+}
+
+static void
+put_frame(struct stream *stream, struct room *room, const struct frame *frame)
+{
+    if (!stream->iso) {
+        put_text(stream, room, frame->text, frame->size);
+        return;
+    }
+    char time[TIME_TEXT_SIZE + 2];
+    time_to_text(frame->at_us, time + 1);
+    size_t size = strlen(time + 1) + 2;
+    time[0] = '"';
+    time[size - 1] = '"';
+    put_text(stream, room, frame->text, frame->at_begin);
+    put_text(stream, room, time, size);
+    put_text(stream, room, frame->text + frame->at_end, frame->size - frame->at_end);
+}
+
+/* Writes a keep-alive message: a comment, and the stream's position as an `id` without an event. A
+ * browser sends this position when it reconnects. */
+static void
+put_alive(struct stream *stream, struct room *room)
+{
+    char text[96];
+    int size = 0;
+    if (stream->epoch == 0 || stream->next_seq == 0) {
+        size = snprintf(text, sizeof text, ": here\n\n");
+    } else {
+        size =
+            snprintf(text, sizeof text, ": here\nid: %llu-%llu\n\n",
+                     (unsigned long long)stream->epoch, (unsigned long long)(stream->next_seq - 1));
+    }
+    put_text(stream, room, text, (size_t)size);
+    stream->send_alive = false;
+}
+
+static void
+put_lost(struct stream *stream, struct room *room, const struct qo_failure *failure)
+{
+    json_t *details = json_of_failure(failure);
+    char *data = json_dumps(details, JSON_COMPACT);
+    char head[96];
+    uint64_t first = failure->first_seq > 0 ? failure->first_seq : 1;
+    int size = snprintf(head, sizeof head, "id: %llu-%llu\nevent: position_lost\ndata: ",
+                        (unsigned long long)failure->epoch, (unsigned long long)(first - 1));
+    put_text(stream, room, head, (size_t)size);
+    put_text(stream, room, data, strlen(data));
+    put_text(stream, room, "\n\n", 2);
+    stream->epoch = failure->epoch;
+    stream->next_seq = first;
+    free(data);
+    json_decref(details);
+}
+
+/* -- Pages ----------------------------------------------------------------------------------- */
+
+static void
+receive_page(struct qo_result *page, void *context)
+{
+    struct stream *stream = context;
+    struct streams *streams = stream->streams;
+    pthread_mutex_lock(&streams->mutex);
+    stream->page = page;
+    stream->page_next = 0;
+    stream->page_since_us = clock_monotonic_us();
+    stream->next = streams->with_page;
+    streams->with_page = stream;
+    MHD_resume_connection(stream->connection);
+    pthread_mutex_unlock(&streams->mutex);
+}
+
+/* Requests the next page and suspends the connection until it arrives. */
+static ssize_t
+request_page(struct stream *stream)
+{
+    struct streams *streams = stream->streams;
+    QO_PRE(stream->page == NULL && streams->pages_count <= GATE_PAGES_MAX);
+    if (streams->pages_count == GATE_PAGES_MAX) {
+        return suspend_in(&streams->postponed, stream);
+    }
+    struct qo_request *request = filter_make_request(stream->filter->wanted, GATE_PAGE_EVENTS);
+    request->deadline_ms = GATE_DEADLINE_MS;
+    (void)qo_request_set_integer(request, "from_seq", (int64_t)stream->next_seq);
+    if (stream->epoch != 0) {
+        (void)qo_request_set_integer(request, "epoch", (int64_t)stream->epoch);
+    }
+    MHD_suspend_connection(stream->connection);
+    enum qo_code code =
+        stream->caller != NULL
+            ? gate_call(streams->gate, caller_client(stream->caller), request, receive_page, stream)
+            : qo_call_async(streams->client, request, receive_page, stream);
+    qo_request_free(request);
+    if (code != QO_CODE_OK) {
+        stream->next = streams->postponed;
+        streams->postponed = stream;
+        return 0;
+    }
+    streams->pages_count++;
+    return 0;
+}
+
+static void
+drop_page(struct stream *stream)
+{
+    if (stream->page != NULL) {
+        struct stream **place = &stream->streams->with_page;
+        while (*place != stream) {
+            QO_ASSERT(*place != NULL);
+            place = &(*place)->next;
+        }
+        *place = stream->next;
+        qo_result_free(stream->page);
+        stream->page = NULL;
+        QO_ASSERT(stream->streams->pages_count > 0);
+        stream->streams->pages_count--;
+        streams_resume_postponed(stream->streams, false);
+    }
+}
+
+void
+streams_reclaim_pages(struct streams *streams, int64_t now_us)
+{
+    struct stream *next = NULL;
+    bool full = streams->pages_count == GATE_PAGES_MAX;
+    for (struct stream *stream = streams->with_page;
+         full && streams->postponed != NULL && stream != NULL; stream = next) {
+        next = stream->next;
+        if (now_us - stream->page_since_us > GATE_PAGE_TURN_MS * INT64_C(1000)) {
+            drop_page(stream);
+        }
+    }
+}
+
+/* Writes the events of the stream's own page, or reports to the client that its position is lost.
+ * Returns false after any other error. Then the stream must wait, or end if `rejected` is set. */
+static bool
+put_page(struct stream *stream, struct room *room)
+{
+    size_t count = 0;
+    const struct qo_failure *failure = qo_result_failure(stream->page);
+    if (failure != NULL) {
+        bool lost = failure->code == QO_CODE_POSITION_LOST;
+        if (lost) {
+            put_lost(stream, room, failure);
+        }
+        stream->rejected = !lost && qo_result_outcome(stream->page) == QO_OUTCOME_REFUSED;
+        drop_page(stream);
+        return lost;
+    }
+    const struct qo_event *events = qo_result_events(stream->page, &count);
+    while (room->left > 0 && stream->page_next < count) {
+        struct frame *frame = frame_make(&events[stream->page_next++]);
+        struct filters *filters = &stream->streams->filters;
+        if (stream->filter->match != NULL) { /* The cluster cannot filter events by `match`. */
+            filter_learn(filters, stream->filter, frame, filters->latest_seq);
+        }
+        if (stream->filter->match == NULL || filter_matches(stream->filter, frame)) {
+            put_frame(stream, room, frame);
+        }
+        stream->next_seq = frame->seq + 1;
+        mem_free(frame);
+    }
+    if (stream->page_next == count) {
+        const struct qo_page *page = qo_result_page(stream->page);
+        stream->next_seq = page->next_seq > stream->next_seq ? page->next_seq : stream->next_seq;
+        stream->epoch = page->epoch;
+        stream->at_end = page->next_seq > page->high_seq;
+        if (stream->caller == NULL) {
+            streams_open_feed(stream->streams, page->high_seq, page->epoch);
+        }
+        drop_page(stream);
+    }
+    return true;
+}
+
+static void
+put_window(struct stream *stream, struct room *room)
+{
+    const struct window *window = &stream->streams->window;
+    while (room->left > 0 && stream->next_seq < window->next_seq && is_in_window(stream)) {
+        const struct frame *frame = window_at(window, stream->next_seq++);
+        if (filter_matches(stream->filter, frame)) {
+            put_frame(stream, room, frame);
+        }
+    }
+    stream->epoch = window->epoch != 0 ? window->epoch : stream->epoch;
+}
+
+/* -- Callbacks of libmicrohttpd --------------------------------------------------------------- */
+
+/* Writes as many events as possible, or suspends the connection if there is nothing to write. */
+static ssize_t
+write_stream(struct stream *stream, char *buffer, size_t size)
+{
+    struct streams *streams = stream->streams;
+    struct room room = {buffer, size};
+    bool had_page = false;
+    put_rest(stream, &room);
+    if (stream->page != NULL &&
+        clock_monotonic_us() - stream->page_since_us > GATE_PAGE_MS_MAX * INT64_C(1000)) {
+        return MHD_CONTENT_READER_END_OF_STREAM;
+    }
+    if (room.left > 0 && stream->send_alive) {
+        put_alive(stream, &room);
+    }
+    if (room.left > 0 && stream->page != NULL) {
+        had_page = true;
+        stream->at_end = false;
+        if (!put_page(stream, &room) && room.left == size) {
+            return stream->rejected ? MHD_CONTENT_READER_END_OF_STREAM
+                                    : suspend_in(&streams->postponed, stream);
+        }
+    }
+    if (room.left > 0 && stream->page == NULL && is_in_window(stream)) {
+        put_window(stream, &room);
+    }
+    int64_t idle_us = clock_monotonic_us() - stream->written_us;
+    if (room.left == size && had_page && idle_us > GATE_BEAT_MS * INT64_C(1000)) {
+        put_alive(stream, &room);
+    }
+    if (room.left < size) {
+        stream->written_us = clock_monotonic_us();
+        return (ssize_t)(size - room.left);
+    }
+    if (is_in_window(stream)) {
+        return suspend_in(&stream->filter->waiting, stream);
+    }
+    /* If the last page reached the end of the feed, pause for up to 1 s. The stream then reads from
+     * the window, which is being opened, or requests another page if it has a token. */
+    return had_page && stream->at_end ? suspend_in(&streams->postponed, stream)
+                                      : request_page(stream);
+}
+
+ssize_t
+stream_read(void *context, uint64_t position, char *buffer, size_t size)
+{
+    struct stream *stream = context;
+    struct streams *streams = stream->streams;
+    (void)position;
+    pthread_mutex_lock(&streams->mutex);
+    streams->used_us = clock_monotonic_us();
+    ssize_t written =
+        streams->ending ? MHD_CONTENT_READER_END_OF_STREAM : write_stream(stream, buffer, size);
+    pthread_mutex_unlock(&streams->mutex);
+    return written;
+}
+
+void
+stream_free(void *context)
+{
+    struct stream *stream = context;
+    struct streams *streams = stream->streams;
+    pthread_mutex_lock(&streams->mutex);
+    drop_page(stream);
+    filter_leave(&streams->filters, stream->filter);
+    addresses_remove(&streams->addresses, stream->address);
+    QO_ASSERT(streams->count > 0);
+    streams->count--;
+    pthread_mutex_unlock(&streams->mutex);
+    if (stream->caller != NULL) {
+        callers_release(streams->gate->callers, stream->caller);
+    }
+    buf_free(&stream->rest);
+    mem_free(stream);
+}

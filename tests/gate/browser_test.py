@@ -6,6 +6,7 @@ Method: open the page in Debian's chromium, with real orders, some of which cont
 screenshots stay in the test's directory below run/.
 """
 
+import http.server
 import time
 
 import gate
@@ -13,6 +14,17 @@ import page
 from quorder import eventually
 
 MARKUP = '<img src=x onerror="window.hurt=1"><script>window.hurt=1</script>\'"&amp;'
+
+
+class BadGateway(http.server.BaseHTTPRequestHandler):
+    """Responds like a proxy whose gateway has stopped."""
+
+    def do_GET(self):  # pylint: disable=invalid-name
+        self.server.paths.append(self.path)
+        self.send_error(502)
+
+    def log_message(self, *_):
+        pass
 
 
 class Page(page.PageTest):
@@ -199,6 +211,23 @@ events:
         eventually(lambda: self.browser.run("document.querySelector('#away').hidden"))
         eventually(lambda: not self.browser.run(grey), what="green nodes")
         self.browser.told.clear()
+
+    def test_misses_no_event_after_an_error_response(self):
+        self.browser.look_at(f"{self.url}#order")
+        self.create("before-error")
+        self.see("before-error", "#feed ol")
+        self.assertEqual(self.gate.stop(), 0)
+        with http.server.ThreadingHTTPServer(("127.0.0.1", self.gate.port), BadGateway) as proxy:
+            proxy.paths, proxy.timeout = [], 0.1
+            eventually(lambda: proxy.handle_request() or any(path.startswith("/feed") for path in proxy.paths),
+                       what="a request for the feed")
+        with self.cluster.client() as client:
+            client.call("order.create", id="during-error", machine="order", attributes=gate.SHOP)
+        self.cluster.caught_up()
+        self.gate.start()
+        self.see("during-error", "#feed ol")
+        self.assertEqual(self.text("#feed ol").count("before-error"), 1)
+        self.browser.told.clear()  # The failed requests are not errors of the page.
 
 
 if __name__ == "__main__":

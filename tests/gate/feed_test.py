@@ -213,6 +213,7 @@ class Feed(gate.GateTest):
         self.assertEqual((lost["id"], lost["event"]), (f"{self.epoch}-0", "position_lost"))
         self.assertEqual(json.loads(lost["data"])["first_seq"], 1)
         self.assertIn(f"id: {self.epoch}-1\n", blocks[2] + "\n")
+        self.assertIn("event: position_lost", self.read_some("/feed?from_seq=2&epoch=7", 2)[1])
 
     def test_last_event_id_overrides_from_seq(self):
         self.make(930000, 4)

@@ -29,6 +29,7 @@ static const struct wire_param feed_params[] = {
     {.name = "from_seq",
      .type = WIRE_TYPE_NATURAL,
      .about = "The first event to send; 1: the oldest; default: the next to come."},
+    {.name = "epoch", .type = WIRE_TYPE_NATURAL, .about = "The epoch that `from_seq` belongs to."},
     {.name = "id", .type = WIRE_TYPE_IDS, .about = "Only events of these orders."},
     {.name = "machine",
      .type = WIRE_TYPE_NAMES,

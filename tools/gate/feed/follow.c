@@ -41,6 +41,7 @@ read_start(const struct exchange *exchange, uint64_t *epoch_out, uint64_t *seq_o
     if (from_seq != NULL) {
         uint64_t seq = (uint64_t)json_integer_value(from_seq);
         *seq_out = seq > 0 ? seq : 1;
+        *epoch_out = (uint64_t)json_integer_value(json_object_get(exchange->given, "epoch"));
     }
     return true;
 }

@@ -4,6 +4,7 @@ const FEED_ROWS = 60;      // Events on the page.
 const FEED_RATE_MAX = 400; // Events per second; over it, the page shows samples.
 
 let source = null;
+let feedQuery = '';    // The position at which a new stream begins; empty: the next event to come.
 let arrived = [];      // Events since the last call of drawFeed().
 let arrivedCount = 0;  // Number of events in this second.
 let paused = false;
@@ -19,6 +20,7 @@ function eventRow(event) {
 
 function receiveEvent(message) {
   const event = JSON.parse(message.data, parseExact);
+  feedQuery = `?from_seq=${event.seq + 1}&epoch=${event.epoch}`;
   arrivedCount += 1;
   arrived.push(event);
   if (arrived.length > FEED_ROWS) arrived.shift();
@@ -46,9 +48,10 @@ function drawFeed() {
   arrived = [];
 }
 
-/* Opens the stream of events. */
+/* Opens the stream of events at `fromSeq`, or else where the last stream ended. */
 function openFeed(fromSeq) {
-  source = new EventSource(fromSeq ? `/feed?from_seq=${fromSeq}` : '/feed');
+  if (fromSeq) feedQuery = `?from_seq=${fromSeq}`;
+  source = new EventSource(`/feed${feedQuery}`);
   source.addEventListener('order', receiveEvent);
   source.onerror = ({ target }) => {
     // Browsers reconnect automatically, but not after an error response.
@@ -65,6 +68,7 @@ function watchRate() {
   const tooFast = arrivedCount > FEED_RATE_MAX;
   if (tooFast) {
     source.close();
+    feedQuery = ''; // Skips the events of the pause.
     setTimeout(reopenFeed, 1500);
   }
   if (arrivedCount > 0) {

@@ -59,7 +59,7 @@ program_run(char *const words[], FILE *in, FILE *out, int *status_out)
 }
 
 int
-program_run_heard(char *const words[], FILE *in, FILE *messages, int *status_out)
+program_run_with_stderr(char *const words[], FILE *in, FILE *messages, int *status_out)
 {
     return spawn_and_wait(words, in, NULL, messages, status_out);
 }

@@ -16,7 +16,7 @@
 int program_run(char *const words[], FILE *in, FILE *out, int *status_out);
 
 /* Like program_run() without `out`, but `messages` becomes the standard error of the program. */
-int program_run_heard(char *const words[], FILE *in, FILE *messages, int *status_out);
+int program_run_with_stderr(char *const words[], FILE *in, FILE *messages, int *status_out);
 
 /* Returns 0 if program_run() would find the program, or else an errno. */
 int program_check(const char *program);

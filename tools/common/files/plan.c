@@ -62,7 +62,7 @@ static bool
 try_event(struct search *search, int32_t from, int32_t event, struct node *next)
 {
     const struct node *node = &search->nodes[from];
-    struct attribute_set held = attributes_of_both(&search->known, &node->missing);
+    struct attribute_set held = attributes_union(&search->known, &node->missing);
     struct machine_step step;
     struct machine_refusal refusal;
     *next = (struct node){.event = event,
@@ -76,7 +76,7 @@ try_event(struct search *search, int32_t from, int32_t event, struct node *next)
             held.bits[i / 64] &= ~(UINT64_C(1) << i % 64);
         }
     }
-    held = attributes_of_both(&held, &search->set);
+    held = attributes_union(&held, &search->set);
     while (search_decide(search, node->state, event, &held, &next->brings, &step, &refusal) !=
            QO_OK) {
         int32_t attribute = refusal.error == QO_INVALID_ATTRIBUTE
@@ -145,7 +145,7 @@ walk_plan(struct search *search, const struct plan *plan, uint16_t wanted,
 static bool
 check_path(struct search *search, int32_t last, struct plan *plan, struct machine_refusal *refusal)
 {
-    struct attribute_set all = attributes_of_both(&search->known, &search->nodes[last].missing);
+    struct attribute_set all = attributes_union(&search->known, &search->nodes[last].missing);
     plan->count = 0;
     for (int32_t at = last; at != NO_NODE; at = search->nodes[at].parent) {
         plan->count++;

@@ -436,7 +436,7 @@ records_failure(const struct records *records)
 }
 
 double
-records_share(const struct records *records)
+records_fraction_read(const struct records *records)
 {
     return input_progress(records->input);
 }

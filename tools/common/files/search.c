@@ -146,7 +146,7 @@ search_walk(struct search *search, const struct plan_step *next, struct attribut
     enum qo_error error = decide_with(search, step->to, next->event, buf_bytes(&search->walked),
                                       &next->brings, step, refusal);
     if (error == QO_OK) {
-        *brought = attributes_of_both(brought, &next->brings);
+        *brought = attributes_union(brought, &next->brings);
         attributes_merge(&after, step->held, search_make_list(search, brought, &search->held));
         buf_free(&search->walked);
         search->walked = after;

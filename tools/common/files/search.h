@@ -58,7 +58,7 @@ attributes_without(const struct attribute_set *set, const struct attribute_set *
 }
 
 static inline struct attribute_set
-attributes_of_both(const struct attribute_set *a, const struct attribute_set *b)
+attributes_union(const struct attribute_set *a, const struct attribute_set *b)
 {
     struct attribute_set result;
     for (size_t i = 0; i < sizeof a->bits / sizeof a->bits[0]; i++) {

@@ -296,7 +296,8 @@ typed_read_cell(const struct machine *machine, uint16_t attribute, struct bytes 
     switch (type) {
     case MACHINE_STRING:
     case MACHINE_ENUM:
-        return value_is_note(cell, why) ? json_stringn((const char *)cell.data, cell.size) : NULL;
+        return value_is_multiline_text(cell, why) ? json_stringn((const char *)cell.data, cell.size)
+                                                  : NULL;
     case MACHINE_INTEGER:
         return read_integer_cell(machine, attribute, cell, why);
     case MACHINE_NUMBER:
@@ -309,7 +310,7 @@ typed_read_cell(const struct machine *machine, uint16_t attribute, struct bytes 
     case MACHINE_MAP:
         return read_json_cell(cell, type, why);
     case MACHINE_COUNTS:
-        return value_is_note(cell, why) ? counts_read(cell, why) : NULL;
+        return value_is_multiline_text(cell, why) ? counts_read(cell, why) : NULL;
     }
     return NULL;
 }

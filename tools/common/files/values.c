@@ -58,7 +58,7 @@ value_is_text(struct bytes text, char why[VALUE_WHY_SIZE])
 }
 
 bool
-value_is_note(struct bytes text, char why[VALUE_WHY_SIZE])
+value_is_multiline_text(struct bytes text, char why[VALUE_WHY_SIZE])
 {
     return check_characters(text, true, why);
 }

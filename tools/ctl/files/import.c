@@ -367,7 +367,7 @@ equals_forecast(const struct import *import, const struct record *record)
  * whether an earlier import sent the same request. For new orders, fetches the data that the
  * forecast needs. Returns an exit status. */
 static int
-prepare_tried(struct import *import, struct transfer **transfers, size_t count)
+prepare_dry_run(struct import *import, struct transfer **transfers, size_t count)
 {
     struct replay replays[QO_IDS_MAX];
     struct transfer *different[QO_IDS_MAX];
@@ -424,7 +424,7 @@ compare_existing(struct import *import)
     }
     qo_result_free(result);
     if (import->status == EXIT_OK && import->ctl->dry_run) {
-        import->status = prepare_tried(import, compared, got);
+        import->status = prepare_dry_run(import, compared, got);
     }
     return import->status == EXIT_OK && got > 0;
 }
@@ -500,7 +500,7 @@ handle_result(struct import *import, struct transfer *transfer, const struct qo_
 
 /* Counts or rejects an order of a dry run as the cluster would. */
 static void
-handle_tried(struct import *import, struct transfer *transfer)
+handle_dry_run(struct import *import, struct transfer *transfer)
 {
     if (import->status != EXIT_OK || (!transfer->is_compared && !compare_existing(import))) {
         return;
@@ -533,7 +533,7 @@ finish_first(struct import *import)
     if (result != NULL) {
         handle_result(import, transfer, result);
     } else if (transfer->record.problem == NULL) {
-        handle_tried(import, transfer);
+        handle_dry_run(import, transfer);
     }
     if (transfer->record.problem != NULL) {
         refused_add(&import->refused, &transfer->record);
@@ -554,7 +554,7 @@ print_import_progress(struct import *import)
     if (now_us - import->progress_us >= PROGRESS_US) {
         import->progress_us = now_us;
         fprintf(stderr, "%.0f %%: %llu orders, %llu refused\n",
-                100.0 * records_share(import->records), (unsigned long long)import->rows,
+                100.0 * records_fraction_read(import->records), (unsigned long long)import->rows,
                 (unsigned long long)import->refused.count);
     }
 }

@@ -94,7 +94,7 @@ read_operation_key(struct line *line, struct qo_operation *operation, const char
         if (*text == NULL) {
             return reject_line(line, "`%s` must be a string.", key);
         }
-        bool is_valid = strcmp(key, "reason") == 0 ? value_is_note(bytes_text(*text), why)
+        bool is_valid = strcmp(key, "reason") == 0 ? value_is_multiline_text(bytes_text(*text), why)
                                                    : value_is_text(bytes_text(*text), why);
         return is_valid || reject_line(line, "`%s` %s.", key, why);
     }

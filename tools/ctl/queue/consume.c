@@ -147,7 +147,7 @@ run_program(const struct ctl *ctl, json_t *event, char error_out[QO_CONSUMER_ERR
     FILE *input = program_make_input(bytes_text(text)), *messages = tmpfile();
     int error = input == NULL || messages == NULL
                     ? errno
-                    : program_run_heard(words, input, messages, &status);
+                    : program_run_with_stderr(words, input, messages, &status);
     error_out[0] = '\0';
     if (error != 0) {
         job_report_start_error(ctl, error);

@@ -39,7 +39,7 @@ headers_join(struct MHD_Connection *connection, const char *name)
 }
 
 bool
-headers_have_hosts(struct MHD_Connection *connection)
+headers_have_duplicate_host(struct MHD_Connection *connection)
 {
     struct lines lines = {.name = "Host"};
     (void)MHD_get_connection_values(connection, MHD_HEADER_KIND, add_line, &lines);

@@ -13,6 +13,6 @@ char *headers_join(struct MHD_Connection *connection, const char *name);
 /* Reports whether the request has more than one Host header, which RFC 9112, 3.2 forbids. The RFC
  * also requires the header in HTTP/1.1, but the gateway accepts requests without it: simple health
  * checks do not send it, and must keep working. */
-bool headers_have_hosts(struct MHD_Connection *connection);
+bool headers_have_duplicate_host(struct MHD_Connection *connection);
 
 #endif

@@ -159,7 +159,7 @@ read_head(struct exchange *exchange, const char *method, const char *path)
     struct param_error error = {"", ""};
     const char *origin =
         MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Origin");
-    if (headers_have_hosts(exchange->connection)) {
+    if (headers_have_duplicate_host(exchange->connection)) {
         return exchange_reject(exchange, "Host",
                                "The request must have the header Host only once.");
     }

@@ -81,7 +81,7 @@ int records_begin(struct records *records, const struct machine *machine);
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
 /* Returns the fraction of the file that has been read, from 0 to 1. */
-double records_share(const struct records *records);
+double records_fraction_read(const struct records *records);
 
 /* These functions build a file of refused records. The first appends its header, and the second
  * appends one record with its problem. The new file has the same format as the input, so the user

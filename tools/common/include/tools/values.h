@@ -22,7 +22,7 @@ enum { VALUE_WHY_SIZE = 256 };
 bool value_is_text(struct bytes text, char why[VALUE_WHY_SIZE]);
 /* Like value_is_text(), but also allows newlines and tabs. Use it for the values of attributes and
  * for the `reason` of an event. */
-bool value_is_note(struct bytes text, char why[VALUE_WHY_SIZE]);
+bool value_is_multiline_text(struct bytes text, char why[VALUE_WHY_SIZE]);
 /* Replaces full-width letters, digits and signs, which East Asian keyboards write, by ASCII.
  * Returns either `text` itself or a copy that is stored in `out`. */
 struct bytes value_half_width(struct bytes text, struct buf *out);

@@ -42,8 +42,8 @@ struct engine {
     bool writes_nothing;  /* An entry of engine_write_nothing() is in flight. */
 };
 
-/* Counts the results of an entry. Called only on the member that proposed the entry, so that a
- * cluster counts them once. */
+/* Adds the results of an entry to the metrics. Called only on the member that proposed the entry,
+ * so that the sum over all members counts each result once. */
 void orders_decided(struct engine *engine, const struct apply_results *results);
 
 /* Returns whether the request still needs an answer. */

@@ -7,8 +7,8 @@
  * watermark, the last event in this node's store, reaches that seq.
  *
  * Limits: ROUNDS_MAX rounds. Reads that wait for the watermark can use half of QO_READS_QUEUED_MAX
- * and of QO_READS_BYTES_MAX, so that other reads have the other half. Further ones fail with
- * `overloaded`.
+ * and of QO_READS_BYTES_MAX, so that other reads have the other half. A read that would exceed its
+ * half fails with `overloaded`.
  *
  * Thread: loop.
  */
@@ -46,7 +46,8 @@ void reads_open(struct reads *reads);
 void reads_flush(struct engine *engine);
 /* Runs the reads whose read point or event has been reached. Called in each turn. */
 void reads_progress(struct engine *engine);
-/* Returns whether a read point has been reached and its reads have not run. */
+/* Returns whether this node has executed the log up to the read point of a round whose reads have
+ * not run yet. */
 bool reads_may_begin(const struct engine *engine);
 /* Returns whether any read waits for an entry that this node has not executed yet. */
 bool reads_wait(const struct engine *engine);

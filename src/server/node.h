@@ -75,7 +75,8 @@ struct node {
     /* `polled_last_us` is the time at which the loop began its last wait for input, and `polled_us`
      * the time at which it began the wait before that one. All input that the loop reads now has
      * arrived after `polled_us`, but not always after `polled_last_us`: if the process is suspended
-     * during a wait, the wait can return without looking for input. */
+     * during a wait, that wait can end without reporting the input that is ready, which is then
+     * read one iteration later. */
     int64_t polled_us, polled_last_us;
     struct consensus_status status; /* Valid if `status_fresh`, which each loop iteration clears. */
     bool status_fresh;
@@ -95,9 +96,9 @@ struct node {
 /* Returns the loop's cached monotonic time in microseconds. The time is updated at the start of
  * each loop iteration, and whenever a message is passed to libraft. */
 int64_t node_now_us(const struct node *node);
-/* Returns whether the process was suspended in this loop iteration or the last one (SIGSTOP, a
- * machine that hangs). The input of this iteration may then be as old as node->polled_us, and come
- * from connections that have ended since. */
+/* Returns whether the process was suspended in this loop iteration or the last one (by SIGSTOP, or
+ * because its host froze). The input of this iteration may then be as old as node->polled_us, and
+ * come from connections that have ended since. */
 bool node_was_halted(const struct node *node);
 /* Returns whether this node is missing entries that the leader's log no longer has. Such a node
  * cannot follow the leader until it is rebuilt from another member's state. */

@@ -11,8 +11,8 @@
 #include "wire/reader.h"
 #include "wire/writer.h"
 
-/* QO_NESTING_MAX limits the value of one attribute. This value is inside the map of attributes,
- * which can be inside another map. */
+/* QO_NESTING_MAX limits the depth of one attribute's value. Two more levels are needed: the value
+ * is inside the map of attributes, which can be inside another map. */
 enum { DEPTH_MAX = QO_NESTING_MAX + 2 };
 
 json_t *

@@ -131,7 +131,7 @@ struct ctl {
     const char *states[FILTERS_MAX], *machines[FILTERS_MAX], *ids[FILTERS_MAX], *codes[FILTERS_MAX];
     uint32_t shards[FILTERS_MAX];
     uint32_t states_count, machines_count, ids_count, codes_count, shards_count;
-    const char *matches[ATTRIBUTES_MAX]; /* "attribute=value", as in `attributes`. */
+    const char *matches[ATTRIBUTES_MAX]; /* The values of --match: "attribute=value". */
     uint32_t matches_count;
     /* Options of `order import`. */
     const char *maps[FILTERS_MAX]; /* "column=attribute" */
@@ -151,7 +151,7 @@ struct ctl {
     uint32_t events_count;
     const char *retry, *url;
     const char *key_path; /* For `consumer secret`. */
-    bool waits;           /* `order take` has found no order, so further requests wait for one. */
+    bool waits;           /* `order take` has found no order; its next requests wait for one. */
 
     /* Options of `access put`. */
     const char *may; /* Rights, separated by commas. */

@@ -18,9 +18,10 @@ text_of(json_t *given, const char *name)
     return json_string_value(json_object_get(given, name));
 }
 
-/* Returns the version `name` for struct qo_operation, in which 0 means "not given". If the client
- * explicitly gives version 0, the operation must fail, because versions begin at 1. So this
- * function returns UINT64_MAX in that case, which matches no version either. */
+/* Returns the value of the parameter `name`, a version number, for a field of struct qo_operation.
+ * In that struct, 0 means "not given". If the client explicitly gives version 0, the operation must
+ * fail, because versions begin at 1. So this function turns an explicit 0 into UINT64_MAX, which
+ * matches no version. */
 static uint64_t
 version_of(json_t *given, const char *name)
 {

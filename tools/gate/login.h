@@ -1,5 +1,5 @@
-/* login: reads the access token of a request, reports its rights, and stores it in a cookie for the
- * web page.
+/* login: reads the access token of a request, reports the token's rights, and stores the token in a
+ * cookie for the web page.
  * Thread: that of the HTTP request. */
 #ifndef GATE_LOGIN_H
 #define GATE_LOGIN_H
@@ -9,8 +9,9 @@
 /* Returns the token from the header Authorization or from the cookie, or NULL if there is none. */
 const char *login_token(const struct exchange *exchange);
 
-/* If the request has a token, sets `exchange->caller` to the token's client (callers.h). Returns
- * false if callers_acquire() fails, for example because too many tokens are in use. */
+/* If the request has a token, sets `exchange->caller`, which holds the libquorder client that the
+ * gateway uses for this token (callers.h). Returns false if callers_acquire() fails, for example
+ * because too many tokens are in use. */
 bool login_read(struct exchange *exchange);
 
 enum MHD_Result login_begin(struct exchange *exchange);   /* POST /login */

@@ -1,6 +1,6 @@
 /*
- * consumers: the parts of COMMAND_CONSUMER, for the files of this folder. store/consumer.h explains
- * the terms, such as the position of a shard and parked orders.
+ * consumers: the internal functions with which the files of this folder execute a COMMAND_CONSUMER.
+ * store/consumer.h explains the terms, such as the position of a shard and parked orders.
  *
  * Reads first look into an overlay (overlay.h), which has the rows that the current log entry has
  * written, and then into the store. A command writes rows only after all its checks, so a refused
@@ -53,7 +53,7 @@ struct consumer_shard consumer_shard_load(const struct consumer *consumer, uint8
 /* Writes the shard and increments shard->changes. */
 void consumer_shard_save(const struct consumer *consumer, uint8_t number,
                          struct consumer_shard *shard);
-/* Ends the lease, if there is one. The caller must save the shard. `done` is true if a
+/* Ends the shard's lease, if it has one. The caller must save the shard. `done` is true if a
  * consumer.done has ended the lease. The shard stores this flag, so that a repeat of that request
  * gets the same answer. */
 void consumer_shard_free(const struct consumer *consumer, struct consumer_shard *shard, bool done);
@@ -67,13 +67,13 @@ void consumer_stop(struct consumer *consumer, struct bytes reason);
 
 /* -- Removed events: removal.c ------------------------------------------------------------- */
 
-/* The stop reason of a consumer that has missed events. */
+/* The reason with which a consumer is stopped if events were removed before it processed them. */
 #define CONSUMER_POSITION_LOST "position_lost"
 bool consumer_has_lost_position(const struct consumer *consumer);
 
 struct bytes consumer_filters_load(const struct consumer *consumer);
-/* Returns the lowest position from which the feed still has all events of the machines that the
- * filters select. The result is at least 1. */
+/* Returns the lowest seq from which no events have been removed, considering only the machines that
+ * the filters select. The result is at least 1. */
 uint64_t consumer_first_kept(const struct consumer *consumer, struct bytes filters);
 /* Fails the command with `position_lost`, because the events before `first` have been removed. */
 void consumer_refuse_position(const struct consumer *consumer, uint64_t first,
@@ -84,15 +84,15 @@ void consumer_refuse_position(const struct consumer *consumer, uint64_t first,
 /* Returns false if the event has not failed. */
 bool consumer_failed_load(const struct consumer *consumer, uint64_t seq,
                           struct consumer_failed *failed_out);
-/* Makes a failed event due now. Its attempts are counted from 1 again. */
+/* Schedules the retry of a failed event for now. Its attempts are counted from 1 again. */
 void consumer_failed_retry(struct consumer *consumer, uint64_t seq, struct consumer_failed *failed);
 /* Removes a failed event that was processed or skipped. The later events of its order can then be
  * delivered. */
 void consumer_failed_pass(struct consumer *consumer, uint64_t seq,
                           const struct consumer_failed *failed);
 
-/* Moves a parked order to the next event that the leader has found for it. Does nothing if the
- * order has changed in the meantime. */
+/* Advances the position of a parked order to its next event, which the leader has searched for.
+ * Does nothing if the position has changed since that search. */
 void consumer_order_move(struct consumer *consumer, uint8_t shard,
                          const struct consumer_move *move);
 

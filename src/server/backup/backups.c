@@ -22,11 +22,12 @@ static_assert(PIECE_BYTES + 1024 <= QO_MESSAGE_MAX, "a piece and its head fit a 
 struct backups {
     struct node *node;
     struct outgoing outgoing;
-    /* The backup that a client creates. Valid while is_backup_in_progress(). */
+    /* The following fields describe the current backup. They are valid while
+     * is_backup_in_progress() returns true. */
     uint64_t number;            /* Identifies the backup; the client chooses it. */
     struct session_ref session; /* The session of the client's last request. */
     struct request *begin;      /* The request backup.begin until it is answered, or NULL. */
-    uint64_t least;             /* The checkpoint must include this entry of the log. */
+    uint64_t least;             /* The checkpoint must include the log up to this index. */
 };
 
 /* Returns whether a client is creating a backup. */
@@ -83,8 +84,8 @@ answer_backup_begin(void *owner)
     struct backups *backups = owner;
     const struct applied_point *point = &backups->outgoing.point;
     if (point->entry_index < backups->least) {
-        /* The entry `least` was executed, but its changes were not written to the store yet.
-         * backups_tick() requests another checkpoint. */
+        /* The entry at index `least` was executed, but its changes were not written to the store
+         * yet. backups_tick() requests another checkpoint. */
         outgoing_release(&backups->outgoing);
         return;
     }
@@ -149,7 +150,8 @@ answer_backup_read(void *owner, struct outgoing_piece *piece)
     request_release(backups->node, request);
 }
 
-/* If the client has no checkpoint here, rejects the request and returns false. */
+/* Returns whether this node has the checkpoint of the requested backup. If not, rejects the
+ * request. */
 static bool
 has_checkpoint(struct backups *backups, struct request *request, const struct wire_request *wire)
 {
@@ -237,9 +239,8 @@ put_entries(const struct consensus *consensus, uint64_t index, uint64_t offset, 
     return next > index || index > consensus_delivered(consensus);
 }
 
-/* Handles backup.log. A node that knows no leader rejects the request, because it may stay far
- * behind the cluster for a long time.
- */
+/* Handles backup.log. A node that knows no leader rejects the request, because its log may stay
+ * outdated for a long time. */
 static void
 read_log(struct backups *backups, struct request *request, const struct wire_request *wire)
 {

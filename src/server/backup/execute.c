@@ -12,13 +12,14 @@
 #include "common/arena.h"
 #include "common/assert.h"
 
-/* If the requested event may be among the next NEAR_EVENTS events, an entry is executed command by
- * command. No entry has this many events, so an entry that is executed as a whole cannot pass the
- * requested event. */
+/* A restore with --until may have to stop in the middle of an entry, at the requested event. So
+ * once that event is fewer than NEAR_EVENTS events ahead, entries are executed one command at a
+ * time. Before that, they are executed as a whole. This cannot overshoot, because no entry produces
+ * NEAR_EVENTS events. */
 enum { NEAR_EVENTS = 100000 };
 
-/* In --until, a number below this one is an event. Any other number is a time in microseconds since
- * 1970; as a time, TIMES_BEGIN is in 1973. */
+/* In --until, a number below this one is the seq of an event. Any other number is a time in
+ * microseconds since 1970; as a time, TIMES_BEGIN is in 1973. */
 #define TIMES_BEGIN UINT64_C(100000000000000)
 
 bool
@@ -48,9 +49,9 @@ restore_until_read(const char *text, struct restore_until *until)
 struct execution {
     struct apply *apply;
     struct restore_until until;
-    /* The index under which the last entry was executed. Commands that are executed alone need an
-     * index each, so this index may be higher than in the original log. That is allowed, since the
-     * restored cluster has a new log. */
+    /* The index under which the last entry was executed. When an entry is split into single
+     * commands, each of them needs its own index, so this index may be higher than in the original
+     * log. That is allowed, since the restored cluster has a new log. */
     uint64_t index;
     struct arena results, commands;
     struct buf one; /* An entry with one command. */

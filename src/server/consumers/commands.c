@@ -199,7 +199,7 @@ consumer_answer(struct node *node, struct request *request, const struct command
     const struct consumer_result *done = result->consumer;
     QO_PRE((done != NULL || result->failed) && !request->core.answered);
     if (result->failed) {
-        /* `done` is NULL if the client did not have the right to this method. */
+        /* `done` is NULL if access control has denied the command. */
         bool of_operation = done != NULL && done->refused;
         struct wire_failure failure =
             render_failure(result, of_operation ? RENDER_ATOMIC : RENDER_ALONE, &node->arena);

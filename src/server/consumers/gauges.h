@@ -1,10 +1,11 @@
 /*
  * gauges: the state of all consumers, for /metrics.
  *
- * Counting events takes time, so a background pass reads the state every QO_CONSUMER_GAUGES_MS.
+ * Counting a consumer's unprocessed events is slow, so /metrics shows values that a background
+ * thread collects every QO_CONSUMER_GAUGES_MS.
  *
  * Thread: loop; consumer_gauges_count() on a thread of libuv's pool. While that function runs, the
- * loop calls only consumer_gauges_get().
+ * loop may call no function of this header except consumer_gauges_get().
  */
 #ifndef SERVER_CONSUMERS_GAUGES_H
 #define SERVER_CONSUMERS_GAUGES_H

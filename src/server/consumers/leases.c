@@ -19,14 +19,14 @@ struct leases {
     void (*ask_leader)(struct node *node, struct request *request, struct bytes message);
 };
 
-/* The context of a job, in its arena. */
+/* The context of a reader thread's job that chooses events. Allocated in the job's arena. */
 struct choosing {
     struct choice_request request;
     struct choice choice;
     struct reading reading;
     uint32_t events_count;
     struct lease_queue *queue; /* For look_for_events() only. */
-    uint64_t index;            /* Index of the last log entry in the view. */
+    uint64_t index;            /* Index of the last log entry that the job's snapshot includes. */
 };
 
 struct leases *
@@ -216,7 +216,7 @@ choose_next(struct node *node, struct lease_queue *queue)
     if (job == NULL) { /* The request was rejected. */
         return;
     }
-    leasing_release_shard(leasing); /* Reserved by events_were_looked_for(). */
+    leasing_release_shard(leasing); /* events_were_looked_for() may have reserved a shard. */
     struct choosing *choosing = new_choosing(node, job, queue);
     choosing->request.limit = leasing->limit;
     if (leasing->request_id[0] != '\0') {
@@ -334,7 +334,7 @@ events_were_looked_for(struct node *node, struct read_job *job)
         leasing_reserve(leasing, choice->shard);
         node->leases->ask_leader(node, leasing_leave(leasing), buf_bytes(&leasing->message));
     }
-    /* Cleared only now, because ask_leader() may free a queue that is not `looking`. */
+    /* `looking` is cleared only after ask_leader(), which could otherwise free the queue. */
     queue->looking = false;
     lease_queue_release(queue);
     readers_free_job(node, job);
@@ -367,9 +367,8 @@ leases_progress(struct node *node)
     struct lease_queue *next;
     for (struct lease_queue *queue = node->leases->queues.first; queue != NULL; queue = next) {
         int64_t now_us = node_now_us(node);
-        /* Not only new events give a worker something to do. Commands of workers and operators,
-         * such as consumer.retry, can also make events available. So this checks for new log
-         * entries instead of new events. */
+        /* This checks for new log entries, not for new events, because commands such as
+         * consumer.retry make old events available to workers without creating a new event. */
         bool news = node->view->index > queue->seen_index ||
                     (queue->due_us != 0 && now_us >= queue->due_us);
         next = queue->next;

@@ -31,8 +31,8 @@ join_role_write(const char *directory, enum join_role role)
     written = file != NULL && fclose(file) == 0 && written;
     if (!written) {
         int reason = errno;
-        /* A failure of unlink() is harmless, because an empty file means the same as a missing
-         * one. */
+        /* The failed write may have left an empty file. If unlink() cannot remove it, that is
+         * harmless: join_role_read() treats an empty file like a missing one. */
         (void)unlink(path);
         errno = reason;
     }

@@ -42,7 +42,7 @@ name_states(const struct reading *reading, uint16_t machine, const int64_t *coun
         for (uint16_t state = 0; definition->machine_number == machine && state < of_definition;
              state++) {
             uint16_t number = definition->state_numbers[state];
-            if (number < states_count) { /* Otherwise the state is newer than the counts. */
+            if (number < states_count) { /* Skips states that were added after counting. */
                 states[number].state = machine_state_name(definition->machine, state);
             }
         }

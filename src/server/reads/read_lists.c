@@ -3,8 +3,8 @@
  * The store lists the orders of each state by the seq of the event with which they entered it. Time
  * never goes back in the log, so the list is also sorted by the time at which the orders entered
  * the state. Imported orders are the exception: their time was supplied by the importer, and may be
- * earlier than their position suggests. With `match`, orders are sorted by time of creation instead
- * (read_matching.h). */
+ * earlier than their position suggests. If the request has the parameter `match`, orders are sorted
+ * by time of creation instead (read_matching.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -79,9 +79,10 @@ find_states(struct reading *reading, struct store_listing *listing)
     return true;
 }
 
-/* Retention may have removed the event with which a live order entered its state. The next two
- * functions therefore return only bounds that an existing event proves. The caller checks the time
- * of each order inside these bounds. */
+/* The next two functions convert a time to a seq, a position in the lists, by searching the events.
+ * Old events may have been removed (store/keep.h), including the event with which a listed order
+ * entered its state. So the resulting range of seqs may be too wide, and the caller still checks
+ * the time of each order in it. */
 
 /* Returns the seq of the last existing event that is not later than `time`, or 0. */
 static uint64_t
@@ -108,8 +109,9 @@ find_first_event_from(struct reading *reading, int64_t time)
 }
 
 /* Returns the seq at which a list without a cursor begins: the list has the orders after this seq,
- * or those before it if the list is descending. `taken_over` is the seq of the last imported order.
- * Up to that seq, the list may not be sorted by time (see the top of this file). */
+ * or those before it if the list is descending. `taken_over` is the seq of the last event that
+ * imported an order. Up to that seq, the list may not be sorted by time (see the top of this
+ * file). */
 static uint64_t
 find_first_position(struct reading *reading, uint64_t taken_over)
 {
@@ -194,7 +196,8 @@ list_by_state(struct reading *reading, struct store_listing *listing)
 
 /* -- By attributes ----------------------------------------------------------------------------- */
 
-/* Returns whether an order that was found by its attributes has a requested state and time. */
+/* Returns whether an order that was found by its attributes also passes the request's filters for
+ * the state and for the time at which it entered the state. */
 static bool
 match_passes(const struct reading *reading, const struct order_record *record)
 {

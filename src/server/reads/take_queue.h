@@ -43,10 +43,11 @@ struct take_queue {
     /* The number of orders that had entered the state when the queue was last checked. For
      * TAKE_UNKNOWN: the number of definitions that this node knew then. */
     uint64_t seen;
-    /* The state may have orders that the waiting workers could not take, for example because of a
-     * condition. If something has changed in the cluster, their requests are sent to the leader
-     * again. `retried_us` is the time of the last check for changes. `retried_changes` is the
-     * number of events and capacity changes at the last retry. */
+    /* The state may have orders that the waiting workers could not take, for example because a
+     * condition of the event was false. A new event or a changed capacity of a resource may make
+     * these orders available, so the workers' requests are then sent to the leader again.
+     * `retried_us` is the time of the last check for such changes. `retried_changes` is their total
+     * number at the last retry. */
     int64_t retried_us;
     uint64_t retried_changes;
     struct taker *first, *last;
@@ -68,7 +69,7 @@ struct take_queue *take_queue_get(struct take_queues *queues, uint16_t machine, 
  * QO_READS_BYTES_MAX. */
 struct taker *taker_new(struct take_queue *queue, struct bytes message, int64_t until_us,
                         uint64_t entered);
-/* Store and return the names of the machine and the state, for the queue of unknown states. */
+/* Setter and getter for `taker->names`. */
 void taker_set_names(struct taker *taker, struct bytes machine, struct bytes state);
 void taker_names(const struct taker *taker, struct bytes *machine_out, struct bytes *state_out);
 /* The taker must not be in the queue. */

@@ -6,7 +6,7 @@
  * contains the response to the client (request.c).
  *
  * A cluster has such members only below level 4 (include/PROTOCOL.md, "Level"). This file can be
- * removed once the first release can no longer be updated to the current one. Thread: loop.
+ * removed once upgrades directly from the first release are no longer supported. Thread: loop.
  */
 #ifndef SERVER_SESSIONS_OLD_PEERS_H
 #define SERVER_SESSIONS_OLD_PEERS_H

@@ -30,11 +30,11 @@ struct session {
     uint32_t slot, generation;
     enum session_state state;
     bool identified; /* The first bytes have shown that this is a MessagePack-RPC client. */
-    /* Accepted although `max` sessions were open, because it may be a link between members. If its
-     * first bytes show that it is a client, it is served only if fewer than `max` sessions that are
-     * not spare are open at that time. */
+    /* The connection was accepted above the limit `sessions->max`, because it may come from another
+     * member. If its first bytes show that it comes from a client, it is closed, unless the number
+     * of regular (not spare) sessions has fallen below the limit by then. */
     bool spare;
-    bool peer;         /* A member of the first release that forwards requests (old_peers.h). */
+    bool peer;         /* The other end is a member that runs the first release (old_peers.h). */
     bool reading;      /* libuv reads the socket. */
     bool input_ended;  /* The client has ended its stream. */
     bool flush_queued; /* In the list `to_flush`. */
@@ -43,13 +43,14 @@ struct session {
 
     int64_t accepted_us;
     struct buf in;             /* Bytes that were read but not cut into messages yet. */
-    struct wire_cutter cutter; /* Works on `in`. */
+    struct wire_cutter cutter; /* Finds the ends of the messages in `in`. */
     /* When the last bytes were read. If the process was suspended just before that read, this is a
      * time before the suspension (session.h). */
     int64_t read_us;
     int64_t started_us; /* When the first byte of `in` was read; 0 if `in` is empty. */
-    /* The start times of the two timeouts for an incomplete message. They are like `started_us` and
-     * `read_us`, but are reset whenever the node resumes reading the socket. */
+    /* An incomplete message has two timeouts. QO_HALF_MESSAGE_TOTAL_MS counts from `half_us`, when
+     * its first byte was read. QO_HALF_MESSAGE_IDLE_MS counts from `idle_us`, when the last bytes
+     * were read. Both restart whenever the node resumes reading the socket. */
     int64_t half_us, idle_us;
     int64_t close_us; /* SESSION_DRAINING: the time at which the socket is closed. */
 
@@ -107,7 +108,8 @@ struct sessions {
 
 /* Room for one read(2). Large, so that many pipelined requests need few calls. */
 enum { READ_BYTES_MIN = 64 * 1024 };
-/* A spare session that makes room for a newer one keeps its slot until libuv has closed it. */
+/* Spare sessions are counted twice: one that is closed to make room for a newer one keeps its slot
+ * until libuv has finished closing it. */
 enum { SLOTS_MAX = QO_CONNECTIONS_MAX + 2 * QO_CONNECTIONS_SPARE };
 
 /* -- session.c --------------------------------------------------------------------------------- */
@@ -145,9 +147,10 @@ void session_take_input(struct session *session);
 
 /* -- principal.c ------------------------------------------------------------------------------- */
 
-/* If the client has no principal yet, looks for one by its token or its certificate. The lookup can
- * succeed late, because the principal may have been created after the client connected. If the
- * client has sent a wrong token, its certificate is ignored. */
+/* If the client is not yet identified, looks up its principal (its account for access control) by
+ * its token or its certificate. The lookup can succeed although it failed earlier, because the
+ * principal may have been created after the client connected. If the client has sent a wrong token,
+ * its certificate is ignored. */
 void session_identify_late(struct session *session);
 
 #endif

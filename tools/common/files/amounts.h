@@ -1,10 +1,11 @@
 /*
  * amounts: reads numbers with decimal commas and thousands separators.
  *
- * `1.250` is 1.25 in one table and 1250 in another. So all numbers of a table are observed before
- * the first is used: `12,50` or `1.250,5` show that the table has decimal commas, `12.50` or
- * `1,250.5` that it has decimal points. A *mark* is a point or a comma. If the table has no such
- * number, a single mark followed by three digits stays ambiguous.
+ * `1.250` is 1.25 in one table and 1250 in another. So the caller passes all numbers of a table to
+ * amount_observe() before it converts any of them: `12,50` or `1.250,5` show that the table has
+ * decimal commas, `12.50` or `1,250.5` that it has decimal points. A *mark* is a point or a comma.
+ * If no number of the table reveals the decimal mark, a number with a single mark followed by three
+ * digits stays ambiguous.
  *
  * Thread: any; pure.
  */

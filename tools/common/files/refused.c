@@ -9,9 +9,10 @@
 #include "tools/json.h"
 #include "tools/values.h"
 
-/* Appends a cell as it was read, but protects text that a spreadsheet would run as a formula.
- * Numbers need no protection. A number that a spreadsheet has shortened (1.23E+12) must not get the
- * protecting apostrophe, because the next import would then accept it. */
+/* Appends a cell as it was read, but puts an apostrophe before text that a spreadsheet would run as
+ * a formula. Numbers need no apostrophe. A long number that a spreadsheet has shortened (1.23E+12)
+ * must not get one: it has lost digits, and with an apostrophe the next import would no longer
+ * reject it. */
 static void
 put_cell(const struct records *records, struct buf *out, const char *text, size_t size)
 {
@@ -28,9 +29,9 @@ put_cell(const struct records *records, struct buf *out, const char *text, size_
     buf_free(&harmless);
 }
 
-/* Returns whether the column contains the reasons of an earlier import. The table is then a
- * corrected file of refused records. The new file omits this column, and gets the new reasons in
- * its last column. */
+/* Returns whether the column contains the reasons why an earlier import refused the records. The
+ * input has such a column if it is itself a corrected file of refused records. The new file omits
+ * this column, and has the new reasons in its last column. */
 static bool
 has_old_problems(const struct records *records, uint32_t column)
 {
@@ -54,8 +55,9 @@ records_put_head(const struct records *records, struct buf *out)
     buf_append(out, RECORD_REFUSED_BECAUSE "\n", sizeof RECORD_REFUSED_BECAUSE);
 }
 
-/* Appends a row and its reason. A number such as `1.250` is rewritten in an unambiguous form,
- * because the rows that revealed the table's decimal mark may be missing from the new file. */
+/* Appends a row and the reason why it was refused. A number such as `1.250` can mean 1.25 or 1250,
+ * and only other rows of the table show which (amounts.h). These rows may be missing from the new
+ * file, so the number is rewritten in an unambiguous form. */
 static void
 put_refused_row(const struct records *records, json_t *cells, const char *reason, struct buf *out)
 {

@@ -4,8 +4,8 @@
 
 #include "common/bytes.h"
 
-/* Appends like printf(), at most 1,023 bytes at a time (asserted). That is enough for three names
- * of 64 characters with the text around them, or for the condition of an event. */
+/* Appends like printf(), and asserts that one call appends at most 1,023 bytes. That is enough for
+ * three names of 64 characters with the text around them, or for the condition of an event. */
 void print_append(struct buf *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

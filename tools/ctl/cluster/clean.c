@@ -1,5 +1,6 @@
-/* The command `keep clean`. Erased data stays in the files of a member until the member cleans
- * them. This command makes all members clean their files now. Thread: main. */
+/* The command `keep clean`. Data that was erased from the store remains on a member's disk until
+ * the member cleans (rewrites) its files. This command makes all members clean their files now.
+ * Thread: main. */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,8 +12,8 @@
 #include "tools/json.h"
 
 enum {
-    /* Time limit of a member's first request. It only starts the cleaning, which continues after
-     * the time limit. */
+    /* Each member gets two requests. This is the time limit of the first one, which only starts the
+     * cleaning. The cleaning continues if the request times out. */
     START_MS = 1000,
     /* Time limit of the second request, which waits until the cleaning is done. The member may have
      * to read and write its whole store. */
@@ -20,7 +21,7 @@ enum {
 };
 
 /* Makes one member clean its files, and waits for up to `timeout_ms`. If the member is cleaning
- * them already, the request waits for that. */
+ * them already, the request waits until that cleaning is done. */
 static struct qo_result *
 clean_member(struct ctl *ctl, const char *address, uint32_t timeout_ms)
 {

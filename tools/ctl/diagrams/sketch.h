@@ -1,7 +1,7 @@
 /*
- * sketch: the states and arrows of a diagram, in a form that does not depend on the diagram's
- * language. write.c converts a sketch to the definition of a machine. An arrow is called a *way*. A
- * composite state contains other states.
+ * sketch: the states and arrows of a diagram, in a form that does not depend on the syntax in which
+ * the diagram was written. write.c converts a sketch to the definition of a machine. An arrow is
+ * called a *way*. A composite state contains other states.
  *
  * Thread: any. Memory: everything except `comments` is in the arena. Strings point into the diagram
  * or the arena.
@@ -48,12 +48,14 @@ struct sketch {
     bool full;           /* A part of the diagram exceeded a limit and was dropped. */
 };
 
-/* Returns the index of the node with this id, and adds the node if it does not exist. A START or
- * END has no id and is found by its composite state `inside`. */
+/* Returns the index of the node with this id, and adds the node if it does not exist. A
+ * SKETCH_START or SKETCH_END has no id; it is identified by `inside`, the composite state that
+ * contains it. */
 uint16_t sketch_node(struct sketch *sketch, enum sketch_kind kind, struct bytes id,
                      uint16_t inside);
 void sketch_way(struct sketch *sketch, uint16_t from, uint16_t to, struct bytes label);
-/* Appends part of a diagram to a comment, with '?' for each character that YAML forbids there. */
+/* Appends `text` to the YAML comment in `out`, with '?' for each character that YAML forbids in
+ * comments. */
 void sketch_put_comment(struct buf *out, struct bytes text);
 /* Adds a comment about a line that was not understood. */
 void sketch_skip_line(struct sketch *sketch, uint32_t line, struct bytes text);

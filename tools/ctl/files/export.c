@@ -2,10 +2,10 @@
  * The command `order export`. It writes all orders of a machine in a form that `order import`
  * reads.
  *
- * A table has a column for every attribute that any version of the machine declares. It starts with
- * the byte order mark by which spreadsheets recognise UTF-8, and contains nothing that a
- * spreadsheet would run as a formula. With -o json or jsonl, the orders have the same form as in
- * `order list`.
+ * The default output is a CSV table, with a column for every attribute that any version of the
+ * machine declares. It starts with the byte order mark by which spreadsheets recognise UTF-8, and
+ * contains nothing that a spreadsheet would run as a formula. With -o json or jsonl, the orders
+ * have the same form as in `order list`.
  *
  * Thread: main.
  */
@@ -132,7 +132,8 @@ put_title(struct buf *out, const char *name)
     csv_put(out, bytes_text(name));
 }
 
-/* The last columns, unless the machine has attributes with these names (tools/records.h). */
+/* The names of the last two columns. Each is omitted if the machine has an attribute with the same
+ * name (tools/records.h). */
 static const char *const times[] = {"created_at", "entered_at"};
 
 static void
@@ -252,9 +253,10 @@ write_all(struct export *export, struct filters *filters)
     return status == EXIT_OK && export->written == 0 ? filters_check_state(ctl) : status;
 }
 
-/* With --newest, an order that changes its state during the export moves to the part of the list
- * that was read before. Reads that part again. With --match, the list is sorted by creation, so no
- * order moves. */
+/* Writes the orders that an export with --newest has missed. That list begins with the order that
+ * entered its state last. So an order that changes its state during the export moves to the front,
+ * which has already been read. This function reads the front again. With --match, the list is
+ * sorted by time of creation, so no order moves. */
 static int
 write_moved(struct export *export, struct filters *filters)
 {

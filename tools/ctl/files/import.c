@@ -9,7 +9,6 @@
  * for example after an interruption, without a second effect. Many requests are in flight at a
  * time; their results are reported in the order of the file's lines. A dry run sends no writes: it
  * passes the same operations to a local simulation, the *forecast* (forecast.h).
- * same operations to a forecast (forecast.h) instead of the cluster.
  *
  * Thread: main.
  */
@@ -50,13 +49,14 @@ static_assert((int)FILTERS_MAX <= (int)RECORD_MAPS_MAX, "records.h accepts as ma
 struct transfer {
     struct record record;
     int64_t since_us;      /* When the order entered its state, or 0 for now. */
-    bool replaces_created; /* The cluster keeps `since_us` instead of the time of creation. */
+    bool replaces_created; /* The order's `created_at` is set to `since_us`, not as in the file. */
     struct pending pending;
     bool is_sent;
     json_t *write; /* In a dry run: the operations that would be sent (forecast.h). */
-    /* Whether the cluster's order with the same id has been read, whether it exists, and whether it
-     * equals the record. In a dry run, it also counts as equal if an earlier import created it with
-     * the same request (replays.h). */
+    /* `is_compared` is set once the record's id has been looked up in the cluster. `exists` means
+     * that the cluster has an order with this id, and `is_equal` that this order equals the record.
+     * In a dry run, the order also counts as equal if an earlier import created it with the same
+     * request (replays.h). */
     bool is_compared, exists, is_equal;
 };
 
@@ -164,7 +164,8 @@ time_of_step(struct import *import, const struct record *record, const struct pl
     return since != 0 && accepts_times(import) ? since : 0;
 }
 
-/* Sends the request. If the client has no room for a large request, waits for earlier transfers. */
+/* Sends the request. If libquorder has no room to queue it, first waits for earlier transfers to
+ * finish. */
 static void
 send_request(struct import *import, struct transfer *transfer, const struct qo_request *request)
 {
@@ -345,9 +346,9 @@ equals_order(const struct import *import, const struct record *record, const str
     return equal;
 }
 
-/* Like equals_order(), but for an order that exists only in the forecast, because a rule of another
- * order has created it during the dry run. In the real run, such an order would get the current
- * time. So it cannot equal a record that has times. */
+/* Like equals_order(), but for an order that exists only in the forecast, because another imported
+ * order has created it as an effect during the dry run. In the real run, such an order would get
+ * the current time. So it cannot equal a record that has times. */
 static bool
 equals_forecast(const struct import *import, const struct record *record)
 {
@@ -391,9 +392,9 @@ prepare_dry_run(struct import *import, struct transfer **transfers, size_t count
     return status;
 }
 
-/* Compares the record of the first transfer with the cluster's order of the same id. To save
- * requests, also does this for all later transfers whose order exists already, or in a dry run for
- * all transfers. Returns false after an error. */
+/* Compares the record of the oldest transfer in flight with the cluster's order of the same id. To
+ * save requests, the same read also covers the later transfers that the cluster has refused because
+ * their order exists. In a dry run, it covers all later transfers. Returns false after an error. */
 static bool
 compare_existing(struct import *import)
 {
@@ -448,7 +449,7 @@ count_imported(struct import *import, const struct transfer *transfer)
     }
 }
 
-/* Ends the import after a failure that does not concern the order itself. */
+/* Ends the import after a failure that is not caused by the order, such as a timeout. */
 static void
 stop_import(struct import *import, const struct record *record, const struct qo_result *result)
 {
@@ -512,8 +513,9 @@ handle_dry_run(struct import *import, struct transfer *transfer)
     const struct prediction prediction = forecast_decide(import->forecast, transfer->write);
     import->status = prediction.status;
     if (prediction.code == QO_CODE_ALREADY_EXISTS) {
-        /* Either a rule of an earlier order has created this order, or a rule of this order would
-         * create an order that already exists. */
+        /* A definition can make one order create another as an effect. Either an earlier order of
+         * the file has created this order in that way, or this order would create an order that
+         * already exists. */
         transfer->is_equal = equals_forecast(import, &transfer->record);
         count_existing(import, transfer);
     } else if (prediction.code != QO_CODE_OK) {
@@ -660,7 +662,8 @@ print_sums(const struct import *import)
 
 /* -- The command ----------------------------------------------------------------------------- */
 
-/* Opens the file for the machine of --machine, or else for the one that the file names. */
+/* Opens the file and fetches the definition of its orders' machine. The name of the machine comes
+ * from --machine, or else from the file. */
 static int
 open_records(struct import *import)
 {

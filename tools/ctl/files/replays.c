@@ -1,10 +1,12 @@
 /*
  * See replays.h.
  *
- * The request id of an import is a hash of the order's id, machine, state and attributes, so equal
- * request ids mean that these are equal. The rest of the request is compared separately. The
- * order's first event shows the version of the machine, and whether the order was created directly
- * in its state. Reading the order as of the time of that event shows its imported times.
+ * This file compares the request that `order import` would send now with the request that created
+ * the existing order. The order's first event contains the id of that earlier request. An import's
+ * request id is a hash of the order's id, machine, state and attributes, so comparing the request
+ * ids compares all four. The first event also shows the version of the machine, and whether the
+ * order was created directly in its state. The imported times (`created_at`, `entered_at`) are
+ * found by reading the order as it was at the time of that event.
  *
  * Thread: main.
  */
@@ -70,7 +72,8 @@ read_all(struct ctl *ctl, const char *method, json_t *requests, const char *cons
     return status;
 }
 
-/* Clears `is_repeat` if the earlier import had other times. Returns an exit status. */
+/* Clears `is_repeat` if the earlier import gave the order a different `created_at` or `entered_at`.
+ * Returns an exit status. */
 static int
 compare_times(struct ctl *ctl, struct replay *replays, uint32_t count, json_t *histories)
 {

@@ -88,7 +88,8 @@ reject_flow_line(struct words *words, const char *format, ...)
     return false;
 }
 
-/* Returns the size of a map in braces, or of the whole text if no brace closes it. */
+/* Returns the length of the map in braces with which `text` begins, or the length of `text` if the
+ * closing brace is missing. */
 static size_t
 measure_map(struct bytes text)
 {

@@ -17,7 +17,7 @@ struct file {
     const char *path;
     struct buf text;
     struct machine *machine;
-    uint32_t flows, passed, lines; /* Flows, passed flows, and passed lines. */
+    uint32_t flows, passed, lines; /* Counts: all flows, passed flows, passed lines. */
     json_t *failures;              /* Objects with `line` and `why`. */
 };
 
@@ -92,8 +92,8 @@ free_files(struct test *test)
 
 /* -- Flows ------------------------------------------------------------------------------------- */
 
-/* Opens a run (flow_run.h) for one flow, with all machines. On failure, prints the problem, sets
- * the exit status and returns NULL. */
+/* Opens a run (flow_run.h) for one flow, and adds the machines of all files to it. On failure,
+ * prints the problem, sets the exit status and returns NULL. */
 static struct flow_run *
 open_run(const struct test *test, int *status_out)
 {
@@ -126,7 +126,8 @@ add_failure(struct file *file, uint32_t line, const char *why)
     fprintf(stderr, "%s:%u: %s\n", file->path, line, why);
 }
 
-/* Runs a line. If an earlier line of the flow has failed, only checks the syntax of this one. */
+/* Runs one line of a flow. If an earlier line of the flow has failed (`is_ok` is false), only
+ * checks the syntax of this one. Returns whether the flow has passed so far. */
 static bool
 run_line(struct flow_run *run, struct file *file, uint32_t line, struct bytes text, bool is_ok)
 {

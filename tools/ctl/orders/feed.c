@@ -1,8 +1,8 @@
 /*
  * The command `feed tail`.
  *
- * Thread: main watches the connection and standard output. handle_batch() prints on the client's
- * thread, which belongs to libquorder.
+ * Thread: the main thread watches the connection and standard output. handle_batch() prints the
+ * events on libquorder's own thread, called "the client's thread" below.
  */
 #include <poll.h>
 #include <stdatomic.h>
@@ -169,8 +169,8 @@ report_lost(const struct qo_result *result)
     fprintf(stderr, "%.*s; trying again\n", (int)size, message);
 }
 
-/* Waits until a node answers, for at most --timeout, and reports that it waits. Without this check,
- * the feed would wait forever and print nothing. Returns the exit status. */
+/* Waits until a node answers, for at most --timeout. Prints a message if the first attempt fails.
+ * Without this check, the feed would wait forever and print nothing. Returns the exit status. */
 static int
 await_connection(struct ctl *ctl)
 {
@@ -211,8 +211,9 @@ is_idle_since(struct tail *tail, uint64_t batches)
     return !atomic_load(&tail->is_printing) && atomic_load(&tail->batches) == batches;
 }
 
-/* Waits until the feed ends or the reader of the output is gone. Reports once if the connection is
- * lost, and once if it is back: the feed itself resumes silently. */
+/* Waits until the feed ends or the program that reads standard output closes it. Prints a message
+ * when the connection is lost and when it is back, because libquorder reconnects the feed without
+ * reporting either. */
 static void
 watch_connection(struct tail *tail)
 {
@@ -300,7 +301,7 @@ find_leader(struct ctl *ctl, char out[ENDPOINT_SIZE])
     return answers ? out : NULL;
 }
 
-/* Waits until a node has executed everything that was acknowledged before this call. After a
+/* Waits until `node` has executed everything that was acknowledged before this call. After a
  * restart, a leader may still be executing its log, and its feed would end too early. */
 static int
 await_acknowledged(struct ctl *ctl, const char *node)
@@ -309,8 +310,9 @@ await_acknowledged(struct ctl *ctl, const char *node)
     struct qo_request request = {
         .method = QO_METHOD_GET_MANY, .ids = ids, .ids_count = 1, .node = node};
     int status = EXIT_OK;
-    /* The first read returns the seq of the cluster's last event. The second one waits until this
-     * node has executed that event, in case another member leads now. */
+    /* Reads an arbitrary order twice. The first read is linearizable, and returns the seq of the
+     * cluster's last event. But if `node` no longer leads, the new leader answers that read. So the
+     * second read is local, and waits until `node` itself has that event. */
     for (int i = 0; i < 2 && status == EXIT_OK; i++) {
         struct qo_result *result = ctl_call(ctl, &request);
         status = ctl_check_result(ctl, result);

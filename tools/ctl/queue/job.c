@@ -25,8 +25,8 @@ job_report_start_error(const struct ctl *ctl, int error)
 
 /* -- Output ---------------------------------------------------------------------------------- */
 
-/* Prints the output except for its last `rest` bytes, which the caller can read from `output`
- * next. */
+/* Prints the program's output except for its last `rest` bytes. Leaves the file position at these
+ * bytes, so that the caller can read them. */
 static void
 print_output(FILE *output, long rest)
 {
@@ -79,8 +79,9 @@ read_result(const struct qo_order *order, FILE *output)
 
 /* -- Running --------------------------------------------------------------------------------- */
 
-/* Appends the last line that the program has printed, up to the first character that the reason of
- * an event must not contain. */
+/* Appends the last line of the program's output to `failure`. Because `failure` becomes the
+ * `reason` of an event, the line is cut at the first character that is invalid there, such as a
+ * control character. */
 static void
 append_last_line(FILE *output, char failure[QO_REASON_MAX + 1])
 {
@@ -104,8 +105,8 @@ append_last_line(FILE *output, char failure[QO_REASON_MAX + 1])
     buf_free(&text);
 }
 
-/* Describes the failure in `job->failure`, which is also the reason of the event that --failed
- * names. */
+/* Describes the failure in `job->failure`. With --failed, this string is sent as the `reason` of
+ * that option's event. */
 static void
 set_failure(const struct qo_order *order, int status, FILE *output, struct job *job)
 {

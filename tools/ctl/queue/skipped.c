@@ -30,8 +30,9 @@ check_attribute(const struct machine *machine, int32_t state, int32_t event, uin
     }
 }
 
-/* Compares the attributes given with -a with those that the event accepts and requires. Appends the
- * first problem that concerns every order in the state, if there is one. */
+/* Compares the attributes given with -a with those that the event accepts and requires. Appends a
+ * description of the first mismatch, if there is one. Reports only mismatches that make the event
+ * fail for every order in the state. */
 static void
 put_attribute_problem(const struct ctl *ctl, const struct machine *machine, struct buf *out)
 {
@@ -98,7 +99,8 @@ skipped_explain(struct ctl *ctl)
     (void)qo_request_set_text(request, "machine", ctl->arguments[0]);
     (void)qo_request_set_text(request, "state", ctl->arguments[1]);
     (void)qo_request_set_integer(request, "limit", 1);
-    if (match != NULL) { /* Without an index, the request fails, and nothing is printed. */
+    /* If the attributes of `match` have no index, the request fails, and nothing is printed. */
+    if (match != NULL) {
         (void)qo_request_set_attributes(request, "match", match);
     }
     struct qo_result *result = ctl_call(ctl, request);

@@ -9,11 +9,12 @@
 
 #include "exchange.h"
 
-/* Calls the route's method with the given parameters, then the route's `answer`. */
+/* Calls the route's method with the parameters of the HTTP request. If the call succeeds, responds
+ * with the route's `answer` function, or with named_answer() if the route has none. */
 enum MHD_Result named_call(struct exchange *exchange);
 
 /* Answers with those keys of the result that the route's schema contains. If there is a next page,
- * the header Link leads to it. */
+ * the Link header contains its URL. */
 enum MHD_Result named_answer(struct exchange *exchange);
 
 /* Answers with the only item of the list `key` in the result. */

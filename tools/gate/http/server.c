@@ -3,8 +3,8 @@
  *
  * A request is validated in two stages before the cluster is called. When the request line and the
  * headers (the head) have arrived, read_head() checks the origin, route, length, path and query,
- * and can reject it without reading the body. begin_route() then checks the body and the parameters
- * in headers.
+ * and can reject the request without reading the body. begin_route() then checks the body and the
+ * parameters in headers.
  */
 #include "server.h"
 
@@ -123,8 +123,9 @@ path_of(const char *target)
     return path != NULL ? path : "/";
 }
 
-/* Identifies the client by its token if that is confirmed (callers.h), or else by its address.
- * Otherwise, a client could get a new allowance with each token that it invents. */
+/* Identifies the client for the rate limit: by its token if a node has confirmed that the token is
+ * valid (callers.h), or else by its IP address. If unconfirmed tokens counted, a client could evade
+ * the limit by inventing a new token for each request. */
 static uint64_t
 hash_client(const struct exchange *exchange)
 {
@@ -149,7 +150,8 @@ count_request(const struct exchange *exchange)
     return rates_count(rates, hash_client(exchange), clock_monotonic_us());
 }
 
-/* Checks everything before the body. A response here ends the request without reading the body. */
+/* Checks the request line and the headers. If this function responds, the request ends and its body
+ * is not read. */
 static enum MHD_Result
 read_head(struct exchange *exchange, const char *method, const char *path)
 {
@@ -319,7 +321,7 @@ leave_encoded(void *context, struct MHD_Connection *connection, char *text)
     return strlen(text);
 }
 
-/* Discards the log lines of libmicrohttpd, which are about closed connections. */
+/* Discards the log lines of libmicrohttpd, because they only report closed connections. */
 static void
 ignore_log(void *context, const char *format, va_list arguments)
 {
@@ -404,8 +406,8 @@ server_start(struct gate *gate, uint32_t threads)
     }
     /* The server uses poll() and not epoll, for two reasons: epoll needs two more system calls to
      * suspend and resume a connection, and with epoll, libmicrohttpd 0.9.75 occasionally stops
-     * reading a connection. The list for poll() is short even with many streams, because it omits
-     * suspended connections. */
+     * reading a connection. The list for poll() is short even with many streams of server-sent
+     * events, because it omits suspended connections. */
     struct MHD_Daemon *daemon = MHD_start_daemon(
         MHD_USE_POLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG |
             (is_tls ? MHD_USE_TLS : 0),

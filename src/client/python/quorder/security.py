@@ -1,4 +1,4 @@
-"""Identifies the program to the nodes, and verifies the nodes: tokens and TLS."""
+"""Tokens and TLS, with which the program identifies itself to the nodes and verifies their identity."""
 
 import codecs
 import os

@@ -3,11 +3,11 @@
  * the code that calls these functions, which is the server. A "user" is a program that sends
  * requests to the server.
  *
- * It packs commands into entries, returns the results to the requests, delays reads until the store
- * is recent enough, proposes time-outs that are due, and limits how many requests and bytes wait.
- * It does not use sockets or create threads. It gets the clock, random numbers and background
- * threads from a host (consensus/host.h). So the simulator can supply its own host, and run the
- * same code as production.
+ * The engine packs commands into entries, returns the results to the requests, delays reads until
+ * the store is recent enough, proposes time-outs that are due, and limits how many requests and
+ * bytes wait. It does not use sockets or create threads. It gets the clock, random numbers and
+ * background threads from a host (consensus/host.h). So the simulator can supply its own host, and
+ * run the same code as production.
  *
  * Request: a message of a user, from engine_begin() to engine_end(). It is answered once: by a
  * callback of struct engine_client, or by the client itself after a read.
@@ -55,7 +55,7 @@ struct engine_request {
 struct engine_read {
     struct engine_request *request;
     size_t bytes; /* Memory that the read holds while it waits. */
-    /* The read waits until the store has this event. 0 if any state is recent enough. */
+    /* The read waits until the store has the event with this seq. 0 if it needs no such event. */
     uint64_t min_seq;
     /* At this time, the read runs even if the store does not have that event. If it is 0, the read
      * waits until the deadline of its request. */
@@ -88,10 +88,11 @@ struct engine_client {
     /* Reports that the engine no longer uses a read, because the user no longer waits for it or
      * failed() has answered it. */
     void (*dropped)(void *context, struct engine_read *read);
-    /* Reports that this member cannot follow the log: see struct consensus_client. */
+    /* Called repeatedly while this member needs entries that the leader's log no longer has. The
+     * leader's log starts at `first_index`. */
     void (*behind)(void *context, uint64_t first_index);
-    /* Sends the buffered answers now. The engine calls this before it writes their results to the
-     * store, so that they do not wait for the write. */
+    /* Sends the buffered answers to the users now. The engine calls this between executing an entry
+     * and writing its results to the store, so that the answers do not wait for the write. */
     void (*flush)(void *context);
     /* Receives the leader's answer to a request that was passed to engine_forward(). `answer` is
      * valid only during the call. */
@@ -132,7 +133,8 @@ struct engine_options {
 /* -- Start ------------------------------------------------------------------------------------- */
 
 struct engine *engine_make(const struct engine_options *options);
-/* Returns the callbacks with which the log must be opened. */
+/* Returns the engine's callbacks, which the caller must pass to the consensus module when it opens
+ * that module. */
 struct consensus_client engine_consensus_client(struct engine *engine);
 /* Borrows `consensus` and `store` until the process ends. */
 void engine_open(struct engine *engine, struct consensus *consensus, struct store *store);
@@ -160,15 +162,16 @@ const struct engine_view *engine_view(const struct engine *engine);
 uint64_t engine_applied_index(const struct engine *engine);
 int64_t engine_now_us(const struct engine *engine);
 
-/* Returns the time that a new log entry would have now. On a follower, this is an estimate: the
- * time that the clocks of a majority have reached. If these clocks are unknown, or the last
- * executed entry has a later time, returns the time of that entry. */
+/* Returns the timestamp that a new log entry would get now. A follower can only estimate it: it
+ * returns the latest time that the clocks of a majority of the voters have reached. If too few of
+ * these clocks are known, or the last executed entry has a later timestamp, the follower returns
+ * the timestamp of that entry. */
 int64_t engine_time(struct engine *engine);
 
 /* The members as the replicated state describes them. */
 const struct store_members *engine_members(const struct engine *engine);
-/* Proposes a COMMAND_MEMBER. Does nothing if another one is in flight. Callers look at
- * engine_members() for the result, and repeat the call until they see it. */
+/* Proposes a COMMAND_MEMBER. Does nothing if another one is in flight. The result is not reported:
+ * callers repeat the call until engine_members() shows the change. */
 void engine_write_member(struct engine *engine, const struct command *command);
 
 /* Proposes an entry that changes nothing. This is useful because members can delete old entries
@@ -176,8 +179,8 @@ void engine_write_member(struct engine *engine, const struct command *command);
  * this node is not ready to lead. */
 void engine_write_nothing(struct engine *engine);
 
-/* Returns how far the time that this leader puts into entries is ahead of the clocks of a majority.
- */
+/* Returns how far the timestamps of this leader's new entries are ahead of the clocks of a majority
+ * of the voters, or 0 if they are not ahead. */
 int64_t engine_time_ahead_us(struct engine *engine);
 
 /* -- Metrics ----------------------------------------------------------------------------------- */
@@ -197,23 +200,24 @@ struct engine_counts {
 };
 const struct engine_counts *engine_counts(const struct engine *engine);
 /* Returns how many operations this node has proposed, by machine, event and result. The counts
- * include orders taken by order.take, timeouts and effects. Every event has a row with the result
- * `ok`, even if its count is 0. Valid until the next call. */
+ * include timeouts, the transitions of order.take, and effects (operations that an event triggers
+ * on other orders). Every event has a row with the result `ok`, even if its count is 0. Valid until
+ * the next call. */
 const struct tally *engine_decided(struct engine *engine);
 /* Iterates over the machines that have a retention period (`keep`). Set `*machine` to 0 before the
  * first call. Returns the latest definition of the next such machine, or NULL at the end.
- * `overdue_us_out` gets the time by which the machine's oldest data exceeded the retention period
- * when it was last checked. */
+ * `overdue_us_out` gets how long the removal of the machine's oldest data was overdue at the last
+ * check. */
 const struct definition *engine_overdue(const struct engine *engine, uint32_t *machine,
                                         int64_t *overdue_us_out);
 /* Returns the number of orders, by machine and state. The result is valid until the next call of
  * this function or of engine_stays(). */
 const struct tally *engine_orders(struct engine *engine);
-/* Returns statistics about the orders that have left a state because of a command that this node
- * has proposed, by machine and state. Each state has two sums: the number of orders (the row's
- * `result` is ENGINE_STAYS_COUNT), and the microseconds that they had been in the state
- * (ENGINE_STAYS_US). The result is valid until the next call of this function or of
- * engine_orders(). */
+/* Returns how long orders stayed in each state, by machine and state. An order is counted when it
+ * leaves the state, and only on the node that proposed the command. Each state has two rows, which
+ * differ in `result`: ENGINE_STAYS_COUNT has the number of orders, and ENGINE_STAYS_US has the
+ * total microseconds that they spent in the state. The result is valid until the next call of this
+ * function or of engine_orders(). */
 extern const char ENGINE_STAYS_COUNT[], ENGINE_STAYS_US[];
 const struct tally *engine_stays(struct engine *engine);
 
@@ -240,10 +244,12 @@ bool engine_admit(const struct engine *engine, bool create, uint32_t operations,
  * QO_REQUEST_ENTRY_BYTES_MAX. */
 bool engine_write(struct engine *engine, struct engine_request *request,
                   const struct command *commands, uint32_t count);
-/* Returns a member whose build does not support the newest level, or has not reported it yet.
- * Returns 0 if all members support it, so that a COMMAND_LEVEL may be written. */
+/* Returns the id of a member that does not support the newest level (common/level.h), or has not
+ * yet reported which level it supports. Returns 0 if all members support the newest level; a
+ * COMMAND_LEVEL may then be written. */
 uint32_t engine_level_lacks(const struct engine *engine);
-/* Set `low` while the free disk space is below the reserve. The engine then refuses writes. */
+/* Tells the engine whether the free disk space is below the node's configured minimum. While `low`
+ * is true, the engine refuses writes. */
 void engine_set_disk_low(struct engine *engine, bool low);
 
 /* Starts a linearizable read, which sees everything acknowledged before this call. */
@@ -261,8 +267,8 @@ bool engine_can_forward(const struct engine *engine);
  * at most once. */
 void engine_forward(struct engine *engine, struct engine_request *request, struct bytes message);
 /* Sends the answer to a request that another member has forwarded. Returns false, and sends
- * nothing, if there is no room for the answer to a read. The caller can then reply with a short
- * error, which may still fit. */
+ * nothing, if the request is a read and the connection to that member has no room for the answer.
+ * The caller can then reply with a short error, which may still fit. */
 bool engine_reply(struct engine *engine, const struct engine_request *request, struct bytes reply);
 
 /* -- The loop ---------------------------------------------------------------------------------- */
@@ -281,7 +287,7 @@ void engine_wait_begins(struct engine *engine);
 /* Called every QO_TICK_MS. */
 void engine_tick(struct engine *engine);
 
-/* -- The worker's thread ----------------------------------------------------------------------- */
+/* -- The state thread -------------------------------------------------------------------------- */
 
 /* Executes the next entry and writes its results to the store. Thread: state. */
 void engine_execute(struct engine *engine);

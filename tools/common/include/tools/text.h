@@ -4,7 +4,8 @@
  * Control characters and invisible characters are shown as escapes: \x1b, \n, \u200b. Invisible
  * characters are marks that change the direction of text, characters without a width, and unusual
  * spaces. An invalid byte of UTF-8 becomes \xNN. A backslash that would look like the beginning of
- * an escape is doubled. JSON does not need this, because json_print() has its own escapes.
+ * an escape is doubled. JSON output does not use these escapes, because json_print() has its own
+ * escapes.
  *
  * Thread: any, except text_guard().
  */

@@ -5,8 +5,8 @@
  *     2017-10-02T10:56:00Z      ISO 8601, with a space for the T, or an offset (+02:00) for the Z
  *     2017-10-02 10:56          without seconds; without an offset it is UTC
  *     2017-10-02                the beginning of the day
- *     2.10.2017 10:56           with points, the day is first
- *     now, 2 days ago, in 30m   `now` is the time at which the program first needed it
+ *     2.10.2017 10:56           with dots, the day comes first
+ *     now, 2 days ago, in 30m   the clock is read only once, on first use
  *     1506941760000000          microseconds since 1970, from 1973 to 2199; seconds, milliseconds
  *                               and dates without dashes are outside this range and are rejected
  * Other strings are rejected. If it is clear which time was meant, the message shows that time in a
@@ -24,11 +24,11 @@
 
 enum { TIME_WHY_SIZE = 224 };
 
-/* Reads a time, ignoring spaces around it. Returns false and fills `why` if it is invalid: a
- * sentence without a full stop that quotes `text` and shows a valid form. */
+/* Reads a time, ignoring spaces around it. If the time is invalid, returns false and fills `why`
+ * with a sentence that quotes `text` and shows a valid form. The sentence has no full stop. */
 bool time_read(struct bytes text, int64_t *us_out, char why[TIME_WHY_SIZE]);
 
-/* Checks that a number from JSON is a time in microseconds, like time_read(). */
+/* Like time_read(), but for a number from JSON, which must be microseconds since 1970. */
 bool time_of_number(int64_t number, int64_t *us_out, char why[TIME_WHY_SIZE]);
 
 /* Reads the value of an option. Returns false after printing a sentence that begins with `what`,

@@ -6,10 +6,12 @@
 #include "common/assert.h"
 
 enum {
-    SLOW_PART = 10, /* The clock loses one second in ten while it is ahead of the majority. */
-    /* A reading updates the struct only if PRECISE_US has passed since the last update, or if the
-     * clock is behind the majority. With more frequent updates, the rounding errors of the division
-     * by SLOW_PART would add up. */
+    /* While the clock is ahead of the time that the clocks of a majority of members have reached,
+     * it runs slow by one second in ten. */
+    SLOW_PART = 10,
+    /* leader_clock_read() stores its result in `clock` only if PRECISE_US has passed since the last
+     * update, or if the clock is behind the majority. With more frequent updates, the rounding
+     * errors of the division by SLOW_PART would add up. */
     PRECISE_US = 1000,
 };
 

@@ -1,9 +1,11 @@
 /*
- * stays: how long orders were in the states that they left, for /metrics.
+ * stays: measures, for /metrics, how long orders stay in each state. A stay is counted when the
+ * order leaves the state.
  *
- * Each definition has its own sums, so counting an order takes only two additions. stays_tally()
- * adds up the sums of all versions of a machine. Memory: 16 bytes for each state of a definition
- * for which an order was counted.
+ * Each state of each definition has two sums: the number of stays and their total duration. So
+ * counting a stay takes only two additions. stays_tally() adds up the sums of all versions of a
+ * machine. Memory: 16 bytes for each state of a definition, allocated when its first stay is
+ * counted.
  *
  * Thread: loop.
  */
@@ -26,14 +28,14 @@ struct stays {
     struct stay *states[QO_DEFINITIONS_MAX];
 };
 
-/* Counts an order that has left `state` of the definition. Does nothing if `stayed_us` is
- * negative. */
+/* Counts an order that has left `state` of the definition. A negative `stayed_us` means that the
+ * order has not left the state, and is ignored. */
 void stays_add(struct stays *stays, const struct definition *definition, uint16_t state,
                int64_t stayed_us);
 
-/* Adds the sums of all published definitions to `tally`, as rows whose `result` is
- * ENGINE_STAYS_COUNT or ENGINE_STAYS_US. If no order has left a state, its rows contain zeros. If
- * such a state is final, it gets no rows. */
+/* Adds two rows to `tally` for each state of each published definition: the number of stays (the
+ * row's `result` is ENGINE_STAYS_COUNT) and their total duration (ENGINE_STAYS_US). A state that no
+ * order has left gets rows with zeros, unless it is a final state, which is omitted. */
 void stays_tally(const struct stays *stays, const struct registry *registry, struct tally *tally);
 
 void stays_free(struct stays *stays);

@@ -1,14 +1,15 @@
 /*
  * writes: packs commands into entries, and returns the results to their requests.
  *
- * Admission   A write is refused at once if the disk has less free space than its reserve, or if a
- *             limit is reached. Creations are refused earlier than other writes, when the waiting
- *             commands reach QO_PENDING_CREATE_PERCENT of QO_PENDING_BYTES_MAX. A request with
- *             several operations is also refused if more than QO_PENDING_BATCHED_MAX operations
- *             would then wait.
+ * Admission   A write is refused at once if the disk has less free space than its reserve, or if
+ *             the commands that are waiting or in flight have reached QO_PENDING_BYTES_MAX. Writes
+ *             that create orders are already refused at QO_PENDING_CREATE_PERCENT of this limit. A
+ *             request with several operations is also refused if more than QO_PENDING_BATCHED_MAX
+ *             operations would then wait.
  * Entries     At the end of each turn of the event loop, all waiting commands are packed into one
- *             entry, or more if they do not fit, as long as fewer than QO_ENTRIES_IN_FLIGHT are in
- *             flight. So higher load makes larger entries, and no request waits for a timer.
+ *             entry, or into several if they do not fit. While QO_ENTRIES_IN_FLIGHT entries are in
+ *             flight, the commands continue to wait. So higher load makes larger entries, and no
+ *             request waits for a timer.
  * Results     Entries are recognised by the name that this node gave them (node, incarnation,
  *             counter), and never by their log index, because another leader's entry may end up at
  *             that index. When this node stops leading, the outcome of its entries is open: the
@@ -31,7 +32,8 @@
 
 struct writes *writes_open(struct engine *engine);
 
-/* Adds commands of the engine itself. */
+/* Queues commands that the engine itself issues, such as timeouts. `done` is called when they have
+ * been executed or have failed. */
 void writes_add_own(struct engine *engine, const struct command *commands, uint32_t count,
                     own_done_fn done);
 
@@ -47,7 +49,8 @@ void writes_flush(struct engine *engine);
 void writes_executed(struct engine *engine, const struct executed *executed);
 /* Called when this node has become ready to lead, or has stopped leading. */
 void writes_leadership(struct engine *engine, bool ready);
-/* Reports `unknown_outcome` for entries that have been open for too long. Called on every tick. */
+/* Reports `unknown_outcome` for entries whose outcome has been open for QO_UNKNOWN_GRACE_MS. Called
+ * on every tick. */
 void writes_expire(struct engine *engine);
 
 #endif

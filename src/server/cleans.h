@@ -3,15 +3,16 @@
  * removed (store/clean.h). One such cleaning is called a run. A run starts when a client calls
  * keep.clean, or QO_CLEAN_AFTER_MS after an erasure.
  *
- * A run first rewrites the files of the store. Then the Raft log deletes all segments that exist at
- * that time. The log can do this only after some new entries and a checkpoint. So in a cluster
- * without writes, this node asks the leader for entries that change nothing.
+ * A run first rewrites the files of the store. Then the Raft log, whose commands also contain the
+ * data, deletes all segments that exist at that time. The log can do this only after new entries
+ * have been appended and a checkpoint of the store has been taken. So in a cluster without writes,
+ * this node asks the leader for entries that change nothing.
  *
  * A keep.clean request covers everything that was erased before it arrived, even if this node has
  * not executed the erasure yet. So the node asks the leader for the last index of the log, and
- * first executes the log up to there. If nothing was erased since the current run began, the
- * request is answered at the end of this run. Otherwise it is answered at the end of the next run.
- * If the request times out, the run continues.
+ * first executes the log up to there. If a run is in progress and nothing was erased since it
+ * began, the request is answered at the end of that run. Otherwise it is answered at the end of the
+ * next run. If the request times out, the run continues.
  *
  * Messages between members (PARCEL_CLEAN in consensus/parcels.h; integers are little-endian)
  *   question  0:u8 number:u64            propose an entry, and return the last index

@@ -242,14 +242,14 @@ listen_when_ready(void)
 }
 
 /* Handles the writes, reads and answers that have accumulated in this loop iteration. Doing this
- * once per iteration combines them into as few log entries, read rounds and socket writes as
- * possible. */
+ * once per iteration combines them into as few log entries, leadership checks for reads, and socket
+ * writes as possible. */
 static void
 end_iteration(void)
 {
     if (node_was_halted(&node)) {
-        /* The process was suspended. Requests of clients that have disconnected since must not be
-         * proposed. */
+        /* The process was suspended, for example by SIGSTOP. Clients may have reset their
+         * connections in the meantime, and their requests must not be proposed. */
         sessions_close_reset(&node);
     }
     takes_progress(&node);
@@ -314,8 +314,8 @@ default_disk_reserve(uint64_t disk_bytes)
     return share < QO_DISK_RESERVE_MAX ? share : QO_DISK_RESERVE_MAX;
 }
 
-/* If less space than the reserve is free, writes are rejected. The log and the store use the
- * reserve to finish the accepted writes, and operators use it for repairs. */
+/* Measures the free disk space. While it is below `disk_reserve`, new writes are rejected. The log
+ * and the store use the reserve to finish the accepted writes, and operators use it for repairs. */
 static void
 check_disk(uv_timer_t *timer)
 {
@@ -343,9 +343,9 @@ check_disk(uv_timer_t *timer)
     engine_set_disk_low(node.engine, low);
 }
 
-/* Does the periodic background work on the store. It deletes stale rows from the lists of orders,
- * fills new indexes, computes the metrics of resources and consumers, and deletes removed events
- * from the store's files. Runs on a thread of libuv's pool. */
+/* Does the periodic background work on the store. It deletes stale rows from the lists of the
+ * orders in each state, fills new indexes, computes the metrics of resources and consumers, and
+ * deletes removed events from the store's files. Runs on a thread of libuv's pool. */
 static void
 sweep_store(uv_work_t *work)
 {

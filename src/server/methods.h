@@ -8,8 +8,8 @@
 #include "request.h"
 #include "sessions/session.h"
 
-/* Handles a request of a session. The answer may follow after the call, but `wire` and
- * `arrival->message` only need to be valid during the call. */
+/* Handles a request of a session. `wire` and `arrival->message` only need to be valid during the
+ * call, even if the request is answered later. */
 void method_dispatch(struct node *node, const struct arrival *arrival,
                      const struct wire_request *wire);
 /* Handles a request that another member has forwarded because only a leader answers it. Takes
@@ -18,8 +18,8 @@ void method_dispatch(struct node *node, const struct arrival *arrival,
 void method_dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_us,
                                struct bytes message);
 
-/* Handles the order.take or consumer.take of a waiting worker as if it had just arrived. Takes
- * ownership of `request`. The client's message is borrowed. */
+/* Handles an order.take or consumer.take that has been waiting for work, as if it had just arrived.
+ * Takes ownership of `request`. Borrows `message`, the client's original message. */
 void method_repeat(struct node *node, struct request *request, struct bytes message);
 
 /* -- Errors for requests that have no `struct request` ----------------------------------------- */

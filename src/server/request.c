@@ -25,7 +25,7 @@ struct requests {
     bool has_listener;   /* A client or member waits for the answer. */
     struct buf *out;     /* The session's output, or `response`. */
     size_t answer_at;    /* The position of the answer in `out`. */
-    struct buf response; /* An answer for another node, or one that is not sent. */
+    struct buf response; /* Holds an answer for another node, or one that will be discarded. */
 };
 
 struct requests *
@@ -77,7 +77,9 @@ request_renew(struct node *node, struct request *request)
     if (again == NULL) {
         return NULL;
     }
-    struct engine_request core = again->core; /* Has the copy's links in the engine's list. */
+    /* request_new() has linked `again->core` into the engine's list, so it must not be
+     * overwritten. */
+    struct engine_request core = again->core;
     *again = *request;
     again->core = core;
     again->core.origin = request->core.origin;
@@ -176,8 +178,8 @@ reply_to_member(struct node *node, const struct request *request)
     }
 }
 
-/* Answers a member that runs the first release. Such a member expects the client's response inside
- * the response to its peer.forward (sessions/old_peers.h). */
+/* Answers a member that runs the first release of Quorder. Such a member expects the client's
+ * response inside the response to its peer.forward (sessions/old_peers.h). */
 static void
 reply_to_old_peer(struct node *node, const struct request *request)
 {

@@ -8,13 +8,14 @@
 
 #include "ctl.h"
 
-/* Reads the attributes of -a and --first-of. In -a, a string such as `mug=2` becomes a map of
- * counts if the order's machine declares the attribute as `counts`; `subject_machine` or
- * `subject_id` in ctl.h identifies this machine. The caller frees the attributes; `*attributes_out`
- * is NULL if there are none. Returns false after printing what is invalid. */
+/* Reads the attributes of the options -a and --first-of. `-a items=mug=2` sets `items` to the map
+ * {"mug": 2} if the order's machine declares `items` with the type `counts`. That machine is found
+ * through `ctl->subject_machine` or `ctl->subject_id`. The caller frees the attributes;
+ * `*attributes_out` is NULL if there are none. Returns false after printing what is invalid. */
 bool ctl_read_attributes(struct ctl *ctl, struct qo_attributes **attributes_out);
 /* Reads the attributes of --match in the same way. Converts strings to the types that the machine
- * declares, except with --consistency local. The first argument or --machine names this machine. */
+ * declares, except with --consistency local. The machine is named by the command's first argument,
+ * or else by --machine. */
 bool ctl_read_match(struct ctl *ctl, struct qo_attributes **match_out);
 
 /* Reads `name=value`, `name:=json` or `name@=time`. If the text is invalid, prints a message that

@@ -13,8 +13,8 @@
 #include "tools/text.h"
 #include "tools/times.h"
 
-/* Longer than the time limit of one attempt to send a request (calls.c). After this time, no copy
- * of the request is in flight. */
+/* Seconds after which a request that was sent can no longer be in flight. This is longer than the
+ * time limit of one attempt to send a request (calls.c). */
 enum { COPIES_GONE_S = 6 };
 
 int
@@ -151,9 +151,9 @@ static void
 print_problem(struct ctl *ctl, const struct qo_failure *failure)
 {
     struct buf text = {0};
-    /* A transition can also create and change other orders. If that was refused for one of them,
-     * `failure->order` names this order. Then no hint is given, because hints explain problems of
-     * the order in the request. */
+    /* A transition can also create and change other orders. If the failure concerns one of those,
+     * `failure->order` names it. Then no hint is printed, because hints (hints.h) only explain
+     * problems of the order that the request names. */
     bool is_own = failure->order == NULL;
     if (is_own && hint_about_failure(ctl, failure, &text)) {
         bool is_question = text.data[text.size - 1] == '?';
@@ -284,8 +284,9 @@ ctl_report_machine(struct ctl *ctl, const char *name, uint64_t version)
     struct qo_result *result = ctl_call(ctl, &request);
     int status = ctl_check_result(ctl, result);
     qo_result_free(result);
-    /* This request succeeds if the machine was uploaded after the caller's own request failed. The
-     * command has still failed. */
+    /* The caller has failed to fetch the machine, and the request above repeats the fetch to report
+     * why. It can succeed if the machine was uploaded in between, but the command has failed
+     * anyway. */
     return status != EXIT_OK ? status : EXIT_ERROR;
 }
 

@@ -25,7 +25,8 @@ spawn_and_wait(char *const words[], FILE *in, FILE *out, FILE *messages, int *st
         return error;
     }
     (void)posix_spawnattr_init(&attributes);
-    /* The child must not inherit the signal mask of `order take` or `consumer run`. */
+    /* `order take` and `consumer run` block SIGINT and SIGTERM. The child must not inherit that
+     * signal mask. */
     (void)sigemptyset(&none);
     (void)posix_spawnattr_setsigmask(&attributes, &none);
     /* main() ignores SIGPIPE. If the program inherited that, the writers in its pipelines, such as

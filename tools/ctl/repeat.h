@@ -11,8 +11,9 @@
 /* Appends the command line as typed, with --request-id added unless the user has given one. */
 void repeat_put_command(const struct ctl *ctl, const char *request_id, struct buf *out);
 
-/* Appends the command line of the current `order import`, with the file that --refused has written
- * as the file to import. Omits --encoding and --refused, which only apply to the original file. */
+/* Appends a command line that imports the records that the current `order import` has refused. It
+ * is the current command line, but its input is the file named by --refused. Omits --encoding and
+ * --refused, which only apply to the original file. */
 void repeat_put_import(const struct ctl *ctl, struct buf *out);
 
 #endif

@@ -2,10 +2,11 @@
  * gate: the state that all requests of the HTTP gateway share.
  *
  * Threads: main waits for signals and runs periodic tasks once a second. Up to GATE_THREADS_MAX
- * threads of libmicrohttpd serve connections. Each libquorder client has its own thread. There is
- * one client for ordinary calls, one for each token in use, one for the feed, one for webhooks, and
- * up to GATE_WAITING_CLIENTS_MAX for long polling (waiting.h). One more thread polls the status of
- * members, and another delivers webhooks. src/decisions/0015-gate.md has the reasons.
+ * threads of libmicrohttpd serve connections. The gateway calls the cluster through several
+ * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
+ * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
+ * long polling (waiting.h). One more thread polls the status of members, and another delivers
+ * webhooks. src/decisions/0015-gate.md has the reasons.
  */
 #ifndef GATE_GATE_H
 #define GATE_GATE_H
@@ -35,8 +36,8 @@ struct gate {
     const char *cert_file, *key_file; /* Both are NULL for plain HTTP. */
 
     struct qo_client *client;
-    struct waiting *waiting; /* Further clients, for calls with `wait_ms` and no token. */
-    struct callers *callers; /* A client for each token of a caller. */
+    struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */
+    struct callers *callers; /* One client for each access token that HTTP callers use. */
     /* Held for reading while a call is passed to libquorder, and for writing while `open` is set to
      * false. This ensures that no call starts on a client that is being closed. */
     pthread_rwlock_t open_lock;
@@ -47,7 +48,7 @@ struct gate {
     _Atomic uint32_t requests;
     _Atomic bool stopping; /* While this is set, every response closes its connection. */
 
-    struct rates *rates; /* Counts the requests of each client; NULL if there is no limit. */
+    struct rates *rates; /* Counts requests per HTTP client; NULL if there is no rate limit. */
     uint32_t address_streams_max;
     _Atomic uint64_t bodies_bytes; /* Size of all request bodies that are being read. */
     _Atomic uint64_t seen_seq;     /* The highest seq passed to gate_note_event(). */
@@ -69,10 +70,10 @@ struct gate {
 enum qo_code gate_call(struct gate *gate, struct qo_client *client,
                        const struct qo_request *request, qo_result_fn callback, void *context);
 
-/* Records that a response contained this event. A new event stream without a start position begins
- * after the latest such event, so that a client does not receive an event that it already knows. A
- * restore from a backup begins a new, higher epoch, which reuses sequence numbers, so `seen_seq` is
- * then reset. */
+/* Records that a response contained the event `seq`. A new event stream without a start position
+ * begins after the latest such event, so that an HTTP client does not receive an event that it
+ * already knows. When the cluster is restored from a backup, its epoch increases and it reuses
+ * sequence numbers. So a higher `epoch` resets `seen_seq`. */
 static inline void
 gate_note_event(struct gate *gate, uint64_t epoch, uint64_t seq)
 {

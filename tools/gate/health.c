@@ -24,10 +24,11 @@ health_answer_live(struct exchange *exchange)
     return answer_line(exchange, MHD_HTTP_OK, "ok");
 }
 
-/* Returns whether this error is a node's answer to the read. The check reads an arbitrary order id
- * without a token, so `not_found` and `unauthorized` are expected, and count as ready. */
+/* Returns whether this error still shows that the cluster is ready. The readiness check reads an
+ * order with a made-up id and without a token, so `not_found` and `unauthorized` are the expected
+ * answers. */
 static bool
-comes_from_read(const struct qo_failure *failure)
+is_expected_failure(const struct qo_failure *failure)
 {
     return failure != NULL &&
            (failure->code == QO_CODE_NOT_FOUND || failure->code == QO_CODE_UNAUTHORIZED);
@@ -38,7 +39,7 @@ answer_ready_read(struct exchange *exchange)
 {
     const struct qo_failure *failure =
         exchange->result != NULL ? qo_result_failure(exchange->result) : NULL;
-    if (exchange_succeeded(exchange) || comes_from_read(failure)) {
+    if (exchange_succeeded(exchange) || is_expected_failure(failure)) {
         return answer_line(exchange, MHD_HTTP_OK, "ok");
     }
     return answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE,

@@ -5,7 +5,8 @@
 
 #include "http/exchange.h"
 
-/* Answers resource.get with one resource: the only element of the list that the method returns. */
+/* Answers GET /resources/{kind}/{name}. The cluster's resource.get returns a list, and the response
+ * is the only element of that list. */
 enum MHD_Result resource_answer(struct exchange *exchange);
 
 #endif

@@ -21,8 +21,9 @@ consumer_row_get(struct apply *apply, const struct consumer_key *key)
                : BYTES_NONE;
 }
 
-/* Adds the row to the overlay, so that later reads of this log entry see it. Also adds it to the
- * hash with which members compare their states (digest.c). */
+/* Adds the row to the overlay, an in-memory map of written rows, so that later reads during the
+ * same log entry see it. Also adds it to the hash with which members compare their states
+ * (digest.c). */
 static void
 note_written(struct apply *apply, const struct consumer_key *key, struct bytes value)
 {
@@ -63,7 +64,8 @@ list_row(struct apply *apply, struct consumer_listed ***end, struct bytes key, s
     *end = &row->next;
 }
 
-/* Lists the rows in the store that this entry has not written, then those that it has written. */
+/* Lists the rows whose keys begin with `prefix`: first the stored rows that the current log entry
+ * has not changed, then the rows that it has written. */
 struct consumer_listed *
 consumer_rows_list(struct apply *apply, const struct consumer_key *prefix)
 {

@@ -2,7 +2,8 @@
  * decode: turns structs of the wire module into structs of the API, whose strings end with a NUL.
  *
  * Thread: any, one at a time per arena. Memory: the arena owns everything returned. Results can
- * point into a `body`, which must exist as long as they do; other input may be freed afterwards.
+ * point into a `body`, the client's copy of the encoded answer (body.h), so the body must outlive
+ * them. All other input may be freed after the call.
  */
 #ifndef CLIENT_RESULTS_DECODE_H
 #define CLIENT_RESULTS_DECODE_H
@@ -16,8 +17,9 @@
 /* Returns a NUL-terminated copy, or NULL for BYTES_NONE. */
 const char *decode_text(struct arena *arena, struct bytes text);
 
-/* Each of these functions reads one object. They return NULL if the object has another type. A
- * receipt must be in `body->raw`. */
+/* Each of these functions reads one object. They return NULL if the object has another type. For
+ * decode_receipt(), `reader` must point into `body->raw`. `*unknown_effect_out` is set if the node
+ * does not know whether the request took effect. */
 struct qo_receipt *decode_receipt(struct arena *arena, const struct body *body,
                                   struct wire_reader *reader);
 struct qo_failure *decode_failure(struct arena *arena, struct wire_reader *reader,
@@ -26,7 +28,7 @@ struct qo_status *decode_status(struct arena *arena, struct wire_reader *reader)
 struct qo_hello *decode_hello(struct arena *arena, struct wire_reader *reader);
 
 /* Each of these functions reads a list in `body->raw`. They return false if an element is invalid.
- * The element for an order that does not exist is nil. */
+ * A node sends nil for an order that does not exist, which becomes a zeroed `struct qo_order`. */
 bool decode_orders(struct arena *arena, const struct body *body, const struct wire_page *page,
                    struct qo_order **orders_out);
 bool decode_events(struct arena *arena, const struct body *body, const struct wire_page *page,

@@ -1,5 +1,6 @@
 /* See identity.h. Thread: loop.
  *
+ * The encoding of an identity in front of a forwarded message (bytes8 has a one-byte length):
  *   identity  IDENTITY_MARK:u8 flags:u8 (1 root, 2 token) name:bytes8 [SHA-256, if flag 2 is set]
  */
 #include "access/identity.h"
@@ -75,8 +76,8 @@ identity_take(struct bytes *message)
     bool has_token = (flags & FLAG_TOKEN) != 0;
     struct bytes hash = has_token ? cursor_bytes(&cursor, sizeof token.bytes) : BYTES_NONE;
     if (cursor.failed || name.size < 1 || name.size > QO_NAME_MAX) {
-        /* No member of this release sends this. The caller will reject the message, because it
-         * cannot decode it either. */
+        /* No member of this release sends such a malformed identity. The message stays unchanged,
+         * so the caller will fail to decode it and reject it. */
         return NULL;
     }
     if (has_token) {

@@ -1,9 +1,10 @@
 /*
- * identity: the principal of a connection, with the credential that has proved it. A principal is a
- * named client with its rights (store/principals.h).
+ * identity: the principal as which a connection has authenticated, and the credential that it used.
+ * A principal is a named client with its rights (store/principals.h).
  *
- * A connection gets its identity from `hello`, and each of its requests has a reference to it. If a
- * request is forwarded to another member, the identity precedes the client's message.
+ * A connection gets its identity from `hello`, and each of its requests has a reference to it. When
+ * a node forwards a request to another member, it puts the encoded identity in front of the
+ * client's message.
  *
  * Thread: loop. Memory: reference-counted.
  */
@@ -21,13 +22,13 @@ struct identity {
     uint32_t users;
     char name[QO_NAME_MAX + 1];
     bool is_root;        /* The client has proved that it knows the cluster's secret. */
-    bool has_token;      /* Otherwise a certificate or the secret is the proof. */
+    bool has_token;      /* If false, the client authenticated by certificate or secret. */
     struct sha256 token; /* The hash of the token. */
 };
 
-/* The token of a `hello` that this node could not accept yet, because it had not executed a
- * necessary log entry. That entry either adds the token, or raises the cluster's level to 5, the
- * first level with access control. */
+/* A token that a client sent in `hello`, but that this node could not accept yet. The node first
+ * has to execute the log entry that adds the token, or the one that raises the cluster's level to
+ * 5, the first level with access control. */
 struct offered_token {
     bool exists;
     bool is_root; /* The client has proved that it knows the cluster's secret. */

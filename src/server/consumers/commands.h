@@ -1,6 +1,6 @@
 /*
- * commands: the methods that change consumers by a command in the log, except consumer.take
- * (leases.h).
+ * commands: handles the methods that change a consumer by proposing a command to the log. The
+ * exception is consumer.take, which leases.h handles.
  *
  * Thread: loop.
  */
@@ -10,9 +10,10 @@
 #include "node.h"
 #include "request.h"
 
-/* Proposes commands that change a consumer. `wire` is the client's request. Its `trace` is added to
- * all commands. If it is a consumer.done with operations on orders, these are added to the first
- * command. `wire` is NULL for consumer.take, whose commands have neither a trace nor operations. */
+/* Proposes commands that change a consumer. `wire` is the client's request. `wire->trace` is copied
+ * to all commands. If the request is a consumer.done that includes operations on orders, the
+ * operations are added to the first command. `wire` is NULL for consumer.take, whose commands have
+ * neither a trace nor operations. */
 void consumer_write(struct node *node, struct request *request,
                     const struct consumer_command *commands, uint32_t count,
                     const struct wire_request *wire);

@@ -8,8 +8,8 @@
  *
  * A request that waits for events stays on the node to which the worker is connected. So this node
  * notices when the worker disconnects, and an election does not end the wait. The node looks for
- * events in its own store, for one worker of each consumer at a time, and asks the leader for a
- * lease only if it finds some. So idle workers cause no log entries and no messages.
+ * events in its own store, and asks the leader for a lease only if it finds some. Per consumer, it
+ * does this for one worker at a time. So idle workers cause no log entries and no messages.
  *
  * Thread: loop.
  */
@@ -33,13 +33,14 @@ void leases_prepare(struct node *node, struct request *request, struct bytes mes
 /* Handles consumer.take on a leader. Takes ownership of the request. */
 void leases_take(struct node *node, struct request *request);
 
-/* Called with the result of a consumer.take's first command, once its entry was executed. Answers
- * the request, or queues it again if it has got no lease. */
+/* Called when the commands that were proposed for a consumer.take have been executed. `result`
+ * belongs to the first of them. Answers the request with the lease or the error. If there is
+ * neither, queues the request so that events are chosen again. */
 void leases_decided(struct node *node, struct request *request,
                     const struct command_result *result);
-/* Called with the leader's response. Returns true if the response has no events and the worker
- * continues to wait. In this case, the caller must neither answer nor use `request`, which may be
- * released. */
+/* Called with the leader's response to a request that this node has forwarded. Returns true if the
+ * response has no events and the worker continues to wait. In this case, the caller must neither
+ * answer nor use `request`, which may already have been released. */
 bool leases_wait_after_response(struct node *node, struct request *request, struct bytes response);
 
 /* Returns whether this node has requests of consumer.take that are not answered yet. */

@@ -124,7 +124,7 @@ write_directory(const struct join_options *options, const struct consensus_ident
     if (!join_role_write(options->directory, role)) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX, "cannot write in %.300s: %s",
                        options->directory, strerror(errno));
-        /* The caller removes the member from the cluster. If its directory remained, the next
+        /* The caller removes the member from the cluster. If the node directory remained, the next
          * `quorderd join` would start a node that is not a member any more. */
         consensus_undo_init(options->directory);
         return false;
@@ -132,8 +132,8 @@ write_directory(const struct join_options *options, const struct consensus_ident
     return true;
 }
 
-/* Removes the new member from the cluster, because its directory could not be made. If the removal
- * fails, the next node that joins at this address replaces the member. */
+/* Removes the new member from the cluster, because its node directory could not be created. If the
+ * removal fails, the next node that joins at this address replaces the member. */
 static void
 remove_new_member(struct qo_client *client, uint32_t id)
 {

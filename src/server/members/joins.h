@@ -4,9 +4,9 @@
  *   1. `quorderd join` sends member.join (join.h). The leader adds the member as a spare, which has
  *      no vote and receives no entries.
  *   2. The member copies the state of another member (rebuild/rebuild.h) and restarts with it.
- *   3. The member sends PARCEL_JOIN with the role that it should get (join_role.h, one byte) until
- *      it has that role. The leader makes it a standby first, which replicates without a vote.
- *      Then, if requested, the leader makes it a voter.
+ *   3. The member asks the leader for its role (join_role.h) with a message PARCEL_JOIN, whose body
+ *      is the role as one byte. It repeats the message until it has that role. The leader first
+ *      makes it a standby, which replicates without a vote, and then, if requested, a voter.
  *
  * Thread: loop.
  */

@@ -38,12 +38,14 @@ static const struct {
 };
 enum { ACTIONS = sizeof actions / sizeof actions[0] };
 
+/* A change that a client has requested, such as "member 3 is removed". The leader reaches the goal
+ * in steps. */
 struct goal {
     enum member_action action;
     uint32_t id;
     char address[QO_ADDRESS_MAX + 1];
     bool force;
-    struct client_label client; /* The client that asked last. */
+    struct client_label client; /* The client that most recently requested this change. */
 };
 
 enum progress { PROGRESS_WAITS, PROGRESS_DONE, PROGRESS_REJECTED };
@@ -60,8 +62,8 @@ struct members {
     char why[QO_ERROR_MESSAGE_MAX + 1]; /* The reason of PROGRESS_REJECTED. */
     int64_t next_us;                    /* The time of the next step. */
     /* The member whose rebuild was started last. Until `rebuilt_until_us`, this node assumes that
-     * the member abstains, which means that it votes for no candidate. After that, the member's
-     * own report shows it. */
+     * the member abstains, which means that it votes for no candidate. After that, this node relies
+     * on the member's own report (reports.h). */
     uint32_t rebuilt;
     int64_t rebuilt_until_us;
     struct occupant occupant; /* The node at the address that the member moves to. */
@@ -124,9 +126,9 @@ can_vote_now(struct members *members, const struct consensus_member_status *memb
 }
 
 /*
- * Returns whether the other voters can elect a leader without member `id`. `stays` means that the
- * member remains a voter but abstains, so it still counts towards the number of voters. If the
- * result is false, `members->why` has the reason.
+ * Returns whether the other voters can elect a leader without member `id`. If `stays` is set, the
+ * member remains a voter but casts no vote, so it still counts when the size of a majority is
+ * computed. If the result is false, `members->why` has the reason.
  */
 static bool
 has_majority_without(struct members *members, const struct consensus_status *status, uint32_t id,
@@ -420,7 +422,8 @@ answer_change(struct members *members, struct request *request)
 }
 
 /* Ends the change on this node and answers every request that waits for it. There may be no such
- * request, because the goal outlives its last client (drop_gone_askers()). */
+ * request, because the goal is kept for a while after its last client has left
+ * (drop_gone_askers()). */
 static void
 answer_askers(struct members *members, enum progress progress)
 {
@@ -500,11 +503,11 @@ members_reject_below_level(struct node *node, struct request *request)
     return true;
 }
 
-/* Returns whether the pending change is dropped for the new `goal`. A change may wait forever for a
- * member that never starts. Such a change must not block the removal of another member, nor another
- * change of the same member. */
+/* Returns whether the new `goal` cancels the pending change. A change may wait forever for a member
+ * that never starts. Such a change must not block the removal of another member, nor another change
+ * of the same member. */
 static bool
-gives_way(const struct goal *pending, const struct goal *goal)
+is_superseded_by(const struct goal *pending, const struct goal *goal)
 {
     return pending->id == goal->id ||
            (goal->action == ACTION_REMOVE && pending->action != ACTION_REMOVE);
@@ -609,7 +612,7 @@ members_change(struct node *node, struct request *request, const struct wire_req
     }
     goal.client = find_client(node, request, wire);
     bool is_pending = members->goal_until_us != 0 && !goals_equal(&goal, &members->goal);
-    if (is_pending && gives_way(&members->goal, &goal)) {
+    if (is_pending && is_superseded_by(&members->goal, &goal)) {
         end_former_change(members, &goal);
     } else if (is_pending) {
         char why[QO_ERROR_MESSAGE_MAX + 1];
@@ -635,7 +638,8 @@ members_change(struct node *node, struct request *request, const struct wire_req
 
 /* -- Ticks ------------------------------------------------------------------------------------- */
 
-/* Deletes the addresses of removed members from the state. */
+/* The replicated state records the new address of each member that has moved. This function
+ * proposes to delete those records for members that have since been removed. */
 static void
 forget_removed_members(struct node *node)
 {

@@ -1,10 +1,10 @@
 /*
- * own_address: the address on which this node listens if no other is configured.
+ * own_address: the address on which this node listens if the setting `listen` is not given.
  *
  * `quorderctl member move` changes the address permanently. The new address is in an entry of the
  * log, which a node may not have executed yet when it starts to listen. So the node reads its
- * address from the file `members` in its directory. This file is written before any client learns
- * that this node has executed the move.
+ * address from the file `members` in its directory. When the node executes the move, it updates
+ * this file before any client can learn of the execution.
  *
  * Thread: loop.
  */

@@ -1,4 +1,4 @@
-/* See config.h. Thread: main, before anything runs. */
+/* See config.h. Thread: main, before the node starts. */
 #include "config.h"
 
 #include <errno.h>
@@ -264,7 +264,8 @@ is_duplicate(yaml_document_t *document, const yaml_node_t *root, const yaml_node
     return false;
 }
 
-/* Applies one `setting: value`. Returns false if `why_out` has no room for further mistakes. */
+/* Applies one `setting: value`, or adds a line about its mistake to `why_out`. Returns false if
+ * `why_out` has no room for further mistakes. */
 static bool
 apply_pair(struct config_file *config_file, yaml_document_t *document, const yaml_node_t *root,
            const yaml_node_pair_t *pair)
@@ -283,8 +284,9 @@ apply_pair(struct config_file *config_file, yaml_document_t *document, const yam
             return true;
         }
     }
-    /* If the setting has an odd character, such as an invisible space (common/source.h), this is
-     * the likely cause of the mistake, so it is reported instead. */
+    /* The setting is invalid. If it contains an odd character, such as an invisible space
+     * (common/source.h), that is the likely cause, so the character is reported instead of
+     * `why`. */
     return source_find_odd(config_file->text, at, byte_offset(config_file->text, &value->end_mark),
                            &odd)
                ? add_odd_character(config_file, &odd)
@@ -327,7 +329,8 @@ add_syntax_fault(struct config_file *config_file, const yaml_parser_t *parser)
     (void)add_fault(config_file, at, why);
 }
 
-/* Applies the first document. A second one is an error, because its settings would be ignored. */
+/* Applies the file's first YAML document. A second document is an error, because its settings would
+ * be ignored. */
 static void
 parse_file(struct config_file *config_file, yaml_parser_t *parser)
 {
@@ -397,7 +400,8 @@ clean_comments(struct buf *file)
     }
 }
 
-/* Decodes a configuration file. On failure, `at_out` is the position of the first invalid byte. */
+/* Converts the contents of a configuration file to UTF-8. On failure, `at_out` is the position of
+ * the first invalid byte. */
 static bool
 decode_file(struct buf *file, struct buf *converted, struct bytes *text_out, size_t *at_out)
 {

@@ -17,9 +17,9 @@ struct subscription {
     struct wire_request wire; /* The filters; `from_seq` is the seq of the next event. */
     struct arena arena;       /* Holds the strings of `wire`. */
     size_t bytes;             /* Size of the filters. */
-    uint64_t credit;
+    uint64_t credit;          /* How many more events the client has agreed to receive. */
     int64_t sent_us;
-    bool reading; /* A job is in progress. */
+    bool reading; /* A job on a reader thread is reading events for this subscription. */
     bool ended;   /* Ended while a job was in progress; send_events() will free it. */
     struct subscription *next_of_session;
     struct subscription *next, *previous; /* In the list of all subscriptions. */
@@ -39,8 +39,8 @@ feeds_open(void)
 
 /* -- Filters ----------------------------------------------------------------------------------- */
 
-/* Copies a filter. An empty list stays distinct from an absent one, because no event passes an
- * empty filter. */
+/* Copies the list of names of one filter. An empty list must stay distinct from an absent one: an
+ * empty list matches no event, and an absent one matches all. */
 static struct wire_names
 copy_names(struct arena *arena, const struct wire_names *names)
 {
@@ -66,7 +66,8 @@ filter_bytes(const struct wire_request *wire)
     return bytes;
 }
 
-/* Returns the first position from which all events of the filter's machines still exist. */
+/* Returns the lowest seq such that the filter's machines still have all their events from this seq
+ * onwards. Older events may have been removed. */
 static uint64_t
 first_position(const struct node *node, const struct wire_request *wire)
 {
@@ -94,7 +95,8 @@ copy_filter(struct node *node, struct arena *arena, const struct wire_request *w
     };
 }
 
-/* Rejects a request whose position this node cannot serve, and returns true.
+/* Rejects the request and returns true if this node cannot serve its start position in the feed.
+ * This happens in three cases:
  *   - The node needs a rebuild, so it will not receive new events. The client must try another
  *     node.
  *   - The cluster is new. Its epoch (include/PROTOCOL.md) is unknown until the first entry.
@@ -248,8 +250,8 @@ send_events(struct node *node, struct read_job *job)
     }
 }
 
-/* Lets a reader look for new events, if there may be some and the client can receive them.
- * Otherwise, sends an empty notification if `heartbeat` is set. */
+/* Submits a job to a reader thread to look for new events, if there may be some and the client can
+ * receive them. Otherwise, sends an empty notification if `heartbeat` is set. */
 static void
 send_more(struct node *node, struct subscription *subscription, bool heartbeat)
 {

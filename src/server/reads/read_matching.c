@@ -4,13 +4,15 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 
-/* To find the attribute with the fewest candidates, at most this many are counted in each index.
- * The limit is an estimate of how many can be counted in a millisecond. */
+/* A candidate is an order that has the requested value of one attribute. The search uses the
+ * attribute with the fewest candidates. To find it, at most this many candidates are counted in
+ * each index, which is estimated to take a millisecond. */
 enum { CANDIDATES_MAX = 256 };
 
 /* -- The attribute that selects the candidates ------------------------------------------------- */
 
-/* Returns the index of an attribute, or NULL if the view has no such index. */
+/* Returns the index of an attribute, or NULL if this read's snapshot of the store (`reading->view`)
+ * has no such index. */
 static const struct machine_index *
 find_index(const struct reading *reading, uint16_t machine, struct bytes name)
 {
@@ -20,7 +22,8 @@ find_index(const struct reading *reading, uint16_t machine, struct bytes name)
     for (uint32_t i = 0; i < count; i++) {
         const struct machine_index *index = &indexes->items[i];
         if (bytes_equal(index->name, name)) {
-            /* The registry may be newer than the view, which then has no rows of this index. */
+            /* The definition that added this index may be newer than the snapshot. In that case,
+             * the snapshot has no rows of the index. */
             const struct definition *since =
                 registry_get(reading->registry, REGISTRY_PUBLISHED, index->since);
             bool there = since != NULL && since->at <= store_view_applied(reading->view)->time;
@@ -101,7 +104,8 @@ matching_begin(struct matching *matching, struct reading *reading, uint16_t mach
     return true;
 }
 
-/* Returns the order that has the unique value, in the first call only. */
+/* The first call returns the order that has the requested value of the unique attribute, if there
+ * is one. Later calls return false. */
 static bool
 next_unique(struct matching *matching, struct bytes *id_out, struct order_record *record_out)
 {

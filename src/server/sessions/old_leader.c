@@ -35,7 +35,7 @@ static struct {
     uv_connect_t connect;
     uv_tcp_t socket;
 
-    bool asks_clock; /* A peer.hello is not answered yet. */
+    bool asks_clock; /* A peer.hello, which asks for the leader's clock, is in flight. */
     /* How far the leader's clock is ahead of this node's. The estimate is too low by the time that
      * the answer to peer.hello took to arrive. */
     int64_t ahead_us;
@@ -43,7 +43,7 @@ static struct {
 
     struct buf in;
     struct wire_cutter cutter;
-    struct buf waiting; /* The msgid and the message of each request to be sent. */
+    struct buf waiting; /* Unsent requests: for each, its msgid and the client's message. */
     size_t unsent;      /* Bytes that the socket has not accepted. */
     struct sent *places;
     uint32_t count, last_msgid;
@@ -331,7 +331,8 @@ put_hello(struct buf *out)
     to_leader.asks_clock = true;
 }
 
-/* Encodes the requests whose client still waits. */
+/* Appends a peer.forward to `out` for each unsent request. Drops a request instead if its client no
+ * longer waits for the answer. */
 static void
 put_waiting(struct buf *out)
 {

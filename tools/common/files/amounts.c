@@ -79,9 +79,10 @@ read_amount(struct bytes text, struct amount *amount)
     return group > 0 && (!amount->has_spaces || amount->marks_count > 0 || group == 3);
 }
 
-/* Returns the decimal mark, or 0 if this number alone does not determine it. */
+/* Returns the decimal mark, '.' or ',', that this number implies. Returns 0 if the number alone
+ * does not determine it, as with `1,250`. */
 static char
-shown_mark(const struct amount *amount)
+implied_decimal_mark(const struct amount *amount)
 {
     if (amount->marks_count == 0 || !amount->is_grouped) {
         bool is_long = amount->marks_count == 1 && amount->before_first > 3;
@@ -102,7 +103,7 @@ amount_observe(struct amount_style *style, struct bytes cell)
 {
     struct amount amount;
     if (read_amount(cell, &amount)) {
-        char mark = shown_mark(&amount);
+        char mark = implied_decimal_mark(&amount);
         style->has_points = style->has_points || mark == '.';
         style->has_commas = style->has_commas || mark == ',';
     }
@@ -120,7 +121,7 @@ amount_is_ambiguous(const struct amount_style *style, struct bytes cell)
 {
     struct amount amount;
     return mark_of_style(style) == 0 && read_amount(cell, &amount) && amount.marks_count == 1 &&
-           amount.is_grouped && shown_mark(&amount) == 0;
+           amount.is_grouped && implied_decimal_mark(&amount) == 0;
 }
 
 struct bytes
@@ -130,7 +131,7 @@ amount_plain(const struct amount_style *style, struct bytes cell, struct buf *ou
     if (!read_amount(cell, &amount) || (amount.marks_count == 0 && !amount.has_spaces)) {
         return cell;
     }
-    char mark = mark_of_style(style), shown = shown_mark(&amount);
+    char mark = mark_of_style(style), shown = implied_decimal_mark(&amount);
     if (mark == 0 && style->has_points) {
         return cell; /* The table has both decimal marks. */
     }
@@ -183,7 +184,7 @@ struct bytes
 amount_shift(struct bytes plain, uint32_t zeros, struct buf *out)
 {
     struct amount amount;
-    size_t size = 0; /* Without the exponent. */
+    size_t size = 0; /* The length of `plain` without its exponent. */
     while (size < plain.size && !begins_exponent(plain, size)) {
         size++;
     }

@@ -63,10 +63,10 @@ records_check_id(const struct records *records, struct record *record, struct by
     }
 }
 
-/* Checks the cell of a string. Orders are found by indexed and unique attributes, so their values
- * are checked like ids, except that `2.0` is valid: it may be a version or a size. Every string is
- * checked for a number that a spreadsheet has shortened, because any string can be a long number,
- * such as a tracking number. */
+/* Checks the cell of a string attribute. Orders are found by indexed and unique attributes, so
+ * their values are checked like ids, except that `2.0` is valid: it may be a version or a size.
+ * All string attributes, indexed or not, are checked for a long number that a spreadsheet has
+ * shortened, because any of them may hold one, such as a tracking number. */
 static void
 check_string_cell(const struct records *records, struct record *record, uint32_t column,
                   struct bytes cell)
@@ -144,7 +144,7 @@ set_attribute(const struct records *records, struct record *record, uint16_t att
         (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
         return;
     }
-    /* In attributes of the type `number`, the cluster stores whole numbers as reals, too. The
+    /* The cluster stores every value of the type `number` as a real, even a whole number. The
      * record must do the same, because `order import` compares its values with the stored ones. */
     if (json_is_integer(value) &&
         machine_attribute_type(records->machine, attribute) == MACHINE_NUMBER) {
@@ -160,9 +160,10 @@ set_attribute(const struct records *records, struct record *record, uint16_t att
 
 /* -- Tables ------------------------------------------------------------------------------------ */
 
-/* Returns whether a number such as `1.250` needs --decimal-mark. Programs write fractions in this
- * form, so the point counts as a decimal point if the attribute can have fractions. The exception
- * is a table with semicolons, which spreadsheets write in countries with decimal commas. */
+/* Returns whether the user must give --decimal-mark because a number is ambiguous: `1,250` and
+ * `1.250` can each mean 1250 or 1.25. Programs write fractions with a point, so `1.250` is accepted
+ * as 1.25 if the attribute can have fractions. This does not apply if semicolons separate the
+ * cells, because spreadsheets write such tables in countries with decimal commas. */
 static bool
 needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number)
 {
@@ -185,8 +186,8 @@ reject_ambiguous(const struct records *records, struct record *record, uint32_t 
 }
 
 /* Rejects a cell because its column has decimals, but the attribute is a whole number. The message
- * suggests how to convert an amount of money. It suggests nothing for the capacity of a resource,
- * because half a resource does not exist. */
+ * assumes an amount of money, and suggests multiplying the column by 100. It suggests nothing if
+ * the column is the capacity of a resource, because half a resource does not exist. */
 static void
 reject_decimals(const struct records *records, struct record *record, uint32_t column,
                 const struct survey_decimals *decimals)

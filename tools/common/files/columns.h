@@ -2,11 +2,11 @@
  * columns: finds out which part of an order each column of a table contains. Keys of a JSON object
  * work the same way.
  *
- * The user's maps (--map COLUMN=ATTRIBUTE) take precedence: a column or attribute that appears in a
- * map is not also matched by its own name. `Total*100=total_cents` is a map with a factor: the
- * numbers of the column are multiplied by 100. All other columns are found by name: `id`,
- * `machine`, `state`, and the attributes of the machine. If an attribute is itself called `id`,
- * `machine` or `state`, its column needs a prefix: `attributes.state`. `created_at` and
+ * A *map* is an option --map COLUMN=ATTRIBUTE. Maps take precedence: a column or attribute that
+ * appears in a map is not also matched by its own name. `Total*100=total_cents` is a map with a
+ * factor: the numbers of the column are multiplied by 100. All other columns are found by name:
+ * `id`, `machine`, `state`, and the attributes of the machine. If an attribute is itself called
+ * `id`, `machine` or `state`, its column needs a prefix: `attributes.state`. `created_at` and
  * `entered_at` are the times of the order, unless the machine declares an attribute with that name.
  *
  * Thread: main. Memory: columns_free() releases the names; the machine is borrowed until then.
@@ -45,15 +45,17 @@ bool columns_make(struct columns *columns, const struct machine *machine,
                   const struct record_options *options);
 void columns_free(struct columns *columns);
 
-/* Returns the content of a JSON key. `is_inner` means that the key is inside the nested object
- * `attributes`, where `id` and `state` are attributes like all others. */
+/* Returns which part of an order a JSON key contains: an attribute's index or a COLUMN_* value.
+ * `is_inner` means that the key is inside the nested object `attributes`, where `id` and `state`
+ * are attributes like all others. */
 int32_t columns_of_key(const struct columns *columns, const char *key, bool is_inner);
 /* Returns the number of zeros of the factor in the key's map: 2 for `Total*100`. Returns 0 if there
  * is no factor. */
 uint8_t columns_zeros_of_key(const struct columns *columns, const char *key);
 
 /* Returns whether the name is a field that an import ignores: one that only the cluster sets, such
- * as `version`, or the reason in a file of refused records. */
+ * as `version`, or the column with the reason that `order import --refused` adds to each refused
+ * record. */
 bool columns_is_computed(struct bytes name);
 
 #endif

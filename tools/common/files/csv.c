@@ -7,7 +7,7 @@
 #include "tools/values.h"
 
 enum {
-    HEADER_ROWS_MAX = 20, /* An estimate: titles and remarks above a header are short. */
+    HEADER_ROWS_MAX = 20, /* Rows searched for the header; usually few rows precede it. */
     TITLE_SIZE_MAX = 256,
 };
 
@@ -24,13 +24,14 @@ struct csv {
     struct bytes cells[CSV_COLUMNS_MAX];
     uint32_t count;
     char problem[CSV_WHY_SIZE]; /* Why the row is invalid, or "". */
-    char failure[CSV_WHY_SIZE]; /* Why the rest cannot be read, or "". */
+    char failure[CSV_WHY_SIZE]; /* Why the rest of the file cannot be read, or "". */
 
     uint32_t header_rows; /* The number of rows up to and including the header. */
     struct buf titles;
     struct cell title_spans[CSV_COLUMNS_MAX];
     uint32_t columns_count, names_count;
-    int32_t *columns; /* The column of each name; -1 if the table does not have it. */
+    /* For each name passed to csv_open(), its column, or -1 if the table has no such column. */
+    int32_t *columns;
 };
 
 /* -- Rows ------------------------------------------------------------------------------------ */
@@ -224,7 +225,8 @@ csv_find_name(struct bytes title, const char *const *names, uint32_t count)
     return found;
 }
 
-/* Returns how many cells match one of the names or, if `names` is NULL, are not empty. */
+/* Counts the cells of the current row that look like column titles: those that match one of
+ * `names`. If `names` is NULL, every non-empty cell counts. */
 static uint32_t
 count_titles(const struct csv *csv, const char *const *names, uint32_t count)
 {
@@ -258,7 +260,7 @@ find_header(struct csv *csv, const char *const *names, uint32_t count, char *del
     return most;
 }
 
-/* Copies the titles from the current row and finds the column of each name. */
+/* Copies the column titles from the current row, and finds the column for each of `names`. */
 static bool
 read_header(struct csv *csv, const char *const *names, uint32_t count, char why[CSV_WHY_SIZE])
 {

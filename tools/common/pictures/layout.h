@@ -18,8 +18,9 @@
 
 struct layout_item {
     uint32_t layer;
-    double size_along, size_across; /* A line has `size_along` 0 and crosses the whole layer. */
-    double along, across;           /* Result: the position of the middle. */
+    /* For the item of a line, pass a `size_along` of 0. The item then spans its whole layer. */
+    double size_along, size_across;
+    double along, across; /* Result: the position of the middle. */
     /* The remaining fields are private to layout_solve(). */
     uint32_t place; /* The item's index within its layer. */
     double wanted, sum, weight;

@@ -1,9 +1,10 @@
 /*
- * keep: decides which files stay in a directory of `backup follow`, and when to add a new state.
+ * keep: decides which files stay in the directory to which `quorderctl backup follow` writes a
+ * continuous backup, and when to add a new state to it.
  *
- * A state is one archive with the state of the whole cluster; the files of the log continue from it
- * (backup/series.h). A separate process creates the states, so that `backup follow`
- * can continue to write the log.
+ * Here a *state* is a full backup: one archive with the state of the whole cluster. The log entries
+ * after it are in files called segments (backup/series.h). A separate process creates the states,
+ * so that `backup follow` can continue to write the log.
  *
  * Thread: main.
  */
@@ -27,7 +28,7 @@ struct keep {
 bool keep_open(struct keep *keep, struct ctl *ctl);
 
 /* Starts to create a state if one is due, and removes files that are no longer needed. `segment` is
- * the current end of the log. */
+ * the newest segment, to which entries are being appended. */
 void keep_update(struct keep *keep, const struct segment *segment);
 /* Returns whether a state has been completed since the last call. */
 bool keep_has_new_state(struct keep *keep);

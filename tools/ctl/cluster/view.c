@@ -44,7 +44,8 @@ view_leader(json_t *answer)
     return json_string_value(json_object_get(answer, "leader"));
 }
 
-/* Ranks answers of the same term, as view.h explains. The highest number is the best. */
+/* Ranks the status answers of members in the same Raft term. The leader's own answer ranks highest,
+ * followed by answers that name a leader. */
 static int
 rank_answer(json_t *answer)
 {
@@ -125,8 +126,8 @@ view_merge(json_t *answers)
 
 /* -- Asking ---------------------------------------------------------------------------------- */
 
-/* Adds integers for which `struct qo_status` has no field. Nodes of the first release do not send
- * them. */
+/* Copies the integers for which `struct qo_status` has no field from `result` to `answer`. Nodes
+ * that run the first release of Quorder do not send them. */
 static void
 add_newer_keys(json_t *answer, const struct qo_result *result)
 {

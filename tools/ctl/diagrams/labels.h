@@ -22,8 +22,9 @@ struct bytes label_lower_case(struct arena *arena, struct bytes name);
 struct label_parts {
     struct bytes event; /* The event, converted to a name; may be empty. */
     struct bytes rest;  /* Condition and action, as written. */
-    struct bytes after; /* The time of a timeout, as definitions write it ("72h"); may be empty. */
-    /* The label has `(restart)`, which `machine graph` writes if the event restarts the timeout. */
+    struct bytes after; /* A timeout's duration in definition syntax ("72h"); may be empty. */
+    /* Whether the label contains `(restart)`. `quorderctl machine graph` adds this mark to an event
+     * that restarts the state's timeout. */
     bool restart;
 };
 struct label_parts label_split(struct arena *arena, struct bytes label);

@@ -15,7 +15,8 @@ void sketch_read_states(struct sketch *sketch, struct bytes diagram, bool mermai
 /* Reads activity diagrams of PlantUML in the new syntax (activity.c). */
 void sketch_read_activity(struct sketch *sketch, struct bytes diagram);
 
-/* Appends the definition (write.c). If this sets `sketch->full`, the definition is incomplete. */
+/* Appends the definition (write.c). If `sketch->full` is set afterwards, a part of the diagram has
+ * exceeded a limit, and the definition is incomplete. */
 void sketch_write(struct sketch *sketch, struct bytes name, struct buf *out);
 
 #endif

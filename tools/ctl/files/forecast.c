@@ -17,7 +17,8 @@
 #include "wire/response.h"
 #include "wire/writer.h"
 
-/* A timeout that is due within this time after a write may fire during the real run. */
+/* If an order's timeout is due within this time after a predicted write, the user is warned that it
+ * may fire when the writes are really executed. */
 #define SOON_US INT64_C(60000000)
 
 struct forecast {
@@ -68,8 +69,9 @@ forecast_close(struct forecast *forecast)
 
 /* -- Decoding -------------------------------------------------------------------------------- */
 
-/* Appends a map of attributes, or an operation without its attributes. Each value is converted
- * separately, because an attribute may use all the nesting that json_to_messagepack() allows. */
+/* Appends the keys and values of `map` as MessagePack, except the key `omitted` (may be NULL). Each
+ * value is converted separately: an attribute may be nested as deeply as json_to_messagepack()
+ * allows, so the enclosing map could exceed that limit. */
 static void
 put_members(struct buf *out, json_t *map, const char *omitted)
 {
@@ -79,7 +81,8 @@ put_members(struct buf *out, json_t *map, const char *omitted)
     {
         if (omitted == NULL || strcmp(key, omitted) != 0) {
             wire_put_text(out, bytes_text(key));
-            (void)json_to_messagepack(value, out); /* The decoder rejects a missing value. */
+            /* On failure nothing is appended, and decode_write() then rejects the request. */
+            (void)json_to_messagepack(value, out);
         }
     }
 }
@@ -111,7 +114,7 @@ put_request(struct buf *out, json_t *write)
 }
 
 /* Converts a write to the command that a leader would propose. The command is in the arena. Returns
- * false with the failure if a node would reject the request. */
+ * false and fills `failure_out` if a node would reject the request. */
 static bool
 decode_write(struct forecast *forecast, json_t *write, struct command *command_out,
              struct wire_failure *failure_out)
@@ -227,7 +230,8 @@ forecast_decide(struct forecast *forecast, json_t *write)
     if (!decode_write(forecast, write, &command, &failure)) {
         return predict_failure(&failure);
     }
-    /* The writes since forecast_prepare() may have changed what this one needs. */
+    /* Fetches the data that this write needs from the cluster. forecast_prepare() may have missed
+     * some, because the writes executed since then can change which data is needed. */
     bool is_incomplete = mirror->problem == NULL;
     while (is_incomplete) {
         reached = needs_find(mirror, &command, &forecast->arena);

@@ -8,7 +8,8 @@
 #include "tools/input.h"
 #include "tools/json.h"
 
-/* Larger than the limit of a definition, so that the compiler reports that limit. */
+/* The largest file that is read. It exceeds the size limit of a definition on purpose, so that an
+ * oversized definition reaches the compiler, whose error states the real limit. */
 enum { SOURCE_MAX = 1024 * 1024 };
 
 bool

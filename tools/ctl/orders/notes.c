@@ -34,7 +34,8 @@ put_resource(struct buf *out, const char *kind, const char *name, json_int_t cha
     text_format(out, "%s/%s", kind, name);
 }
 
-/* Checks all digits, because users can choose request ids with the same prefix. */
+/* Returns whether `order import` generated this request id. The prefix alone does not show that,
+ * because users can choose ids with the same prefix, so the hex digits after it are checked too. */
 static bool
 is_import_id(const char *request_id)
 {

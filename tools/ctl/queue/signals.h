@@ -1,7 +1,7 @@
 /*
- * signals: lets SIGINT and SIGTERM end a worker only between two orders or events. If a signal
- * interrupted a request, the cluster might have given the worker an order without the worker ever
- * learning of it.
+ * signals: delays SIGINT and SIGTERM until a worker (`order take`, `consumer run`) has finished its
+ * current order or event. If a signal interrupted a request, the cluster might have given the
+ * worker an order without the worker ever learning of it.
  *
  * Thread: main.
  */
@@ -17,7 +17,8 @@
 void signals_block(void);
 /* Returns whether a signal has arrived. */
 bool signals_arrived(void);
-/* Sleeps until the time is over or a signal arrives, which then stays pending. */
+/* Sleeps for `ms` milliseconds, or until a signal arrives. The signal stays pending, so
+ * signals_arrived() reports it. */
 void signals_sleep(uint32_t ms);
 
 #endif

@@ -7,8 +7,8 @@
 #include "tools/json.h"
 
 static const struct {
-    const char *given; /* The name in the query of a stream. */
-    const char *asked; /* The name in feed.read. */
+    const char *given; /* The parameter's name in the query string of the HTTP request. */
+    const char *asked; /* Its name in feed.read. */
 } kinds[] = {{"id", "ids"}, {"machine", "machines"}, {"state", "states"}, {"shard", "shards"}};
 enum { KINDS = sizeof kinds / sizeof kinds[0] };
 
@@ -51,8 +51,9 @@ filter_make_request(const json_t *wanted, uint32_t limit)
     (void)qo_request_set_integer(request, "limit", limit);
     for (size_t i = 0; i < KINDS; i++) {
         json_t *set = json_object_get(wanted, kinds[i].asked);
-        /* With `match`, the node must not filter by state. An event that leads to an unwanted state
-         * may still change the matched attribute, and the gateway needs to see that change. */
+        /* If the filter has `match`, which selects orders by the value of an attribute, the node
+         * must not filter by state. An event that leads to an unwanted state may still change that
+         * attribute, and the gateway needs to see that change. */
         bool is_hidden =
             strcmp(kinds[i].asked, "states") == 0 && json_object_get(wanted, "match") != NULL;
         if (set != NULL && !is_hidden) {
@@ -83,7 +84,7 @@ ids_of(const struct filter *filter)
 }
 
 static bool
-is_named(const struct filter *filter)
+has_ids_or_match(const struct filter *filter)
 {
     return ids_of(filter) != NULL || filter->match != NULL;
 }
@@ -91,7 +92,7 @@ is_named(const struct filter *filter)
 static struct filter **
 list_of(struct filters *filters, const struct filter *filter)
 {
-    return is_named(filter) ? &filters->named : &filters->general;
+    return has_ids_or_match(filter) ? &filters->named : &filters->general;
 }
 
 static void
@@ -106,10 +107,12 @@ add_filter(struct filters *filters, struct filter *filter)
     }
     *list = filter;
     index_add(&filters->by_key, filter->key, filter);
-    filters->general_count += is_named(filter) ? 0 : 1;
+    filters->general_count += has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
         index_add(&filters->by_value, filter->match->key, filter);
-        return; /* The match indexes its own orders. Ids in the query only narrow them down. */
+        /* match_set() adds the matching orders to `by_id`. Ids in the query need no entries there,
+         * because they only select among those orders. */
+        return;
     }
     json_object_foreach(ids_of(filter), id, value)
     {
@@ -130,7 +133,7 @@ remove_filter(struct filters *filters, struct filter *filter)
         filter->next->previous = filter->previous;
     }
     index_remove(&filters->by_key, filter->key, filter);
-    filters->general_count -= is_named(filter) ? 0 : 1;
+    filters->general_count -= has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
         index_remove(&filters->by_value, filter->match->key, filter);
         match_free(filter->match, &filters->by_id, filter);
@@ -241,8 +244,8 @@ learn_event(struct filters *filters, const struct frame *frame)
     uint64_t latest_seq = filters->latest_seq;
     const struct index_entry *entry = index_find(&filters->by_id, frame->id);
     for (; entry != NULL; entry = index_next(entry)) {
-        /* A filter with `match` has this order in its list already. So match_learn() does not
-         * change `by_id`, which this loop reads. */
+        /* The filter was found through `by_id`, so it already tracks this order. Therefore
+         * match_learn() does not change `by_id` while this loop iterates over it. */
         if (entry->filter->match != NULL) {
             match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
                         latest_seq);

@@ -78,8 +78,10 @@ respond_head(struct exchange *exchange)
     return respond_stream(exchange, response);
 }
 
-/* Initializes a new `match` filter from `found`, the result of search_orders(), and applies the
- * events since that search. Returns false if the window no longer has all of them. */
+/* Initializes a new filter that selects orders by the value of an attribute (`match`). `found`
+ * lists the orders in which search_orders() found that value. The events since that search are then
+ * applied from the window, the gateway's buffer of recent events (window.h). Returns false if the
+ * window no longer has all of them. */
 static bool
 begin_match(struct streams *streams, struct filter *filter, const json_t *found)
 {
@@ -98,7 +100,7 @@ begin_match(struct streams *streams, struct filter *filter, const json_t *found)
 }
 
 /* Returns a new stream. Returns NULL if there are too many filters, or if the window no longer has
- * all events since the orders of `match` were read. */
+ * all events that begin_match() needs. */
 static struct stream *
 make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
 {
@@ -143,7 +145,8 @@ address_of(const struct exchange *exchange)
 }
 
 /* Begins a stream after a node has accepted the filter and returned the end of the feed. If no node
- * did so in time, only a client that gives its position gets a stream. */
+ * has answered in time, the end is unknown, so the stream begins only if the client has given a
+ * start position. */
 static enum MHD_Result
 begin_stream(struct exchange *exchange)
 {

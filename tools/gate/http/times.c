@@ -8,8 +8,8 @@
 #include "tools/json.h"
 #include "tools/times.h"
 
-/* The maximum nesting depth, which no answer reaches. `attributes` and `resources` do not count,
- * because next_container() skips them. */
+/* The nesting depth that times_to_iso() can handle. No answer is nested this deeply, not counting
+ * the contents of `attributes` and `resources`, which next_container() skips. */
 enum { DEPTH_MAX = 16 };
 
 static bool
@@ -25,7 +25,8 @@ is_time(const char *key)
     return false;
 }
 
-/* Converts the times of an object, but not those inside its members. */
+/* Converts the times in `object` from microseconds to ISO 8601 strings. Does not descend into
+ * nested objects or lists. */
 static void
 convert_members(json_t *object)
 {

@@ -1,6 +1,7 @@
-// Prints the commands per second of one program that uses this client, like tests/clients/pace.c:
+// Measures how many commands per second one program achieves with this client, like tests/clients/pace.c:
 //     node pace.js ENDPOINTS CALLS SECONDS NAME
-// It moves CALLS orders between two states, each with one command at a time. Their ids begin with NAME.
+// For SECONDS seconds, it moves CALLS orders back and forth between two states. Each order has one command in
+// flight at a time. The ids of the orders begin with NAME.
 
 import { Client } from 'quorder';
 

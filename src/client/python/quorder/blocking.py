@@ -60,8 +60,9 @@ class Items(Iterator[T], Generic[T]):
 
 
 class Handoff:
-    """Runs the handler of consume() on the thread of the program, so that the handler may block and use the
-    client. Meanwhile the event loop renews the worker's lease, so that no other worker gets the events."""
+    """Runs the handler of Client.consume() on the thread that called it, so that the handler may block and
+    use the client. Meanwhile the event loop renews this worker's lease on the events, so that no other worker
+    gets them."""
 
     def __init__(self, handler: Callable[[Event], Any]) -> None:
         self._handler = handler
@@ -82,7 +83,7 @@ class Handoff:
             self._events.put(None)
 
     def run(self) -> None:
-        """Calls the handler for all events."""
+        """Calls the handler for each event that handle() passes in, until consume() has ended."""
         for event, future in iter(self._events.get, None):
             result, error = None, None
             try:
@@ -156,8 +157,8 @@ class Client:
         return self._start(method(self.client, *args, **options))
 
     def _is_forked(self) -> bool:
-        """Whether this process is a child that os.fork() created after the client. The client is unusable
-        there: the event loop's thread does not exist, and the lock may stay locked forever."""
+        """Whether the client was created in a parent process, before os.fork(). The client is unusable in
+        the child: the event loop's thread does not exist, and the lock may stay locked forever."""
         return os.getpid() != self._process
 
     def _start(self, call: Coroutine[Any, Any, T]) -> "Future[T]":
@@ -171,7 +172,7 @@ class Client:
         raise Closed("The client is closed.")
 
     def wait(self, call: Coroutine[Any, Any, T]) -> T:
-        """Waits for a coroutine of `client` and returns its result."""
+        """Runs a coroutine of `self.client` on the event loop, waits for it, and returns its result."""
         future = self._start(call)
         try:
             return future.result()

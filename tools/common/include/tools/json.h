@@ -29,16 +29,17 @@ json_t *json_text(const char *text);
 json_t *json_bytes(struct bytes text);
 json_t *json_natural(uint64_t value); /* INT64_MAX if the value is larger. */
 
-/* Returns the value as JSON text; free it with free(). Reals have 15 digits, so that 19.99 is not
- * printed as 19.989999999999998. If 15 digits would change a real in the value, all reals have 17.
- * Control characters and invisible characters (text.h) are escaped. */
+/* Returns the value as JSON text; free it with free(). Reals are printed with 15 significant
+ * digits, so that 19.99 does not appear as 19.989999999999998. If any real in `value` would lose
+ * precision that way, all are printed with 17. Control characters and invisible characters (text.h)
+ * are escaped. */
 char *json_print(json_t *value, size_t flags);
-/* Escapes the control characters and invisible characters in a result of json_dumps() with \u. This
- * does not change the JSON value, because these characters occur only inside strings. Takes
- * ownership of `text`; free the result with free(). */
+/* Takes a result of json_dumps(), and replaces its control characters and invisible characters by
+ * \u escapes. This does not change the JSON value, because these characters occur only inside
+ * strings. Takes ownership of `text`; free the result with free(). */
 char *json_escape_hidden(char *text);
 
-/* An iterator over a list or an object; initially all members except `container` are zero. Code
+/* An iterator over a list or an object; to start, set `container` and zero the other fields. Code
  * that visits a tree keeps one iterator for each level instead of recursing. */
 struct json_place {
     json_t *container; /* Borrowed. */

@@ -1,10 +1,10 @@
-// Live events.
+// Shows the latest events of all orders, which the gateway streams from /feed.
 
-const FEED_ROWS = 60;      // Events on the page.
-const FEED_RATE_MAX = 400; // Events per second; over it, the page shows samples.
+const FEED_ROWS = 60;      // The maximum number of events on the page.
+const FEED_RATE_MAX = 400; // Above this many events per second, the page shows only samples.
 
 let source = null;
-let feedQuery = '';    // The position at which a new stream begins; empty: the next event to come.
+let feedQuery = '';    // Query string with the start of the next stream. If empty, it has only new events.
 let arrived = [];      // Events since the last call of drawFeed().
 let arrivedCount = 0;  // Number of events in this second.
 let paused = false;
@@ -63,12 +63,12 @@ function reopenFeed() {
   if (!document.hidden && source.readyState === EventSource.CLOSED) openFeed();
 }
 
-/* Closes the stream for a while if there are too many events to read. */
+/* Closes the stream for a while if events arrive faster than a person can read them. */
 function watchRate() {
   const tooFast = arrivedCount > FEED_RATE_MAX;
   if (tooFast) {
     source.close();
-    feedQuery = ''; // Skips the events of the pause.
+    feedQuery = ''; // Skips the events that occur while the stream is closed.
     setTimeout(reopenFeed, 1500);
   }
   if (arrivedCount > 0) {

@@ -22,16 +22,16 @@ struct item {
 struct executor {
     struct executor_options options;
     struct apply *apply;
-    bool warm;                          /* apply_warm() is done and is not called again. */
+    bool warm;                          /* apply_warm() need not try to fill the cache again. */
     _Atomic(uint32_t) wake_for_entries; /* 1: the state thread wakes the loop after each entry. */
 
     struct ring to_state, to_loop;
     void *to_state_slots[QO_APPLY_QUEUE_ENTRIES_MAX];
     void *to_loop_slots[QO_APPLY_QUEUE_ENTRIES_MAX];
 
-    uint32_t items_count;   /* Items that were pushed and not yet taken back. */
+    uint32_t items_count;   /* Items pushed and not yet taken back from `to_loop`. */
     uint64_t bytes;         /* The size of their entries. */
-    uint32_t held;          /* Items that were pushed without waking the thread. */
+    uint32_t held;          /* Items pushed without waking the state thread. */
     uint32_t executed_here; /* Items that the loop has executed and not yet taken back. */
     bool uncommitted;       /* The loop has executed an item but not written it to the store. */
     uint64_t taken_index;   /* The log index of the last item that was taken back. */
@@ -80,9 +80,10 @@ executor_execute(struct executor *executor)
     apply_commit(executor->apply);
     bool pushed = ring_push(&executor->to_loop, item);
     QO_ASSERT(pushed); /* Each ring has room for QO_APPLY_QUEUE_ENTRIES_MAX items. */
-    /* A load would not be enough: only a read-modify-write operation is ordered with the exchange
-     * in executor_wake_for_entries(). If the exchange comes first, this thread wakes the loop. If
-     * the exchange comes later, the loop finds the item when it looks into the ring afterwards. */
+    /* The loop may be setting the flag right now, with the exchange in executor_wake_for_entries().
+     * The flag is read with a read-modify-write operation, because a plain atomic load would not be
+     * ordered with that exchange. If the exchange comes first, this thread wakes the loop. If the
+     * exchange comes later, the loop finds the item when it looks into the ring afterwards. */
     if (atomic_fetch_or(&executor->wake_for_entries, 0) != 0) {
         executor->options.worker.wake_loop(executor->options.worker.context);
     }
@@ -217,10 +218,10 @@ new_item(struct executor *executor)
     return item;
 }
 
-/* Executes the entry on the loop if that is allowed, and returns whether it did. This requires that
- * the state thread is idle, which is the case if the loop itself has executed all items that are
- * not taken back yet. The loop then sees everything that the state thread has written, because it
- * has taken that thread's last item from the ring. */
+/* Executes the entry on the loop if that is allowed, and returns whether it did. The state thread
+ * must be idle. It is idle if every item that is still in the rings was executed by the loop
+ * itself. The loop has then popped the state thread's last item from `to_loop`, which makes all
+ * memory writes of that thread visible to the loop. */
 static bool
 execute_here(struct executor *executor, struct item *item)
 {

@@ -1,6 +1,7 @@
 /*
- * keeping: removes old data. With `keep`, a definition sets how long events and ended orders of its
- * machine stay. The leader finds older ones and proposes their removal (COMMAND_KEEP).
+ * keeping: removes old data. The key `keep` in a definition sets how long the events and the
+ * finished orders of its machine are retained. The leader finds data that is older than that and
+ * proposes its removal (COMMAND_KEEP).
  *
  * Every QO_KEEP_EVERY_MS, a background thread (consensus/host.h) visits the machines whose
  * definition has `keep`. If a machine has old data, the leader deletes it with many small commands,
@@ -24,7 +25,8 @@ bool keeping_removal_due(const struct engine *engine);
 /* Returns the removal for the entry that is being made. Call it only if keeping_removal_due(). The
  * result is valid until the removal was executed. */
 struct command keeping_next_removal(struct engine *engine);
-/* Called when a removal was executed or has failed: see own_done_fn (pending.h). */
+/* Called when a removal has ended. `executed` is false if the removal was never proposed or its
+ * outcome is unknown (own_done_fn in pending.h). */
 void keeping_removal_executed(struct engine *engine, bool executed);
 /* Called for each new entry, with the number of clients' operations in it. */
 void keeping_operations_proposed(struct engine *engine, uint32_t operations);

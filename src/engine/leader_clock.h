@@ -1,11 +1,11 @@
 /*
  * leader_clock: the time that the leader puts into its entries.
  *
- * This clock follows the latest time that the clocks of a majority have reached, independent of the
- * leader's own wall clock, and never goes back. If it is behind the majority, it jumps forward. It
- * can also be ahead, because wall clocks were set back or because an earlier leader was ahead. Then
- * it runs at 90 % of real time until the majority has caught up. It never stops, because time-outs
- * depend on it.
+ * The leader does not rely on its own wall clock alone. This clock follows the majority time: the
+ * latest time that the wall clocks of a majority of members have reached. It never goes back. If it
+ * is behind the majority time, it jumps forward. It can also be ahead, because wall clocks were set
+ * back or because an earlier leader was ahead. Then it runs at 90 % of real speed until the
+ * majority time has caught up. It never stops, because time-outs depend on it.
  *
  * Thread: loop.
  */

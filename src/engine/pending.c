@@ -5,9 +5,10 @@
 #include "common/limits.h"
 
 enum {
-    /* The engine adds five kinds of commands itself with writes_add_own(): a change of the level, a
-     * change of a member, an entry without effect, timers, and erasures for order.forget. At most
-     * one part of each kind waits at a time. */
+    /* A part of the queue holds the commands of one request, or commands that the engine adds
+     * itself with writes_add_own(). The engine adds five kinds: a change of the level, a change of
+     * a member, a no-op, timers, and erasures for order.forget. At most one part of each kind waits
+     * at a time. */
     OWN_PARTS_MAX = 5,
     PARTS_MAX = QO_REQUESTS_MAX + OWN_PARTS_MAX,
 };
@@ -18,9 +19,9 @@ pending_open(struct pending *pending)
     *pending = (struct pending){.parts = mem_zalloc(sizeof *pending->parts * PARTS_MAX)};
 }
 
-/* Returns how many operations a command counts as, at least 1. For a group, a take or a
- * consumer.done, this is the number of orders that it may change, not counting effects on other
- * orders. */
+/* Returns the number of operations in a command. An order.take counts as one operation for each
+ * order that it may take. A command without operations counts as one. Effects that an operation
+ * triggers in other orders are not counted. */
 static uint32_t
 operations_of(const struct command *command)
 {

@@ -17,8 +17,9 @@ content_of(const struct wire_content *wire)
     return content;
 }
 
-/* Returns a copy of the commands that includes the client's principal and the data of the audit
- * record (access/guard.h). If the log entry needs neither, returns `commands` itself. */
+/* Returns a copy of the commands with `caller` set. That field holds the authenticated identity of
+ * the client and the data for the audit log (access/guard.h). If the log entry needs neither,
+ * returns `commands` itself. */
 static const struct command *
 name_caller(struct node *node, struct request *request, const struct command *commands,
             uint32_t count)

@@ -99,8 +99,8 @@ json_of_order(const struct qo_order *order)
     return object;
 }
 
-/* Sets the keys that an event has only if it used resources or was connected with events of other
- * orders. */
+/* Copies the optional keys of an event to `object`. An event has these keys only if it used
+ * resources, was caused by another order, or had optional effects that were refused. */
 static void
 set_rule_effects(json_t *object, const struct qo_event *event)
 {
@@ -269,8 +269,9 @@ json_add_attribute(struct qo_attributes *attributes, const char *name, json_t *v
     return is_added;
 }
 
-/* Adds counts such as {"a1": 1, "a2": 1} as one of the possible values of an attribute. The order
- * gets the first possible value that is available. */
+/* Adds a map of counts, such as {"a1": 1, "a2": 1}, to the candidate values of an attribute
+ * (`first_of`). The cluster sets the attribute to the first candidate whose resources are
+ * available. */
 static bool
 offer_counts(struct qo_attributes *attributes, const char *name, json_t *counted)
 {
@@ -292,7 +293,7 @@ offer_counts(struct qo_attributes *attributes, const char *name, json_t *counted
     return qo_attributes_offer_counts(attributes, name, things, counts, count);
 }
 
-/* Adds a list of names such as ["a1", "a2"] as one of the possible values of an attribute. */
+/* Adds a list of names, such as ["a1", "a2"], to the candidate values of an attribute. */
 static bool
 offer_names(struct qo_attributes *attributes, const char *name, json_t *list)
 {

@@ -10,9 +10,9 @@
 
 #define SECOND_US INT64_C(1000000)
 /* A time given as a number counts microseconds since 1970 and must be in this range, 1973-03-03 to
- * 2199-12-31. A present-day time in another unit is outside the range, and so is rejected. A count
- * of milliseconds would reach the range only in the year 5138, and a count of seconds after three
- * million years. */
+ * 2199-12-31. A present-day time in another unit is outside the range, and so is rejected. A
+ * timestamp in milliseconds will not be this large before the year 5138, and one in seconds not for
+ * three million years. */
 #define NUMBER_US_MIN INT64_C(100000000000000)
 #define NUMBER_US_MAX INT64_C(7258118400000000)
 
@@ -58,8 +58,9 @@ time_to_short_text(int64_t us, char out[TIME_TEXT_SIZE])
 
 /* -- Reading --------------------------------------------------------------------------------- */
 
-/* The part of a string that has not been read. The skip_…() and read_…() functions move past the
- * part that they find. skip_…() and read_time_number() do not move if they return false. */
+/* The part of a string that has not been read. The skip_…() and read_…() functions advance `at`
+ * past the text that they recognise. If skip_…() or read_time_number() returns false, `at` is
+ * unchanged. */
 struct scan {
     const char *at, *end;
 };
@@ -149,8 +150,8 @@ read_offset(struct scan *scan, int64_t *minutes_out)
     return true;
 }
 
-/* Reads the decimals of the seconds. From the seventh on they must be zero, since nothing is
- * rounded. */
+/* Reads the decimals of the seconds. Digits after the sixth must be zero, because times are stored
+ * in microseconds and are never rounded. */
 static enum reading
 read_fraction(struct scan *scan, int64_t *us_out)
 {
@@ -356,7 +357,7 @@ time_read_span(struct bytes text, int64_t *us_out)
     return read_span(&scan, us_out) && scan.at == scan.end;
 }
 
-static int64_t now_us; /* Set once, so that the relative times of a file are consistent. */
+static int64_t now_us; /* Set once, so that all times such as `2h ago` refer to the same moment. */
 
 void
 time_set_now(int64_t us)

@@ -207,8 +207,8 @@ read_command_option(struct ctl *ctl, int key, const char *value)
     char name[32];
     QO_ASSERT(spec->key == key);
     (void)snprintf(name, sizeof name, "--%s", spec->name);
-    /* If an option had two values, one would be ignored, and the user may have meant that one.
-     * Global options can be repeated, so that users can override the options of a shell alias. */
+    /* A second value is an error, because ignoring one of the two might surprise the user. Global
+     * options have no such check, so that users can override the options of a shell alias. */
     if (spec->argument != NULL && !is_repeatable && (ctl->given & OWN(key)) != 0) {
         fprintf(stderr, "quorderctl: %s is given twice; remove one of them.\n", name);
         return false;
@@ -261,7 +261,7 @@ arguments_read(struct ctl *ctl, int argc, char **argv, bool *help_out, bool *ver
     ctl->arguments_count = argc - options.rest;
     bool has_endpoints = ctl->endpoints.count > 0;
     if (!has_endpoints && ctl->node != NULL) {
-        /* Does not use the default endpoints, which can belong to another cluster. */
+        /* With only --node, the default endpoints are not used: they may be another cluster's. */
         ctl->endpoints = ctl->node_given;
     } else if (!has_endpoints && !*help_out && !endpoints_parse(NULL, &ctl->endpoints)) {
         return EXIT_USAGE;
@@ -352,7 +352,7 @@ check_options(const struct ctl *ctl, const struct command *command)
 }
 
 /* Checks --limit. For most commands it is the size of a page, which has a maximum. `feed tail` and
- * workers (--exec) have no pages, so they accept any number. */
+ * commands that run with --exec have no pages, so they accept any number. */
 static bool
 check_limit(const struct ctl *ctl, const struct command *command)
 {

@@ -1,6 +1,6 @@
 /*
- * The command `completion`, which prints scripts for shells, made from the tables of commands and
- * options.
+ * The command `completion`. It prints a tab completion script for bash or zsh, which it generates
+ * from the tables of commands and options.
  *
  * Thread: main.
  */
@@ -68,8 +68,9 @@ print_options_with_value(void)
     }
 }
 
-/* Returns whether the argument at `place` can be a `kind`, such as "FILE". The help calls an
- * argument "FILE|NAME" if it can be a FILE or a NAME. */
+/* Returns whether `kind` occurs in the name that the help text uses for the command's argument
+ * number `place`. For example, an argument named "FILE|NAME" accepts the kinds "FILE" and
+ * "NAME". */
 static bool
 accepts_kind(const struct command *command, int place, const char *kind)
 {
@@ -117,8 +118,8 @@ print_arguments(void)
 }
 
 /* Prints a loop over the words before the cursor, which finds the command and its arguments.
- * `words` is the name of the shell's variable for all words. `count` is the name of its variable
- * for the index of the word at the cursor. `first` is the index of the word after `quorderctl`. */
+ * `words` names the shell's array of all words. `count` names the shell variable that holds the
+ * index of the word at the cursor. `first` is the index of the word after `quorderctl`. */
 static void
 print_word_loop(const char *words, const char *count, int first)
 {
@@ -146,7 +147,8 @@ print_word_loop(const char *words, const char *count, int first)
 }
 
 /* Prints the part of the script that is the same for bash and zsh. This part sets the shell
- * variable `reply` to the possible words, and `files` if files are possible too. */
+ * variable `reply` to the possible completions. It also sets the variable `files` if a file name is
+ * a possible completion. */
 static void
 print_body(const char *words, const char *count, int first)
 {

@@ -6,7 +6,7 @@
 
 /* -- Requests -------------------------------------------------------------------------------- */
 #define GATE_BODY_BYTES_MAX QO_MIB(4u) /* One body. A larger one gets status 413. */
-/* The size of all bodies that are being read. Above this limit, requests get status 503. */
+/* The total size of all bodies that are being read. Above this limit, requests get status 503. */
 #define GATE_BODIES_BYTES_MAX QO_MIB(256ull)
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
  * because many clients read the response only after they have sent the whole body. After discarding
@@ -24,9 +24,9 @@
 #define GATE_BODY_MS_MAX 60000  /* From the head of a request to the end of its body. */
 #define GATE_DEADLINE_MS 10000u /* The time limit of a call, if the client gives none. */
 #define GATE_CALLS_MAX 16384u   /* Pending calls. Further ones get status 503. */
-/* With `wait_ms`, a node waits for orders or events before it answers a call. One client of
- * libquorder can have this number of such calls in flight. It would delay further calls until the
- * node has answered some of them, so further calls use another client. */
+/* With `wait_ms`, a node waits for orders or events before it answers a call. This is the limit of
+ * such calls for one libquorder client. Above it, the gateway uses another client, because a full
+ * client would hold new calls back until the node has answered earlier ones. */
 #define GATE_WAITING_CALLS_MAX (QO_CLIENT_CONNECTION_CALLS_MAX - 64u)
 /* The number of libquorder clients for calls with `wait_ms`. Each has a thread. If all are full,
  * requests get status 503. */
@@ -56,28 +56,30 @@
  * the latest events, which streams share (feed/window.h). */
 #define GATE_WINDOW_EVENTS 32768u /* A power of two. */
 #define GATE_WINDOW_BYTES_MAX QO_MIB(64ull)
-/* Past events that the gateway loads into a new window, for clients that reconnect after a restart.
- */
+/* The number of past events that the gateway loads into a new window. They serve clients that
+ * reconnect after the gateway has restarted. */
 #define GATE_WINDOW_BEHIND 8192u
-/* The number of distinct stream filters that have neither the parameter `id` nor `match`. Each
- * event is compared with all of them. A stream that would exceed the limit gets status 503. */
+/* A filter selects the events of a stream. It can select single orders, by id (parameter `id`) or
+ * by attribute (parameter `match`). This is the limit of distinct filters that do neither, because
+ * each event must be compared with all of them. A stream that would exceed the limit gets status
+ * 503. */
 #define GATE_FILTERS_MAX 1024u
 /* The total number of orders that filters with `id` or `match` follow. An index finds the filters
  * of an event by the order's id. A stream that would exceed the limit gets status 503. */
 #define GATE_FILTER_IDS_ALL_MAX (1u << 20)
 /* Orders that one filter with `match` follows. If more orders match, it follows the newest ones. */
 #define GATE_MATCH_ORDERS_MAX 4096u
-#define GATE_INDEX_BUCKETS (1u << 16)
-#define GATE_FILTER_NAMES_MAX 256u /* Values in one list of a filter, as in libquorder. */
-#define GATE_CALLERS_MAX 256u      /* Tokens in use at a time. Each has a thread. An estimate. */
-#define GATE_CALLER_IDLE_MS 60000
-/* Pages of events in memory. A stream reads a page if it needs events that are older than the
- * window. */
+#define GATE_INDEX_BUCKETS (1u << 16) /* Hash buckets of the index of filters (feed/index.h). */
+#define GATE_FILTER_NAMES_MAX 256u    /* Values in one list of a filter, as in libquorder. */
+#define GATE_CALLERS_MAX 256u         /* Access tokens in use, one thread each. An estimate. */
+#define GATE_CALLER_IDLE_MS 60000     /* How long the client of an unused token stays open. */
+/* The number of pages in memory. A page is a batch of events that a stream reads from a node if it
+ * needs events that are older than the window. */
 #define GATE_PAGES_MAX 64u
 #define GATE_PAGE_EVENTS 250u
 /* If a client needs more time to receive a page, its stream is closed; browsers reconnect. */
 #define GATE_PAGE_MS_MAX 60000
-/* After this time, the page of a slow client is freed if other streams wait for one. */
+/* If other streams are waiting for a page, a slow client may keep its page only for this time. */
 #define GATE_PAGE_TURN_MS 5000
 #define GATE_BEAT_MS 10000   /* Between two keep-alive messages on an idle stream. */
 #define GATE_GREET_MS 2000   /* Time for a node to check the filter of a new stream. */
@@ -87,10 +89,11 @@
 #define GATE_WEBHOOK_ORIGINS_MAX 64u        /* Values of --webhook-allow. */
 #define GATE_WEBHOOK_MS 15000               /* Time for a request and its response. */
 #define GATE_WEBHOOK_ANSWER_MAX QO_KIB(64u) /* The size of a response, which is discarded. */
-/* The longest delay that a receiver can request. */
+/* The longest delay before a retry that the receiver of a webhook can request (Retry-After). */
 #define GATE_WEBHOOK_RETRY_AFTER_S (24 * 3600)
 /* A lease gives the gateway the next events of a consumer for a limited time (webhooks.h). This is
- * the number of leases at a time, each with one POST in flight. The value is an estimate. */
+ * the limit of leases that the gateway holds at once. Each has one POST in flight. The value is an
+ * estimate. */
 #define GATE_WEBHOOK_LEASES_MAX 256u
 #define GATE_WEBHOOK_LIST_MS 2000  /* Between two requests for the list of consumers. */
 #define GATE_WEBHOOK_WAIT_MS 20000 /* How long a node waits for an event. */
@@ -107,7 +110,8 @@
 #define GATE_STATUS_FRESH_MS 500 /* How long a status is used for further requests. */
 /* Time for the read with which /readyz checks the cluster. Probes usually wait for one second. */
 #define GATE_READY_MS 900u
-/* Samples of the latest seq, one per second, for the event rate of the last five seconds. */
+/* The gateway samples the seq of the latest event once per second. It keeps this many samples, to
+ * compute the event rate of the last five seconds. */
 #define GATE_RATE_SAMPLES 6u
 
 static_assert((GATE_WINDOW_EVENTS & (GATE_WINDOW_EVENTS - 1)) == 0,

@@ -10,9 +10,9 @@
 
 #include "nodes/cluster.h"
 
-/* Fills `node->sockets` and returns true if the host is a numeric address. Otherwise starts a
- * lookup and returns false; the end of the lookup wakes the I/O thread. If no lookup can be
- * started, returns true without an address in `node->sockets`. */
+/* If the host is a numeric address, stores it in `node->sockets` and returns true. Otherwise starts
+ * a lookup and returns false; the lookup wakes the I/O thread when it has finished. If no lookup
+ * can be started, returns true without an address in `node->sockets`. */
 bool resolve_start(struct node *node, const char *host, const char *port);
 /* Returns true if the lookup has ended, with the result in `node->sockets`. */
 bool resolve_ended(struct node *node);

@@ -20,7 +20,7 @@ struct named_request {
     struct buf params; /* Keys and values, alternating. */
     uint32_t count;
     struct buf value; /* The value that is being set. */
-    /* The first rejected key, possibly truncated. */
+    /* The first key for which a qo_request_set_*() function has failed, possibly truncated. */
     char rejected[sizeof "attributes." + QO_NAME_MAX];
     bool has_rejected;
 };
@@ -38,7 +38,7 @@ qo_request_new(const char *method, enum qo_effect effect)
     return &named->request;
 }
 
-/* The request must be the original, not a copy. */
+/* `request` must be the pointer that qo_request_new() has returned, not a copy of the struct. */
 static struct named_request *
 named_request_of(struct qo_request *request)
 {
@@ -167,7 +167,9 @@ qo_request_set_attributes(struct qo_request *request, const char *key,
     if (field != NULL) {
         (void)reject_param(named, field);
     } else if (copied.first_of.size > 0 || copied.since > 0) {
-        (void)reject_param(named, key); /* `first_of` and `since` are separate parameters. */
+        /* The protocol does not carry `first_of` and `since` inside the attributes. The caller must
+         * set them as parameters of their own. */
+        (void)reject_param(named, key);
     } else {
         wire_put_attributes(clear_value(named), copied.attributes);
         valid = set_param(named, key);
@@ -259,9 +261,9 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
     if (from->has_rejected) {
         return from->rejected;
     }
-    /* If this release does not know the method, `method` keeps its initial value.
-     * WIRE_CLUSTER_UPGRADE serves as a placeholder, because none of the special cases below applies
-     * to it. */
+    /* If this library does not know the method's name, `method` keeps its initial value. That value
+     * is only a placeholder: WIRE_CLUSTER_UPGRADE was chosen because none of the special cases
+     * below applies to it. */
     enum wire_method method = WIRE_CLUSTER_UPGRADE;
     bool known = wire_find_method(bytes_text(from->method), &method);
     enum wire_class class = known                             ? wire_method_class(method)
@@ -276,8 +278,9 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
     struct wire_request *wire = &prepared->wire;
     wire->method = method;
     prepared->named.method = params_text(&prepared->arena, from->method);
-    /* The results of a batch cannot be read as structs, because read_items() (results/result.c)
-     * needs the operations as structs, and this request has them only in encoded form. */
+    /* `has_struct` means that the answer is decoded into the structs of the API. That is impossible
+     * for a batch: read_items() (results/result.c) would need the request's operations, which exist
+     * here only as MessagePack. */
     prepared->named.has_struct = known && method != WIRE_ORDER_BATCH;
     prepared->is_write = class == WIRE_CLASS_WRITE || from->effect == QO_EFFECT_WRITE;
     read_params(prepared, buf_bytes(&from->params));
@@ -287,7 +290,7 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
                 method == WIRE_ORDER_CREATE || method == WIRE_ORDER_TRANSITION ||
                     method == WIRE_ORDER_AMEND || method == WIRE_ORDER_BATCH);
     wire->dry_run = is_true(from, "dry_run");
-    /* Makes prepared_id() use this one id for the whole request. */
+    /* With `atomic`, prepared_id() returns `request_id` instead of the ids of single operations. */
     wire->atomic = wire->request_id.data != NULL;
     return NULL;
 }

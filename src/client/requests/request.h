@@ -1,4 +1,4 @@
-/* request: turns a request of the API into one that can be sent. Thread: any. */
+/* request: copies and encodes a caller's `struct qo_request` for sending. Thread: any. */
 #ifndef CLIENT_REQUESTS_REQUEST_H
 #define CLIENT_REQUESTS_REQUEST_H
 
@@ -14,8 +14,8 @@ struct request_defaults {
 };
 
 /* Copies a request, with everything that it points to, into `prepared`, which the caller has
- * zeroed. If the request cannot be sent, `encoded_bytes` stays 0, and `invalid_field` and `limit`
- * have the reason. */
+ * zeroed. If the request is invalid, `prepared->encoded_bytes` stays 0, `prepared->invalid_field`
+ * names the invalid field, and `prepared->limit` is that field's size limit or -1. */
 void request_prepare(const struct qo_request *request, const struct request_defaults *defaults,
                      struct prepared *prepared);
 

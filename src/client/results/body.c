@@ -1,4 +1,4 @@
-/* See body.h. Also has qo_order_value() and qo_event_value() of quorder.h. Thread: any. */
+/* See body.h. Also implements qo_order_value() and qo_event_value() of quorder.h. Thread: any. */
 #include "results/body.h"
 
 #include <stddef.h>

@@ -19,7 +19,7 @@ struct qo_result {
     enum qo_outcome outcome;
     uint32_t copies;
     const char *request_id, *node;
-    struct answer_facts facts; /* Facts about the answer as a whole (judge.h). */
+    struct answer_facts facts; /* Used to decide whether to retry the call (judge.h). */
     const struct body *body;   /* NULL if no node answered. */
     struct bytes keys;         /* The map in `body` that qo_result_value() reads. */
     struct qo_failure *failure;
@@ -29,7 +29,7 @@ struct qo_result {
     struct qo_event *events;
     size_t events_count;
     struct qo_item *items;            /* The results of a batch, one for each operation. */
-    struct answer_facts *items_facts; /* The facts of the answer to each operation. */
+    struct answer_facts *items_facts; /* Like `facts`, for each operation of a batch. */
     size_t items_count;
     struct qo_page *page;
     struct qo_hello *hello;
@@ -48,7 +48,7 @@ struct qo_result *result_of_failure(const struct prepared *request, const char *
 /* Makes the result (bad_request) of a request that cannot be sent. */
 struct qo_result *result_of_invalid_request(const struct prepared *request);
 /* Sets the fields that are known only at the end of the call. `copies` is the number of times that
- * the request was sent. `doubt` is true if the effect of one of these copies is unknown
+ * the request was sent. `doubt` is true if the effect of one of these transmissions is unknown
  * (judge.h). */
 void result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copies,
                      bool doubt);

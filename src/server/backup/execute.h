@@ -1,11 +1,11 @@
 /*
- * execute: during a restore, executes the log entries that follow the backup's state, up to an
- * event, a log entry or a time.
+ * execute: during a restore, executes the log entries that follow the backup's snapshot. It can
+ * stop at a requested event, log entry or time.
  *
- * Entries are executed as they were the first time. Near the requested event, each command of an
- * entry is executed on its own, so that the restored state can end between two commands. This is
- * correct because each command succeeds or fails as a whole, independently of the others in its
- * entry. Thread: main.
+ * Normally an entry is executed as a whole, as in the original cluster. But shortly before the
+ * requested event, each command of an entry is executed on its own, so that the restored state can
+ * end between two commands. This is correct because each command succeeds or fails as a whole,
+ * independently of the others in its entry. Thread: main.
  */
 #ifndef SERVER_BACKUP_EXECUTE_H
 #define SERVER_BACKUP_EXECUTE_H
@@ -19,9 +19,9 @@ struct restore_until {
     int64_t time;
 };
 
-/* Reads the value of --until: `123` is an event, `@123` is the index of a log entry. A time is a
- * string (backup/moment.h) or a number of microseconds, which is higher than the number of any
- * event. Returns false if the text is invalid. */
+/* Reads the value of --until: `123` is an event, `@123` is the index of a log entry. A time is
+ * written as a date (backup/moment.h) or as microseconds since 1970. A number counts as a time if
+ * it is at least 10^14, and as an event otherwise. Returns false if the text is invalid. */
 bool restore_until_read(const char *text, struct restore_until *until_out);
 
 /* Executes the entries of the backup directory (backup/series.h) that follow the state of `store`.

@@ -25,7 +25,8 @@ struct restore {
     bool continues;
     struct consensus_identity identity; /* The identity of the new member. */
     struct series series;               /* Zeros if the backup is a single archive. */
-    /* The archive with the state on which the log is executed. Its manifest describes the state. */
+    /* The path of the archive with the snapshot from which the restore starts. Later log entries
+     * are executed on top of it. `manifest` describes the snapshot. */
     char archive[SERIES_PATH_MAX];
     struct manifest manifest;
     char store[QO_PATH_MAX + 16];       /* The new store. */
@@ -97,8 +98,8 @@ write_files(struct restore *restore)
 
 /* -- The state --------------------------------------------------------------------------------- */
 
-/* Checks that the files have the whole restored state. If the disk is full, closing the store loses
- * its last data without an error. */
+/* Checks that the files of the closed store contain the whole restored state. This is necessary
+ * because, on a full disk, closing the store loses the latest writes without reporting an error. */
 static bool
 check_store(struct restore *restore)
 {
@@ -108,8 +109,8 @@ check_store(struct restore *restore)
            fail_restore(restore, "the disk is full: free some space and restore again");
 }
 
-/* Opens the files as a store, checks that it has the state of the manifest, and executes the log
- * after it. */
+/* Opens the extracted files as a store, checks that the store matches the manifest, and executes
+ * the later log entries of the backup. */
 static bool
 restore_state(struct restore *restore)
 {
@@ -133,9 +134,9 @@ restore_state(struct restore *restore)
 
 /* -- The member -------------------------------------------------------------------------------- */
 
-/* Returns the origin of the new cluster (see consensus_origin()), a hash that includes the restored
- * state. Only members with the same origin can connect to each other, so members with different
- * states never form a cluster. */
+/* Returns the origin, a number that identifies the new cluster (see consensus_origin()). It is a
+ * hash whose input includes the index and the digest of the restored state. Only members with the
+ * same origin can connect to each other, so members with different states never form a cluster. */
 static uint64_t
 origin_of(const struct restore *restore)
 {
@@ -194,7 +195,7 @@ is_too_late(const struct manifest *manifest, struct restore_until until)
            (until.time > 0 && manifest->at > until.time);
 }
 
-/* Returns the newest state that is not later than `until`, or NULL. */
+/* Returns the directory's newest snapshot that is not later than `until`, or NULL. */
 static const struct series_state *
 choose_state(const struct series *series, struct restore_until until)
 {
@@ -277,8 +278,8 @@ note_command(void *context, const struct journal_entry *entry)
     return true;
 }
 
-/* Reports entries that the directory has received since the first member was restored. This member
- * does not have them either, because all members need the same state. */
+/* Prints a note if log entries were added to the backup directory after the first member was
+ * restored. They were not restored to this member, because all members need the same state. */
 static void
 print_newer_entries(const struct restore *restore)
 {

@@ -1,7 +1,7 @@
 /*
- * build_version: the version of this build, such as 0.1.0+1a2b3c4d5: the project's version, and the
- * commit as build metadata of Semantic Versioning. The commit is missing if the build did not know
- * it.
+ * build_version: the version of this build, such as 0.1.0+1a2b3c4d5. It consists of the project's
+ * version and, after the plus sign, the Git commit ("build metadata" in Semantic Versioning). The
+ * commit is omitted if it was unknown at build time.
  *
  * Thread: any.
  */

@@ -3,18 +3,19 @@
  * event. If there are no orders to take, the request can wait for some.
  *
  * A request waits on the node that its worker is connected to. So this node notices when the worker
- * disconnects, and an election does not end the wait. The leader checks with a read whether the
- * state is empty before it proposes anything, so idle workers cause no log entries.
+ * disconnects, and an election does not end the wait. The node first sends the request to the
+ * leader. If a linearizable read shows that the state has no orders, the leader proposes nothing,
+ * so idle workers cause no log entries.
  *
- * When orders enter the state, as many waiting requests are sent to the leader again as there are
- * new orders. If the new orders do not suit a request, because they reject its event or do not have
- * the attributes that it asks for, the request continues to wait, and the next waiting request is
- * sent.
+ * For each order that enters the state, the node sends one waiting request to the leader again. If
+ * the new orders do not suit a request, because they reject its event or do not have the attributes
+ * that it asks for, the request continues to wait, and the next waiting request is sent.
  *
- * Orders that no waiting worker could take remain in the state. Then, every QO_TAKE_RETRY_MS, some
- * requests are sent again if the cluster has a new event or a resource has a new capacity. Either
- * change may have freed a resource that the orders need. If a condition of the machine uses the
- * time, they are also sent without such a change.
+ * Orders that no waiting worker could take remain in the state. For these orders, the node checks
+ * every QO_TAKE_RETRY_MS whether the cluster has a new event or a resource has a new capacity.
+ * Either change may have freed a resource that the orders need, so the node then sends some waiting
+ * requests again. If a condition in the machine's definition depends on the current time, the node
+ * sends them even without such a change.
  *
  * Limit: see take_queue.h.
  *
@@ -28,14 +29,15 @@
 
 struct takes;
 
-/* `ask_leader` handles a request like one that has just arrived: here if this node leads, otherwise
- * through the leader. It takes ownership of the request; the client's message is borrowed. */
+/* The callback `ask_leader` must handle a request as if it had just arrived: execute it if this
+ * node leads, and otherwise forward it to the leader. It takes ownership of the request; the
+ * client's message is borrowed. */
 struct takes *takes_open(void (*ask_leader)(struct node *node, struct request *request,
                                             struct bytes message));
 
-/* Called before the leader is asked: stores the message if the worker is willing to wait. If the
- * stored messages have reached their limit (take_queue.h), rejects and releases the request and
- * returns false. */
+/* Called before a request goes to the leader for the first time. If the worker is willing to wait
+ * (`wait_ms`), stores the message so that it can be sent again. If the stored messages have reached
+ * their limit (take_queue.h), rejects and releases the request and returns false. */
 bool takes_prepare(struct node *node, struct request *request, struct bytes message,
                    const struct wire_request *wire);
 /* Handles order.take on a leader. Takes ownership of the request. */

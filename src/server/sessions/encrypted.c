@@ -14,8 +14,9 @@ encrypted_opening(const struct node *node, struct bytes first)
 
 /* -- Handshakes that wait ---------------------------------------------------------------------- */
 
-/* Counts a step of a handshake. Returns false if the step must wait, because this loop iteration
- * has reached its limit of steps or other handshakes wait already. */
+/* Counts a step of a TLS handshake. A step processes the bytes of one read from the socket. Returns
+ * false if the step must wait, because this loop iteration has reached its limit of steps or
+ * because other handshakes are already waiting. */
 static bool
 begin_step(struct sessions *sessions)
 {

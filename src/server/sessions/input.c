@@ -1,5 +1,5 @@
-/* The input of a session: reads the socket, finds the protocol of a new connection, and passes its
- * messages to the handler. See session.h and session_state.h. Thread: loop. */
+/* The input of a session: reads the socket, detects the protocol of a new connection, and passes
+ * its messages to the handler. See session.h and session_state.h. Thread: loop. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -32,8 +32,9 @@ may_read(const struct session *session)
            session_unsent_bytes(session) < QO_CONNECTION_WRITE_BYTES_MAX;
 }
 
-/* Returns whether the leader may accept a message that this node rejects because of the cluster's
- * level. The leader learns of a higher level first; if it has not risen, the leader rejects too. */
+/* Returns whether a message that this node has found invalid should still go to the leader. The
+ * message may need a higher cluster level (common/level.h) than this node has seen, and the leader
+ * may already have that level. If the leader does not have it, the leader rejects the message. */
 static bool
 leader_may_accept(struct node *node, struct bytes message, struct wire_request *wire_out)
 {
@@ -48,8 +49,8 @@ leader_may_accept(struct node *node, struct bytes message, struct wire_request *
 }
 
 /* Until this node knows a leader, the cluster's level may be higher than the one that it has seen.
- * The client would not retry a request that is rejected because of the level, so the answer is
- * `unavailable` instead. */
+ * A rejection because of the level may then be wrong, but the client would treat it as final. So
+ * this function replaces it with `unavailable`, which the client retries. */
 static void
 explain_unknown_level(struct node *node, struct wire_failure *failure)
 {
@@ -105,8 +106,9 @@ handle_message(struct session *session, struct bytes message)
         }
     }
     if (message.size > QO_MESSAGE_MAX && wire.method != WIRE_PEER_FORWARD) {
-        /* Only a peer.forward (old_peers.h) may be this large. If this node forwarded the message,
-         * the leader would close the connection that all forwarded requests share. */
+        /* Only a peer.forward (old_peers.h) may be this large. Any other message must be rejected
+         * here. Otherwise this node might forward it, and the leader would then close the
+         * connection that all forwarded requests share. */
         refusal = wire_refuse_cut(WIRE_CUT_TOO_LARGE, message);
         session_end(session, &refusal);
         return false;
@@ -185,7 +187,8 @@ handle_input(struct session *session)
 /* -- The first bytes of a connection ----------------------------------------------------------- */
 
 /* Passes a connection from another member to consensus, which gets a duplicate of the socket and
- * the TLS stream. Closing the original neither shuts the connection down nor sends anything. */
+ * the TLS stream. Closing the session's own descriptor afterwards neither shuts the connection down
+ * nor sends anything. */
 static void
 pass_link_to_consensus(struct session *session)
 {
@@ -369,7 +372,7 @@ session_resume_reading(struct session *session)
     if (session->state != SESSION_OPEN || session->reading || !may_read(session)) {
         return;
     }
-    /* libuv reports no reset while the socket is not read. */
+    /* While reading was stopped, libuv could not report a reset of the connection. */
     if (session->in.size > 0 && session_was_reset(session)) {
         session_close_now(session);
         return;

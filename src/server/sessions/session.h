@@ -1,14 +1,15 @@
 /*
- * session: one connection of a client, or of a member that runs the first release (old_peers.h).
+ * session: one connection of a client, or of a member that still runs the first release of Quorder
+ * and forwards its clients' requests (old_peers.h).
  *
  * A session reads bytes, cuts them into messages, passes requests to a handler and sends the
  * answers with one write(2) per loop iteration. It never trusts its input and never blocks.
  *
  * Clients and the links (connections between members) share one port. The first bytes of a
  * connection show which of the two it is (consensus_link_opening()). If it is a link, its socket is
- * passed to the consensus module and the session ends. Members must be able to connect however many
- * clients there are. Therefore QO_CONNECTIONS_SPARE connections above the limit are accepted as
- * spare ones. A spare connection is closed
+ * passed to the consensus module and the session ends. Members must be able to connect even if
+ * clients have reached the limit of connections. Therefore the node accepts up to
+ * QO_CONNECTIONS_SPARE further connections, which are called spare. A spare connection is closed
  *   - if it turns out to come from a client, and the number of connections is still at the limit,
  *   - if its first bytes have not shown what it is after QO_CONNECTION_SPARE_MS,
  *   - earlier, if a newer connection needs its slot.
@@ -34,9 +35,10 @@
  *   - After a reset: requests that were neither proposed nor forwarded yet are dropped.
  *
  * While a process is suspended, bytes can wait in its sockets, and the kernel delivers them even
- * after a reset. So after a suspension, the node first checks its sockets for resets. Then it reads
- * the requests that have waited. Their timeouts count from before the suspension, because the
- * requests may have arrived at that time.
+ * after a reset. But the requests of a reset connection must be dropped. So after a suspension, the
+ * node first closes the sockets that were reset. Then it reads the requests that have waited in the
+ * other sockets. Their timeouts count from before the suspension, because the requests may have
+ * arrived at that time.
  *
  * Thread: loop.
  */
@@ -64,7 +66,7 @@ struct session_ref {
 /* A request as it arrived. */
 struct arrival {
     struct session_ref session;
-    bool peer;                 /* A member of the first release has sent it (old_peers.h). */
+    bool peer;                 /* The sender runs the first release (old_peers.h). */
     int64_t started_us;        /* When the message's first byte was read. */
     struct identity *identity; /* The authenticated client (access/identity.h), or NULL. */
     struct bytes message;
@@ -78,8 +80,9 @@ struct session_handler {
     /* Returns whether this request shows that its session belongs to a member of the first
      * release. */
     bool (*greets_as_peer)(const struct node *node, const struct wire_request *wire);
-    /* Returns the principal that has the token. If there is none, returns the principal that is
-     * called `name`, the name in the client's certificate. Returns NULL if neither exists. */
+    /* Returns the principal (a user or service with access rights) that owns `token`. If there is
+     * none, returns the principal called `name`, which is the name in the client's certificate.
+     * Returns NULL if neither exists. */
     struct identity *(*identify)(struct node *node, const char *name, struct offered_token *token);
     /* Fills the response to an HTTP GET (http.h). */
     void (*page)(struct node *node, struct bytes path, struct http_response *response);
@@ -127,7 +130,7 @@ void session_finish(struct node *node, struct session_ref ref);
  * certificate, and NULL if the session is gone. */
 const char *session_certificate_name(struct node *node, struct session_ref ref);
 
-/* The data that decide whether a session may stay open. */
+/* The facts about a session that sessions_close_if_not() passes to `may_stay`. */
 struct session_view {
     const struct identity *identity;
     int64_t accepted_us;
@@ -141,8 +144,9 @@ void sessions_close_if_not(struct node *node,
 
 /* Returns whether the connection exists and was not reset. */
 bool session_exists(struct node *node, struct session_ref ref);
-/* Returns false once the client has ended its stream. Such a client may have died, but it may also
- * still be reading answers. */
+/* Returns whether the session still accepts requests. For example, returns false once the client
+ * has shut down its sending side. Such a client may have died, but it may also still be reading
+ * answers. */
 bool session_is_open(struct node *node, struct session_ref ref);
 
 /* Returns the buffer of unsent output, or NULL if the session is gone. Appended bytes are sent at
@@ -163,8 +167,8 @@ void session_request_answered(struct node *node, struct session_ref ref, uint32_
  * not open. */
 struct subscription **session_subscriptions(struct node *node, struct session_ref ref);
 
-/* Closes the sessions whose reset the loop has not noticed yet. Called after the process was
- * suspended. */
+/* Closes the sessions whose connection was reset, even if libuv has not reported the reset yet.
+ * Called after the process was suspended. */
 void sessions_close_reset(struct node *node);
 /* Sends the output of this loop iteration. Called at the end of each iteration. */
 void sessions_flush(struct node *node);

@@ -8,8 +8,9 @@
 #include "sessions/http.h"
 
 /* Returns the reason why this node cannot answer a write or a linearizable read now, either itself
- * or through the leader. Returns NULL if it can. `ready` means that this node leads and accepts
- * writes. `caught_up` means that it has caught up with a leader at least once since it started. */
+ * or through the leader. Returns NULL if it can. The argument `ready` is true if this node leads
+ * and accepts writes. `caught_up` is true if it has caught up with a leader at least once since it
+ * started. */
 const char *health_find_fault(const struct consensus_status *status, uint32_t node_id,
                               uint64_t applied_index, bool ready, bool caught_up);
 

@@ -11,8 +11,9 @@
 
 enum { SHOWN_MAX = 48 };
 
-/* Looks for control characters in the JSON text instead of visiting each string. jansson writes
- * them as escapes, and escapes nothing else but quotes and backslashes. */
+/* Looks for control characters in all strings of `value`. Instead of visiting each string, it
+ * serialises the value and examines the escape sequences. This works because jansson escapes only
+ * control characters, quotes and backslashes. */
 bool
 typed_strings_are_valid(json_t *value, char why[VALUE_WHY_SIZE])
 {
@@ -98,17 +99,18 @@ is_decimal_of_cents(const struct machine *machine, uint16_t attribute, struct by
            bytes_equal(bytes_make(name.data + name.size - ending.size, ending.size), ending);
 }
 
-/* Returns whether the number is an amount of money because it has two decimals. In a column of
- * amounts such as 12.50, 12.00 means 12 euros or dollars and must not become 12 cents. One decimal
- * proves nothing: spreadsheets write the integer 1250 as 1250.0. */
+/* Returns whether the number has exactly two decimals, which marks it as an amount in euros or
+ * dollars. For example, "12.00" is a whole number, but must not be read as 12 cents. A single
+ * decimal is no such sign, because spreadsheets write the integer 1250 as 1250.0. */
 static bool
 has_two_decimals(struct bytes text)
 {
     return text.size > 3 && (text.data[text.size - 3] == '.' || text.data[text.size - 3] == ',');
 }
 
-/* Explains why an amount of money is rejected. It is not converted to cents, because only the owner
- * of the file knows what its commas mean. */
+/* Explains why an amount with decimals is rejected for an attribute that counts cents. The amount
+ * is not converted automatically, because a comma in it could be a decimal mark or a thousands
+ * separator. */
 static void
 explain_cents(struct bytes text, char why[VALUE_WHY_SIZE])
 {
@@ -167,8 +169,8 @@ convert_time(json_t **value, char why[VALUE_WHY_SIZE])
 }
 
 /* Converts a string that contains a number. If the attribute is an integer, a string with decimals
- * is not converted, and has_type() rejects it later: in a file with "19.99", the string "20.00" is
- * an amount of money and does not mean 20 cents. */
+ * is not converted, and has_type() rejects it later. This applies even to "20.00", which is
+ * probably an amount of money and must not be read as 20 cents. */
 static void
 convert_quoted_number(json_t **value, enum machine_type type)
 {

@@ -1,11 +1,12 @@
 /*
  * See layout.h. Thread: any; pure.
  *
- * The neighbours of an item are the items that links connect with it. They are in the layers before
- * and after it. As is usual for layered drawings, there are two steps. The first sorts the items of
- * each layer by the mean position of their neighbours, in sweeps over all layers. This removes most
- * crossings of lines. The second moves each item as close to its neighbours as the order and the
- * sizes in its layer allow (least squares).
+ * An item is a box, a label, or a point on a line. Two items are neighbours if a link (a piece of a
+ * line) connects them. Neighbours are always in adjacent layers. As is usual for layered drawings,
+ * the layout has two steps. The first step sorts the items of each layer by the mean position of
+ * their neighbours, in sweeps over all layers. This removes most crossings of lines. The second
+ * step moves each item as close to its neighbours as possible (least squares), without reordering
+ * the items of a layer or letting them overlap.
  */
 #include "layout.h"
 
@@ -14,7 +15,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 
-/* The number of sweeps in each step. In trials, every picture needed fewer sweeps. */
+/* The number of sweeps in each step. No picture that was tried needed this many. */
 enum { ORDER_SWEEPS = 12, PLACE_SWEEPS = 40 };
 
 /* The items of all layers, sorted by layer and then by their index in the layer (`place`). */
@@ -46,7 +47,8 @@ place_in_rows(const struct layout *layout)
     return rows;
 }
 
-/* Adds the position of a neighbour to the mean of an item. */
+/* Adds the position of the neighbour `other` to the weighted sum from which find_wanted() computes
+ * the mean for `item`. */
 static void
 add_neighbour(struct layout_item *item, const struct layout_item *other, double weight,
               bool by_place)
@@ -142,7 +144,8 @@ place_row(struct layout *layout, const struct rows *rows, uint32_t layer)
     mem_free(blocks);
 }
 
-/* Moves the picture to the origin. Computes its size, and the position `along` of each item. */
+/* Shifts the picture so that it begins at coordinate 0, and computes its size. Also sets `along` of
+ * each item, its position in the direction from one layer to the next. */
 static void
 fit_frame(struct layout *layout)
 {

@@ -31,9 +31,11 @@
 
 enum {
     SEGMENT_BYTES = 16 * 1024 * 1024,
-    MARK_US = 500000, /* Interval of syncs. A crash can lose the entries of slightly more time. */
+    /* Interval of syncs. A crash can lose the entries of a slightly longer period than this. */
+    MARK_US = 500000,
     PAUSE_MS = 200,
-    UPDATE_US = 10000000, /* Interval of checks whether a new state is due or a file is obsolete. */
+    /* How often to check whether a new state should be written or old files can be deleted. */
+    UPDATE_US = 10000000,
     DEADLINE_MS = 5000,
 };
 
@@ -45,12 +47,13 @@ struct follow {
     struct segment segment; /* The last file of the log, to which new entries are appended. */
     struct keep keep;
     struct buf partial; /* The beginning of an entry whose rest has not arrived yet. */
-    /* Everything acknowledged before `point_us` is in the log up to entry `point`. Both are 0 if
-     * unknown. */
+    /* All writes that the cluster acknowledged before the time `point_us` are in log entries up to
+     * the index `point`. Both are 0 if unknown. */
     uint64_t point;
     int64_t point_us;
-    /* `point_seq` is the last event up to entry `point`. `held_seq` is the position of the hold
-     * (--hold): the cluster does not remove events after it. */
+    /* `point_seq` is the seq of the last event in those entries. `held_seq` is the position of the
+     * hold that --hold names. A hold keeps the cluster from removing the events after its
+     * position. */
     uint64_t point_seq, held_seq;
     /* Everything acknowledged before `complete_us` is in the backup. Everything acknowledged before
      * `durable_us` is also durable there. Both are wall-clock times, like `point_us`. */
@@ -183,9 +186,9 @@ check_cluster(struct follow *follow)
     return is_ok && follow->status == EXIT_OK;
 }
 
-/* Ends the current segment and starts a new one at entry `first`. The new one does not continue the
- * old one, so it can be restored only with a new state. run_backup_follow() creates this state at
- * once, because `updated_us` is 0. */
+/* Ends the current segment and starts a new one at entry `first`. The new segment does not continue
+ * the old one, so a restore can use it only after a new state has been written. Setting
+ * `updated_us` to 0 makes run_backup_follow() start that state at once. */
 static bool
 start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
 {
@@ -289,8 +292,8 @@ follow_step(struct follow *follow)
     bool has_all = segment->next > index;
     qo_result_free(result);
     if (!is_written || (!is_new && !mark_segment(follow))) {
-        /* The failure may have lowered `segment->next`. Then earlier entries are fetched again, and
-         * the partial entry does not follow them. */
+        /* The failure may have lowered `segment->next`. The next request then starts at an earlier
+         * entry, so the bytes in `partial` must be discarded. */
         buf_clear(&follow->partial);
         report_follow_failure(follow, follow->directory, strerror(errno));
         return false;

@@ -2,8 +2,8 @@
  * The commands `member remove`, `promote`, `demote`, `replace`, `move` and `rebuild`.
  *
  * A change can take a long time, for example until a new member has caught up. The leader works on
- * it only while a client asks for it, so these commands repeat their request until the change is
- * done.
+ * a change only while a client's request for it is pending, so these commands repeat their request
+ * until the change is done.
  *
  * Thread: main.
  */
@@ -170,9 +170,9 @@ is_unfinished(const struct qo_result *result)
            code == QO_CODE_OVERLOADED || code == QO_CODE_UNREACHABLE;
 }
 
-/* Returns whether a leader has worked on the change until the request's time limit. In this case,
- * the leader reports a timeout. A member that has forwarded the request to the leader reports an
- * unknown outcome. */
+/* Returns whether the request reached a leader, which was still working on the change when the
+ * request timed out. The result is then a timeout if it comes from the leader itself, or an unknown
+ * outcome if it comes from a member that forwarded the request. */
 static bool
 had_leader(const struct qo_result *result)
 {
@@ -180,8 +180,9 @@ had_leader(const struct qo_result *result)
            qo_result_failure(result)->code == QO_CODE_TIMEOUT;
 }
 
-/* Prints the result. `is_repeated` means that the request was sent several times. The last copy may
- * then report that nothing has changed, only because an earlier copy has made the change. */
+/* Prints the result. `is_repeated` means that the request was sent several times. An earlier
+ * attempt may then have made the change, so the change is printed as done even if the last answer
+ * reports that nothing has changed. */
 static void
 print_done(const struct ctl *ctl, const struct change *change, const struct qo_result *result,
            bool is_repeated)
@@ -326,8 +327,9 @@ await_listener(const char *address)
     return error;
 }
 
-/* Returns whether a node other than member `id` answers at the address, and reports it. The leader
- * checks this too, but may not reach an address that is reachable from this computer. */
+/* Returns true, and prints an error, if a node other than member `id` answers at the address. The
+ * leader makes the same check, but this computer may be able to reach an address that the leader
+ * cannot. */
 static bool
 is_used_by_another_node(struct ctl *ctl, const char *address, const char *id)
 {

@@ -162,8 +162,8 @@ print_level(const struct ctl *ctl, const struct qo_result *result)
     json_decref(object);
 }
 
-/* Requests the upgrade from `node`. If `node` is NULL, requests it from the node of --node, or else
- * from the leader. */
+/* Sends cluster.upgrade to `node`. If `node` is NULL, the request goes to the node given with
+ * --node, or without that option to the leader. */
 static struct qo_result *
 request_upgrade(struct ctl *ctl, const char *node)
 {
@@ -182,11 +182,11 @@ has_upgraded(const struct qo_result *result)
            qo_result_value(result, "changed", &changed) && changed.boolean;
 }
 
-/* Looks for a better explanation if the leader's `result` shows that the cluster was not upgraded.
- * A leader that runs an earlier release reports that there is nothing to upgrade, because it does
- * not know the feature level of this release. So this function requests the upgrade from each
- * member. A member that runs this release refuses it, and names the members that run an earlier
- * one. Returns the first such refusal, or `result` if there is none. */
+/* Called if the leader's answer, `result`, shows that the cluster was not upgraded. That answer can
+ * be misleading: a leader that still runs an old release does not know the new feature level, and
+ * reports that there is nothing to upgrade. So this function sends the request to each member. A
+ * member that runs the new release refuses it, and names the members that still run an old one.
+ * Returns the first such refusal, or `result` if there is none. */
 static struct qo_result *
 prefer_refusal(struct ctl *ctl, struct qo_result *result)
 {

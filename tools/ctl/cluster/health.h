@@ -11,9 +11,10 @@
 
 #include "common/bytes.h"
 
-/* Appends "healthy: ...", or the problem and its consequence, without a full stop. `members` is the
- * result of view_merge(), or the members in one node's answer. `leader` is the address of the
- * leader, or NULL if there is none. Returns whether the cluster is healthy. */
+/* Appends the sentence to `out`, without a full stop. It is either "healthy: ..." or names a
+ * problem and its consequence. `members` is the list of members, from view_merge() or from one
+ * node's answer to a status request. `leader` is the address of the leader, or NULL if there is
+ * none. Returns whether the cluster is healthy. */
 bool health_describe(json_t *members, const char *leader, struct buf *out);
 
 #endif

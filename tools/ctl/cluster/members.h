@@ -19,8 +19,9 @@ void size_to_text(int64_t bytes, char out[SIZE_TEXT_SIZE]);
  * returns NULL with the exit status in `status_out`, and prints the problem unless `quiet`. */
 json_t *members_fetch(struct ctl *ctl, bool quiet, int *status_out);
 
-/* Appends "member 4 fetches its state: 120.0 MiB of 500.0 MiB, 20.0 MiB/s, 19 s left". Returns
- * false if the member is not fetching a snapshot from another member. */
+/* Appends a progress report such as
+ * "member 4 fetches its state: 120.0 MiB of 500.0 MiB, 20.0 MiB/s, 19 s left".
+ * Returns false if the member is not fetching a snapshot from another member. */
 bool members_describe_fetch(json_t *member, struct buf *out);
 
 /* Prints the text of members_describe_fetch() for each member that is fetching a snapshot. */

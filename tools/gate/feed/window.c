@@ -38,7 +38,7 @@ frame_make(const struct qo_event *event)
     memcpy(text, head, (size_t)head_size);
     memcpy(text + head_size, data, data_size);
     memcpy(text + head_size + data_size, "\n\n", 2);
-    /* The first match is the key, since quotes inside of strings are escaped. */
+    /* The search cannot match inside a string value, because quotes are escaped there. */
     const char *at = strstr(data, at_key);
     QO_ASSERT(at != NULL);
     uint32_t at_begin = (uint32_t)((size_t)head_size + (size_t)(at - data) + sizeof at_key - 1);
@@ -63,8 +63,8 @@ json_t *
 frame_read_attributes(const struct frame *frame)
 {
     static const char key[] = "\"attributes\":";
-    /* The first match is the key, since quotes inside of strings are escaped, and no nested object
-     * precedes it. */
+    /* The first match is the event's own key "attributes": no nested object precedes that key, and
+     * the search cannot match inside a string value, because quotes are escaped there. */
     const char *at = strstr(frame->text, key);
     QO_ASSERT(at != NULL);
     at += sizeof key - 1;

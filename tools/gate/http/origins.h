@@ -1,9 +1,10 @@
 /*
  * origins: decides which web pages may send requests.
  *
- * A browser sends the origin of the page in the header `Origin`; other programs do not send it.
- * The gateway allows its own page and the origins given with --allow-origin. The gateway's own
- * origin is the address of --listen and not the header `Host`, which an attacker could choose.
+ * A browser sends the origin of the page in the header `Origin`; other programs do not send it. The
+ * gateway allows its own page and the origins given with --allow-origin. The origin of its own page
+ * is derived from --listen. It is not taken from the header `Host`, because an attacker could
+ * choose that header.
  *
  * Thread: any.
  */

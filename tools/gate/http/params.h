@@ -1,8 +1,8 @@
 /*
  * params: the parameters of a request, from its path, query, headers and JSON body.
  *
- * All of them end up in `exchange->given`, one JSON object with the protocol's names. A parameter
- * that is given in two places must have the same value in both.
+ * All of them end up in `exchange->given`, a JSON object whose keys are the parameter names of
+ * Quorder's protocol. A parameter that is given in two places must have the same value in both.
  *
  * Thread: that of the HTTP request.
  */
@@ -27,8 +27,8 @@ bool params_read_head(struct exchange *exchange, struct param_error *error_out);
 /* Adds the JSON body and the headers, and checks that no required parameter is missing. */
 bool params_read_rest(struct exchange *exchange, struct param_error *error_out);
 
-/* Copies the members of `object` into `given`, and converts times to microseconds. Each member must
- * be a parameter listed in `params` or `more`. */
+/* Copies the members of `object` into `given`, and converts times to microseconds. Fails if a
+ * member is in neither of the two lists of allowed parameters, `params` and `more`. */
 bool params_read_object(json_t *given, json_t *object, struct wire_params params,
                         struct wire_params more, struct param_error *error_out);
 

@@ -1,9 +1,9 @@
 // Processes the events of a consumer: takes leases, calls the handler, and reports the results.
 //
-// A lease contains events of one shard, a fixed subset of the orders. Until the lease ends, no other worker
-// gets events of this shard. The worker renews the lease until the results are stored, so a handler may run
-// for hours. The worker sends the results of a lease and, without waiting for the answer, requests the next
-// lease.
+// A lease gives one worker some events of one shard for a limited time. A shard is a fixed subset of the
+// orders. Until the lease ends, no other worker gets events of this shard. The worker renews the lease until
+// the cluster has stored the results, so a handler may run for hours. The worker sends the results of a lease
+// and, without waiting for the answer, requests the next lease.
 //
 // A handler may return operations on orders. The cluster executes them when it stores the results.
 
@@ -30,8 +30,8 @@ function describe(error) {
 }
 
 /**
- * The parameters of `consumer.done`. After a failed event, the later events of its order are delivered
- * again too, so their operations are omitted.
+ * Builds the parameters of `consumer.done`. If an event has failed, the cluster delivers it again together
+ * with the later events of the same order. So the operations returned for those later events are omitted.
  * @param {Step[]} steps
  */
 function reportOf(steps) {
@@ -148,7 +148,7 @@ export class Worker {
       /** @type {Step} */
       const step = { event, operations: [] };
       steps.push(step);
-      if (failed.has(event.id)) continue; // It is delivered again after the failed one.
+      if (failed.has(event.id)) continue; // Comes again after its order's failed event.
       try {
         const result = await this.#handler(event);
         if (Array.isArray(result)) step.operations = result;
@@ -172,8 +172,8 @@ export class Worker {
       try {
         await this.#ask('consumer.renew', params, { isWrite: true, isRecognised: true });
       } catch (/** @type {any} */ error) {
-        // Any error but not_found is treated as an outage. The lease stays valid until another worker gets
-        // the shard.
+        // Only not_found means that the lease is lost. After any other error, renewing continues, because
+        // the lease stays valid until another worker gets the shard.
         if (error.code !== 'not_found') return;
         clearInterval(timer);
         this.#log(`${this.#name}: a lease has expired; its events are delivered again.`, 'warn');

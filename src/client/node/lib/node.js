@@ -8,10 +8,10 @@ import { decodeMessages, encodeNotification, Message } from './values.js';
 /**
  * A request that the node has not answered yet, found by its msgid.
  * @typedef {object} Slot
- * @property {number} deadline a node that has not answered by then is stuck
- * @property {(error: any, result: any) => string | undefined} answer receives the answer; returns why the
- *   connection must be closed
- * @property {(why: string) => void} [lose] the connection ended before the answer
+ * @property {number} deadline if the node has not answered by then, the connection is closed
+ * @property {(error: any, result: any) => string | undefined} answer receives the answer; returns
+ *   undefined, or a reason to close the connection
+ * @property {(why: string) => void} [lose] called if the connection ends before the answer arrives
  */
 
 const MALFORMED = 'the node sent an invalid message';
@@ -30,7 +30,7 @@ export class Node {
   subscriptions = new Map();
   failures = 0; // Lost connections since the last answer to hello: the exponent of the back-off.
   isUnreachable = false; // The last attempt to connect has failed.
-  epoch = 0; // From the node's last answer to hello.
+  epoch = 0; // The cluster's epoch (see PROTOCOL.md), from the node's last answer to hello.
   /** @type {import('node:net').Socket | null} With TLS, the TLS socket on top of `#transport`. */
   #socket = null;
   /** @type {import('node:net').Socket | null} */
@@ -45,14 +45,14 @@ export class Node {
   #askedAt = 0;
   #asking = false; // The last hello is unanswered.
   #showsToken = false; // The last hello has a token.
-  // Since this time, the node's answers to hello have named no leader. 0 if the last one named a leader.
+  // The time at which the node began to answer hello without naming a leader. 0 if it has named one since.
   #aloneSince = 0;
 
   /**
    * @param {import('./cluster.js').Cluster} cluster
    * @param {string} address
-   * @param {boolean} learned the address is not an endpoint of the client: another node or the options of a
-   *   call have named it, and the client may drop it
+   * @param {boolean} learned true if the address is not one of the configured endpoints, but came from
+   *   another node or from the options of a call. The client may forget such an address.
    */
   constructor(cluster, address, learned) {
     this.cluster = cluster;
@@ -72,7 +72,10 @@ export class Node {
     );
   }
 
-  /** Whether the node has known no leader for a while, although the client is connected to the leader. */
+  /**
+   * Whether this node seems cut off from its cluster: for a while it has reported that there is no leader,
+   * although the client is connected to another node that leads.
+   */
   isAlone() {
     const { leader } = this.cluster;
     const since = this.#aloneSince;
@@ -204,8 +207,8 @@ export class Node {
       lose: (why) => call.resume({ node: this, lost: why }),
     };
     call.leave = () => {
-      // The call has ended and ignores the answer. The slot stays, because the node counts the request as
-      // pending until it has answered.
+      // Runs if the call ends before the answer arrives. The call ignores the answer, but the slot stays,
+      // because the node counts the request as pending until it has answered.
       slot.answer = (error, result) => {
         if (!error) call.frame.accept?.(this, result);
         this.cluster.dispatch();
@@ -286,7 +289,10 @@ export class Node {
     return undefined;
   }
 
-  /** Connects, sends hello, or closes a connection that does not respond. @param {number} now */
+  /**
+   * Does the work that is due: reconnects, repeats hello as a heartbeat, or closes a dead connection.
+   * @param {number} now
+   */
   tick(now) {
     if (!this.#socket) {
       if (now >= this.#retryAt) this.connect();
@@ -326,7 +332,7 @@ export class Node {
     }
   }
 
-  // -- Losing ----------------------------------------------------------------------------------------
+  // -- Lost connections ------------------------------------------------------------------------------
 
   /**
    * @param {import('node:net').Socket} socket

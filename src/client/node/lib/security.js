@@ -22,7 +22,11 @@ export class Security {
   #keyFile;
   #serverName;
 
-  /** @param {SecurityOptions} options An empty string turns off the environment variable of an option. */
+  /**
+   * An omitted option is read from its environment variable, such as QUORDER_CA_FILE. To leave an option
+   * unset even if its variable is set, pass an empty string.
+   * @param {SecurityOptions} options
+   */
   constructor({ token, tokenFile, caFile, certFile, keyFile, serverName }) {
     const { env } = process;
     if (token !== undefined && tokenFile !== undefined) {

@@ -85,10 +85,10 @@ class Feed(Pages[Event]):
         self.has_news = False
 
     async def next_page(self) -> List[Event]:
-        # The first request does not wait for events. If the program gave no position, the answer provides
-        # one.
+        # The first request does not wait for events. If the program gave no `from_seq`, the answer to this
+        # request sets the position at which the feed starts.
         wait_ms = FEED_WAIT_MS if self.is_begun else None
-        # A node without new events may lag or be cut off, so the next request goes to the leader.
+        # If the last answer had no new events, its node may lag or be cut off, so ask the leader.
         to = ANY if self.has_news else LEADER
         try:
             page = await self.ask(dict(self.params, wait_ms=wait_ms), to=to)

@@ -1,9 +1,10 @@
 /*
- * tally: sums for /metrics. There is one sum for each combination of machine, name (of an event or
- * a state) and result.
+ * tally: sums for /metrics. There is one sum for each combination of a machine, the name of an
+ * event or a state, and a further label called `result`, such as an error code.
  *
  * Limit: TALLY_ROWS_MAX sums. Above that, values that would need a new sum are not counted.
- * Thread: the owner's. Memory: names are borrowed and live as long as the registry of definitions.
+ * Thread: the one that owns the tally.
+ * Memory: names are borrowed and live as long as the registry of definitions.
  */
 #ifndef ENGINE_TALLY_H
 #define ENGINE_TALLY_H
@@ -24,12 +25,12 @@ struct tally_row {
 
 struct tally;
 
-/* The caller frees it with mem_free(). */
+/* The caller frees the tally with mem_free(). */
 struct tally *tally_new(void);
 void tally_clear(struct tally *tally);
 
-/* Adds `more` to a sum. `name` is a string of the definition, or another string that lives at least
- * as long. All versions of a machine share their sums. */
+/* Adds `more` to a sum. `name` is not copied: it must be part of `definition`, or stay valid at
+ * least as long. All versions of a machine share their sums. */
 void tally_add(struct tally *tally, const struct definition *definition, struct bytes name,
                const char *result, int64_t more);
 

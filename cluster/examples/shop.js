@@ -21,7 +21,7 @@ async function showOrder(orderId) {
   return { id, state, ...attributes };
 }
 
-/** Reserves the goods for half an hour. The browser chooses the id, so a second click changes nothing. */
+/** Reserves the goods for half an hour. The browser picks the order id, so a second click is harmless. */
 async function placeOrder(orderId, { customer_id, goods }) {
   let total_cents = 0;
   for (const [name, count] of Object.entries(goods)) {
@@ -32,7 +32,7 @@ async function placeOrder(orderId, { customer_id, goods }) {
   return showOrder(orderId);
 }
 
-/** The provider repeats its message until the answer is 200. Only the first one has an effect. */
+/** The payment provider resends its message until it gets status 200. The repeats have no effect. */
 async function receivePayment({ order_id, payment_id }) {
   try {
     await q.send(order_id, 'pay', { payment_id }, { requestId: payment_id });

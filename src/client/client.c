@@ -16,7 +16,8 @@
 
 /* -- The I/O thread ---------------------------------------------------------------------------- */
 
-/* Starts the calls and feeds in the inbox. Returns false if the client is being closed. */
+/* Starts the calls and feeds that the program's threads have put into the inbox. Returns false if
+ * the client is being closed. */
 static bool
 begin_new_work(struct qo_client *client)
 {
@@ -194,8 +195,9 @@ fail_to_open(struct qo_client *client, int error)
     return NULL;
 }
 
-/* Copies the options of a program that was compiled with a struct of `size` bytes. Returns false if
- * the program sets an option of a later release, which this library does not know. */
+/* Copies the program's options. `size` is the size of struct qo_options in the release with which
+ * the program was compiled. Returns false if the program sets an option of a later release, which
+ * this library does not know. */
 static bool
 read_options(const struct qo_options *options, size_t size, struct qo_options *out)
 {
@@ -213,8 +215,9 @@ read_options(const struct qo_options *options, size_t size, struct qo_options *o
     return true;
 }
 
-/* Called by older programs and by bindings, whose struct qo_options ends before `token`. The name
- * is in parentheses, because quorder.h has a macro of this name. */
+/* Called by programs that were compiled with release 0.1.0, and by bindings for other languages.
+ * Their struct qo_options ends before `token`. The name is in parentheses, because quorder.h has a
+ * macro of this name. */
 struct qo_client *(qo_client_open)(const struct qo_options *options)
 {
     return qo_client_open_sized(options, offsetof(struct qo_options, token));

@@ -36,7 +36,8 @@ call_consumer(const struct worker *worker, struct qo_request *request)
     return result;
 }
 
-/* Waits until `until_us` (monotonic) or the next change. The caller holds the mutex. */
+/* Waits until `until_us` (monotonic) or until `changed` is signalled. The caller holds the mutex.
+ */
 static void
 wait_until(struct worker *worker, int64_t until_us)
 {
@@ -63,7 +64,8 @@ lease_ms_of(const struct qo_value *consumers)
     return 0;
 }
 
-/* Asks the cluster for the lease time of the consumer. Sets `code_out` to the code of the call. */
+/* Asks the cluster how long a lease of this consumer lasts, and stores it in `worker->lease_ms`.
+ * Sets `code_out` to the code of the call. */
 static enum qo_outcome
 read_lease_time(struct worker *worker, enum qo_code *code_out)
 {
@@ -93,7 +95,7 @@ renew_lease(struct worker *worker, const char *lease)
     qo_result_free(result);
     if (lost) {
         enum qo_code code;
-        (void)read_lease_time(worker, &code); /* The lease time may have become shorter. */
+        (void)read_lease_time(worker, &code); /* `lease_ms` may have been reduced. */
     }
 }
 
@@ -190,7 +192,7 @@ take_events(struct worker *worker, int64_t end_us, enum qo_code *code_out)
     }
 }
 
-/* Returns whether an event of this order has failed. */
+/* Returns whether `failed` contains an event of the order `id`. */
 static bool
 has_failed(const struct qo_event *const *failed, size_t count, const char *id)
 {
@@ -204,8 +206,8 @@ has_failed(const struct qo_event *const *failed, size_t count, const char *id)
 
 /* Calls the handler for each event and appends the failed events to `failed`. After a failed event,
  * skips the later events of its order, because they are delivered again after the failed one.
- * Returns the number of events that were handled or skipped; the remaining events can be leased
- * again. */
+ * Stops early after QO_CLIENT_CONSUMER_BATCH_MS, or if the client is being closed. Returns the
+ * number of events that were handled or skipped; the remaining events can be leased again. */
 static size_t
 handle_events(const struct worker *worker, const struct qo_event *events, size_t count,
               const struct qo_event **failed, size_t *failed_count)

@@ -9,7 +9,7 @@
 #include "store/keep.h"
 
 struct keeping {
-    int64_t next_us;      /* When the next round, a visit of all machines, starts. */
+    int64_t next_us; /* When the next round starts. A round searches all machines for old data. */
     uint32_t definitions; /* How many definitions have been checked for `keep`. */
     bool kept;            /* At least one of these definitions has `keep`. */
 
@@ -19,20 +19,22 @@ struct keeping {
     uint32_t machine; /* The next machine to visit. */
     int64_t until;
 
-    /* `busy` is true during a search, and until the removals that it has found are executed. The
-     * fields from `leads` to `spread` are valid during this time. */
+    /* `busy` is true during a search, and until the removals (commands that delete old data) that
+     * it has found are executed. The fields from `leads` to `spread` are valid during this time.
+     * `leads` is true if this node was the leader when the search began. */
     bool busy, leads;
     struct host_work work;
     bool found;
-    /* The command for all removals of the search. Each execution continues where the previous one
-     * ended. */
+    /* All removals of one search are the same command, which is proposed `count` times. Each
+     * execution continues where the previous one ended. */
     struct keep keep;
     uint32_t count;
     struct spread spread;
     /* For each machine: see overdue_us(). It is -1 if the machine has no `keep`. */
     int64_t overdue_us[QO_DEFINITIONS_MAX];
     /* For each machine, a seq before which it has no events. While a hold (store/keep.h) delays the
-     * removal, the search for the machine's oldest event continues at this seq. */
+     * removal, overdue_us() searches for the machine's oldest event. It starts at this seq, so that
+     * it does not read the same events in every round. */
     uint64_t oldest_seq[QO_DEFINITIONS_MAX];
     /* How many more events the round may read to find the oldest event of each machine. */
     uint32_t looks;
@@ -72,9 +74,9 @@ first_defined_at(const struct registry *registry, uint32_t machine)
     return registry_get(registry, REGISTRY_PUBLISHED, at)->at;
 }
 
-/* Returns by how much the machine's oldest data has exceeded the period for which it is kept. Data
- * older than `time` has exceeded it; `end` is the seq of the first event that is not older.
- * `oldest` is the time of the first event that still exists, of any machine. */
+/* Returns how long ago the machine's oldest data should have been removed. Data older than `time`
+ * is due for removal, and `end` is the seq of the first event that is not due yet. `oldest` is the
+ * time of the first event that still exists, of any machine. */
 static int64_t
 overdue_us(struct keeping *keeping, struct store_view *view, uint16_t machine, uint64_t end,
            int64_t time, int64_t oldest)
@@ -86,7 +88,8 @@ overdue_us(struct keeping *keeping, struct store_view *view, uint16_t machine, u
         *from = *from < first ? first : *from;
         oldest = keep_find_oldest(view, machine, from, end, &keeping->looks);
     } else {
-        /* The data is removed at once, so a search for its exact age is not worth it. */
+        /* No hold delays the removal, so the data will soon be gone. An estimate of its age is
+         * enough. */
         int64_t defined_at = first_defined_at(registry, machine);
         oldest = defined_at > oldest ? defined_at : oldest;
     }
@@ -225,7 +228,7 @@ search_done(struct host_work *work)
     spread_begin(&keeping->spread, keeping->count);
 }
 
-/* Reports whether a definition has `keep`. */
+/* Reports whether any definition has `keep`. */
 static bool
 keeps_for_a_time(struct engine *engine)
 {

@@ -1,7 +1,7 @@
 /*
- * spread: distributes the removal of old data over many entries. A search (keeping.h) determines
- * how many removals are needed. Each removal is a command that deletes at most QO_KEEP_ORDERS_MAX
- * orders.
+ * spread: distributes the removal of old data over many entries. A *removal* is a command that
+ * deletes at most QO_KEEP_ORDERS_MAX orders. A search for old data (keeping.h) determines how many
+ * removals are needed.
  *
  * An entry contains at most one removal, so that the commands and reads behind it wait only for a
  * few milliseconds. The next removal is due as soon as the previous one was executed, or as soon as

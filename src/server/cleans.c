@@ -15,16 +15,16 @@
 enum { CLEAN_QUESTION = 0, CLEAN_ANSWER = 1 };
 
 enum step {
-    STEP_FIND, /* Checks whether files still have data erased before this process started. */
+    STEP_FIND, /* Checks whether files still contain data that an earlier process erased. */
     STEP_IDLE,
     STEP_STORE, /* The store rewrites its files. */
-    STEP_LOG,   /* The log deletes its segments, after new entries and a checkpoint. */
+    STEP_LOG,   /* The Raft log deletes its old files. This needs new entries and a checkpoint. */
     STEP_END,   /* Waits until no member or backup reads older copies of the files. */
 };
 
 struct waiter {
     struct request *request;
-    /* The number of the first question that is sent to the leader after the request arrived. */
+    /* The number of the first question (ask_leader()) that is sent after the request arrived. */
     uint64_t asked;
     uint64_t index; /* The log's last index, from the leader's answer; 0 until it arrives. */
     uint64_t run;   /* The run at whose end the request is answered; 0 before it is known. */
@@ -39,8 +39,8 @@ struct cleans {
     int64_t next_us;    /* When to try the step again. */
     uint64_t run;       /* The number of the current run, or of the last one. */
     uint64_t questions; /* Number of questions to the leader so far. */
-    /* When the leader was last asked. In STEP_LOG, this is also set when new entries are executed,
-     * because they make a question unnecessary. */
+    /* When the leader was last asked. In STEP_LOG, a question serves only to get new log entries.
+     * So if new entries are executed anyway, this time is reset to delay the next question. */
     int64_t asked_us;
     uint64_t seen_index; /* The applied index at `asked_us`. */
     uint32_t count;
@@ -93,7 +93,8 @@ send_parcel(struct node *node, uint32_t to, struct bytes body)
     (void)sent; /* If it was not sent, the question is soon asked again. */
 }
 
-/* Asks the leader to propose an entry and to return the last index of the log. */
+/* Sends a *question* to the leader: a message that asks it to propose an entry that changes
+ * nothing, and to answer with the last index of its log. Questions are numbered. */
 static void
 ask_leader(struct cleans *cleans, int64_t now_us)
 {
@@ -298,7 +299,8 @@ void
 cleans_tick(struct node *node, int64_t now_us)
 {
     struct cleans *cleans = node->cleans;
-    /* If the last request has its `index`, all earlier ones have theirs. */
+    /* If a waiter has no `index` yet, asks the leader. It is enough to check the last waiter,
+     * because an answer that is valid for it is also valid for all earlier ones. */
     if (cleans->count > 0 && cleans->waiters[cleans->count - 1].index == 0) {
         ask_leader(cleans, now_us);
     }

@@ -65,8 +65,8 @@ order_answer(struct exchange *exchange)
     size_t count = 0;
     const struct qo_order *order = qo_result_orders(exchange->result, &count);
     const struct qo_page *page = qo_result_page(exchange->result);
-    /* Only order.get needs this check. The function also responds to dry runs of order.amend, for
-     * which the cluster has already checked If-Match. */
+    /* Checks If-Match only for order.get. This function also responds to dry runs of order.amend,
+     * but for those the cluster has already checked the version. */
     if (exchange->route->calls == WIRE_ORDER_GET && exchange->if_match &&
         !etags_have(&exchange->versions, order->version)) {
         return reject_version(exchange, order);

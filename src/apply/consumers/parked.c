@@ -1,11 +1,12 @@
 /* Parked orders and failed events: see consumers.h. Thread: state.
  *
- * The stream of a shard consists of its events without those of parked orders. A failed event parks
- * its order, and the stream continues without this order. Once the event is processed or skipped,
- * the order resumes. The leader searches for the order's next event among the events that the
- * shard's position has already passed (consumers/choose.h). If there is such an event, it is due at
- * once. If there is none, the order has caught up. It is no longer parked, and the stream of the
- * shard includes its events again.
+ * A shard is a fixed subset of the orders. Its *stream* is the sequence of its events that workers
+ * receive. If a worker fails to process an event, the event's order is *parked*: the stream
+ * continues, but omits the events of this order. Once the failed event is processed or skipped, the
+ * order *resumes*: the leader searches for the order's next event among those that the stream has
+ * omitted (consumers/choose.h). If there is such an event, it is due at once. If there is none, the
+ * order has caught up. It is no longer parked, and the stream of the shard includes its events
+ * again.
  *
  * A failed event that is not retried any more is a dead letter. It keeps its order parked until an
  * operator retries or skips the event. If the consumer has `skip_dead`, the order instead continues
@@ -115,7 +116,8 @@ replace_order(struct consumer *consumer, struct bytes id, const struct consumer_
 
 /* -- Orders that continue ------------------------------------------------------------------ */
 
-/* Reports whether the order has no event after this version. */
+/* Reports whether the event that gave the order this version is the order's last event. Also
+ * returns true if the order no longer exists. */
 static bool
 is_last_version(struct apply *apply, struct bytes id, uint64_t version)
 {
@@ -159,8 +161,8 @@ consumer_order_move(struct consumer *consumer, uint8_t shard, const struct consu
 
 /* -- Dead letters whose orders have continued ---------------------------------------------- */
 
-/* Gives the next number to a dead letter, and removes the letter whose number is lower by
- * QO_CONSUMER_LETTERS_MAX. */
+/* Assigns the next number, n, to a dead letter and returns n. To keep only the newest letters,
+ * removes the letter with the number n - QO_CONSUMER_LETTERS_MAX. */
 static uint64_t
 add_letter(struct consumer *consumer, uint64_t seq)
 {
@@ -224,7 +226,8 @@ consumer_failed_pass(struct consumer *consumer, uint64_t seq, const struct consu
 /* -- Reports of workers -------------------------------------------------------------------- */
 
 /* Finds the delay before the next attempt. Returns false if the event becomes a dead letter
- * instead. `counts` is true if the failure counts as an attempt. */
+ * instead. `counts` is true if the failure uses up one of the event's attempts (count_failure()).
+ */
 static bool
 find_delay(const struct consumer_definition *definition, uint32_t attempts, bool counts,
            const struct consumer_failure *failure, uint32_t *delay_ms_out)
@@ -239,8 +242,8 @@ find_delay(const struct consumer_definition *definition, uint32_t attempts, bool
 }
 
 /* Counts a failure. After `max_failures` failures in a row, the consumer is blocked. Until the next
- * success, it gets only one event every QO_CONSUMER_BLOCKED_MS. Returns whether the failure also
- * counts as an attempt of its event, which is not the case while the consumer is blocked. */
+ * success, it gets only one event every QO_CONSUMER_BLOCKED_MS. Returns whether the failure uses up
+ * one of the event's attempts. It does not if the consumer was already blocked. */
 static bool
 count_failure(struct consumer *consumer)
 {
@@ -317,7 +320,8 @@ fail_event(struct consumer *consumer, const struct reported *event,
     replace_failed(consumer, event->seq, event->has_failed ? &event->failed : NULL, &failed);
 }
 
-/* Reads an event of a report. Returns false if retention has removed it. */
+/* Loads an event that a worker has reported. Returns false if the event has been removed as old
+ * data. */
 static bool
 read_event(const struct consumer *consumer, uint64_t seq, struct reported *event)
 {

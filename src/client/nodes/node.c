@@ -92,9 +92,9 @@ free_slot(struct node *node, struct slot *slot)
 
 /* -- Losing a connection ----------------------------------------------------------------------- */
 
-/* Closes the socket, if there is one, with a TCP reset instead of an orderly shutdown. The node
- * should not execute requests that it has not read yet, because the client repeats them
- * elsewhere. */
+/* Closes the socket, if there is one, with a TCP reset instead of an orderly shutdown. The reset is
+ * meant to keep the node from executing requests that it has not read yet, because the client
+ * repeats them on another connection. */
 static void
 drop_socket(struct node *node)
 {
@@ -168,7 +168,8 @@ node_close(struct node *node)
 
 /* -- Greeting ---------------------------------------------------------------------------------- */
 
-/* Closes the connections to nodes whose epoch is older than that of another node. */
+/* Closes the connections to nodes whose epoch is older than that of another node. A cluster gets a
+ * new epoch when it is restored from a backup. */
 static void
 lose_outdated(struct cluster *cluster)
 {
@@ -359,7 +360,7 @@ take_response(struct node *node, const struct wire_answer *answer)
     if (slot->sender != NULL) {
         const char *why = slot->sender->answered(slot->context, node, answer);
         if (why != NULL) {
-            return why; /* The slot stays, so that node_lose() reports the loss. */
+            return why; /* The slot stays in use, so node_lose() notifies its sender. */
         }
     }
     free_slot(node, slot);
@@ -372,7 +373,7 @@ take_notification(struct node *node, const struct wire_answer *notification)
     struct wire_reader reader = wire_reader_of(notification->body);
     struct wire_page page;
     if (!bytes_equal(notification->method, bytes_text("feed.events"))) {
-        return NULL; /* A notification that only later releases know. */
+        return NULL; /* Later releases may send other notifications; ignore them. */
     }
     if (!wire_read_page(&reader, &page)) {
         return node_malformed;
@@ -427,8 +428,8 @@ take_messages(struct node *node)
     return NULL;
 }
 
-/* Receives data into `in`. Returns the result of recv(), and sets `why_out` if TLS ends the
- * connection after this data. */
+/* Receives data into `in`. Returns the result of recv(). If the TLS layer finds that the connection
+ * must end after this data, sets `why_out` to the reason. */
 static ssize_t
 receive_data(struct node *node, const char **why_out)
 {

@@ -8,8 +8,8 @@
 #include "common/right.h"
 #include "writes.h"
 
-/* Encodes a list for the log: each item is preceded by its size. The result for an empty list is
- * not BYTES_NONE, which stands for an omitted list. */
+/* Encodes a list for the log: each item is preceded by its size. An empty list becomes zero bytes
+ * with a non-NULL pointer, because BYTES_NONE means that the request has omitted the list. */
 static struct bytes
 encode_list(struct arena *arena, const struct wire_texts *items)
 {
@@ -35,7 +35,8 @@ compare_hashes(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct sha256));
 }
 
-/* Returns false if a token is not the hexadecimal form of a SHA-256. */
+/* Encodes the hashes of tokens, sorted and without duplicates. The request contains only these
+ * hashes, not the tokens. Returns false if one of them is not a SHA-256 hash in hexadecimal. */
 static bool
 encode_tokens(struct arena *arena, const struct wire_names *names, struct bytes *tokens_out)
 {
@@ -81,9 +82,10 @@ read_change(struct node *node, const struct wire_request *wire, struct access *a
                     bytes_equal(wire->name, bytes_text("timer"));
     if (wire->method == WIRE_ACCESS_SET) {
         *access = (struct access){.change = ACCESS_SET, .on = wire->enabled};
-        /* Access control cannot be turned on through a node without the cluster's secret. Such a
-         * node could not check the tokens of `root`, which are made with the secret, so
-         * hello_check_secret() would end its process. */
+        /* Access control cannot be turned on through a node without the cluster's secret. The
+         * tokens of the built-in administrator `root` are made with this secret, so such a node
+         * could not check them. Once access control was on, hello_check_secret() would end the
+         * node's process. */
         return wire->enabled && node->options.secret.size == 0 ? "enabled" : NULL;
     }
     *access = (struct access){

@@ -32,8 +32,10 @@ is_unknown(const struct take_queue *queue)
     return queue->machine == TAKE_UNKNOWN;
 }
 
-/* Returns how many orders have entered the state of the queue so far. For the queue of unknown
- * states, returns the number of definitions instead: a new one may have such a state. */
+/* Returns a counter that grows when the requests in a queue may have something new to take. For the
+ * queue of a state, it counts the orders that have entered the state. One queue holds the requests
+ * for all states that this node does not know. Its counter is the number of definitions, because a
+ * new definition may introduce such a state. */
 static uint64_t
 count_entered(const struct node *node, const struct take_queue *queue)
 {
@@ -140,7 +142,8 @@ takes_prepare(struct node *node, struct request *request, struct bytes message,
     return true;
 }
 
-/* Lets the request wait if its worker is willing to wait longer. Returns whether it waits. */
+/* Called after a request has taken no orders. If its `wait_ms` has not passed yet, puts a copy of
+ * the request into its queue. Returns whether the copy waits there. */
 static bool
 wait_again(struct node *node, struct request *request)
 {
@@ -155,8 +158,8 @@ wait_again(struct node *node, struct request *request)
     if (is_unknown(taker->queue) && taker->seen != count_entered(node, taker->queue)) {
         identify_states(node, taker->queue);
     } else if (!state_is_empty(node, taker->queue)) {
-        /* The state has orders. Either they did not suit this worker, or they entered the state
-         * after the leader was asked. In both cases, another attempt may take them. */
+        /* The state has orders. They may have entered it after the leader was asked, or they may
+         * suit another waiting request. So one waiting request is sent to the leader. */
         wake_takers(node, taker->queue, 1);
     }
     return true;
@@ -217,8 +220,8 @@ state_was_read(struct node *node, struct read_job *job)
 }
 
 /* If the state is empty in this node's store, starts a linearizable read to confirm this, and
- * returns true. If the state is still empty after the read, the request waits and no entry is
- * written. */
+ * returns true. If the state is still empty after the read, the request waits in its queue without
+ * causing a log entry. */
 static bool
 confirm_empty_state(struct node *node, struct request *request, const struct take *take,
                     uint64_t min_seq)
@@ -301,9 +304,9 @@ conditions_use_time(const struct node *node, const struct take_queue *queue)
     return false;
 }
 
-/* Handles a state that has orders which the waiting workers could not take. If a change in the
- * cluster or the passing of time may have removed the obstacle, sends the requests that have waited
- * longest to the leader again. */
+/* Handles a state that has orders which the waiting workers could not take, for example because a
+ * resource was not free. A new event, a new capacity of a resource or the passing of time may have
+ * changed this. If so, sends the requests that have waited longest to the leader again. */
 static void
 retry_refused(struct node *node, struct take_queue *queue, int64_t now_us)
 {
@@ -337,8 +340,8 @@ answer_with_no_orders(struct node *node, struct request *request)
     request_answer_end(node, request);
 }
 
-/* Ends the wait of a worker if its time is over or it has gone. If there are orders in the state,
- * the leader is asked once more. */
+/* Ends the wait of a worker if its `wait_ms` has passed or it has disconnected. If the time has
+ * passed and the state has orders, first sends the request to the leader one last time. */
 static void
 expire_taker(struct node *node, struct taker *taker, int64_t now_us)
 {
@@ -349,7 +352,8 @@ expire_taker(struct node *node, struct taker *taker, int64_t now_us)
         ask_again(node, taker);
         return;
     }
-    /* A worker that has closed its stream may have died and must not get an order. */
+    /* A worker that has closed its side of the connection may have died, so it must not get an
+     * order. */
     if (over || !session_is_open(node, taker->request->session)) {
         answer_with_no_orders(node, taker->request);
     }

@@ -12,7 +12,7 @@
 /* The size in bytes of each `why_out` buffer below, which receives the reason for a failure. */
 #define ADDRESS_WHY_MAX 256
 
-/* Connections that may wait to be accepted. */
+/* The backlog of listen(): how many connections may wait to be accepted. */
 enum { ADDRESS_BACKLOG = 512 };
 
 /* Checks that an address has the form host:port, with a port from 1 to 65535. Does not look up the
@@ -22,9 +22,9 @@ bool address_valid(const char *address, char *why_out);
 /* Returns a listening socket, or a negative errno. */
 int address_listen(const struct sockaddr_storage *where);
 
-/* Returns whether a program listens at this address. If none does, but the address is in use, the
- * kernel has assigned the port to an outgoing connection. The port becomes free at most a minute
- * after that connection ends. */
+/* Returns whether a program listens at this address. An address can be in use although no program
+ * listens at it: the kernel may have chosen its port as the local port of an outgoing connection.
+ * The port becomes free at most a minute after that connection ends. */
 bool address_served(const struct sockaddr_storage *where);
 
 /* Checks whether a node that starts now could listen at this address, immediately or after an

@@ -1,6 +1,6 @@
 /*
- * msgids: the message ids of a session's pending requests, as a hash set that grows with their
- * number. Thread: loop.
+ * msgids: a hash set of the message ids of a session's pending requests. The set grows as needed.
+ * Thread: loop.
  */
 #ifndef SERVER_SESSIONS_MSGIDS_H
 #define SERVER_SESSIONS_MSGIDS_H

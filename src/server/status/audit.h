@@ -1,7 +1,7 @@
 /*
- * audit: logs requests and their answers. Requests that administer the cluster are logged at level
- * `info`, on the node to which the client is connected. All others, and requests that other nodes
- * forwarded, are logged at level `debug`.
+ * audit: logs requests and their answers. Administrative requests, such as machine.put and
+ * member.change, are logged at level `info` on the node to which the client is connected. All other
+ * requests are logged at level `debug`, and so is any request that another node has forwarded.
  *
  * Thread: loop.
  */
@@ -19,8 +19,8 @@ void audit_asked(struct node *node, const struct request *request, const struct 
 
 /* Returns whether audit_answered() would log this request. */
 bool audit_wants(const struct request *request);
-/* Logs the outcome of a request. If the request administers the cluster, also logs its result.
- * `response` is the whole response. */
+/* Logs whether a request has succeeded. For an administrative request, also logs the contents of
+ * the result. `response` is the complete encoded response message. */
 void audit_answered(struct node *node, const struct request *request, struct bytes response);
 
 #endif

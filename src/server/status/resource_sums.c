@@ -8,7 +8,7 @@
 #include "store/resource.h"
 
 struct resource_sums {
-    /* The state of the pass in progress. */
+    /* The state of the pass in progress. A pass reads all resources once, in several steps. */
     struct resource_sum counting[QO_RESOURCE_SUMS_KINDS];
     uint32_t kinds_count; /* 0 if no pass is in progress. */
     uint32_t kind;        /* The pass continues with this kind, after the resource `last`. */
@@ -73,7 +73,8 @@ read_kind(struct store_view *view, uint16_t number)
     return kind;
 }
 
-/* Adds up to `rows_max` resources of the current kind. Returns the number of rows. */
+/* Reads at most `rows_max` resources of the current kind, and adds them to the sums of this kind.
+ * Returns how many it has read. */
 static uint32_t
 count_kind(struct resource_sums *sums, struct store_view *view, uint32_t rows_max)
 {

@@ -40,8 +40,8 @@ has_content(const struct columns *columns, int32_t content)
 
 /* -- Maps ------------------------------------------------------------------------------------ */
 
-/* Finds the field or attribute that `name` means. `name` is the right side of `--map
- * COLUMN=ATTRIBUTE`. */
+/* Looks up `name`, the right side of `--map COLUMN=ATTRIBUTE`. It names an attribute, or a field
+ * that every order has, such as `state`. */
 static bool
 find_content(const struct columns *columns, struct bytes name, int32_t *content_out)
 {
@@ -125,8 +125,8 @@ add_maps(struct columns *columns, const struct record_options *options)
 
 /* -- Names of the order's fields --------------------------------------------------------------- */
 
-/* Adds a column for a field, with the field's name, unless a --map already uses the field or the
- * name. */
+/* Records that a column called `name` contains the field or attribute `content`. Does nothing if a
+ * --map already uses this name or this content. */
 static void
 add_field(struct columns *columns, struct bytes name, int32_t content)
 {
@@ -144,9 +144,9 @@ add_time(struct columns *columns, const char *name, int32_t content)
     }
 }
 
-/* Adds two columns for an attribute: one with the attribute's name, unless another field has that
- * name, and one with ATTRIBUTE_PREFIX before the name. Adds none if a --map already assigns a
- * column to the attribute. */
+/* Adds two column names for an attribute, such as `total` and `attributes.total`. The name without
+ * the prefix is omitted if it is reserved, as `state` is. Adds neither name if a --map already
+ * assigns a column to the attribute. */
 static void
 add_attribute_column(struct columns *columns, uint16_t attribute)
 {
@@ -163,8 +163,8 @@ add_attribute_column(struct columns *columns, uint16_t attribute)
     add_name(columns, bytes_text(prefixed), attribute);
 }
 
-/* Adds the column `name`, and three other columns that `resource list` prints. These three are
- * ignored, because only the cluster sets them. */
+/* Adds the column `name`, and three other columns that `resource list` prints. An import ignores
+ * these three, because only the cluster sets their values. */
 static void
 add_resource_columns(struct columns *columns)
 {

@@ -43,8 +43,8 @@ struct node {
 
 /* -- Searching ------------------------------------------------------------------------------- */
 
-/* Returns whether a path may use the attribute, and adds it to `missing` if the order does not have
- * it. */
+/* Returns whether a path may use the attribute. If the order does not have the attribute, adds it
+ * to `missing`, and the path may use it only if `search->may_miss` is set. */
 static bool
 may_use(const struct search *search, uint32_t attribute, struct attribute_set *missing)
 {
@@ -118,7 +118,7 @@ is_redundant(const struct search *search, const struct node *node)
 }
 
 /* Runs every step of a plan through the machine. Returns whether the plan leads into the state
- * `wanted` and leaves each attribute in `all` with the value that the imported order has. An
+ * `wanted`, and each attribute in `all` then has the same value as in the imported order. An
  * attribute has this value if a step has brought it, or if a rule of the machine has set an equal
  * value. */
 static bool
@@ -140,8 +140,8 @@ walk_plan(struct search *search, const struct plan *plan, uint16_t wanted,
     return step.to == wanted && sets_are_equal(&held, all);
 }
 
-/* Converts the path into a node to a plan, and checks the whole plan. The creation brings all
- * attributes that it accepts, except immutable ones that an event brings. */
+/* Makes a plan from the path that ends at the node `last`, and checks the whole plan. The creation
+ * brings all attributes that it accepts, except immutable ones that an event brings. */
 static bool
 check_path(struct search *search, int32_t last, struct plan *plan, struct machine_refusal *refusal)
 {
@@ -306,7 +306,8 @@ are_required(const struct search *search, const struct attribute_set *attributes
     return true;
 }
 
-/* Returns whether a creation needs one of these attributes, whatever the order's values are. */
+/* Returns whether every creation needs at least one of these attributes, whatever the order's
+ * values are. */
 static bool
 has_required_at_creation(const struct search *search, const struct attribute_set *attributes)
 {
@@ -318,8 +319,8 @@ has_required_at_creation(const struct search *search, const struct attribute_set
     return false;
 }
 
-/* If the machine has refused a value, appends its problem. Appends nothing after any other refusal.
- */
+/* If the machine has refused the value of an attribute because it is not in the enum or is out of
+ * bounds, appends an explanation. Appends nothing after any other refusal. */
 static void
 put_refused_value(const struct search *search, const struct machine_refusal *refusal,
                   struct buf *out)
@@ -378,8 +379,8 @@ put_unaccepted(struct search *search, struct buf *out)
 }
 
 /* Explains why there is no path. Searches again to find out which attributes are missing. Returns
- * false if one of the order's values may be the reason. The result then does not apply to other
- * orders, because the same attributes with other values may have a path. */
+ * false if one of the order's values may be the reason. The explanation must then not be kept for
+ * other orders, because the same attributes with other values may have a path. */
 static bool
 explain_no_path(struct search *search, uint16_t wanted, struct plan *plan, char why[PLAN_WHY_SIZE])
 {
@@ -479,7 +480,7 @@ check_size(struct search *search, char why[PLAN_WHY_SIZE])
     return size <= QO_ATTRIBUTES_MAX;
 }
 
-/* Explains why an order cannot be in a state. */
+/* Explains why an order cannot be placed directly in a state, without events. */
 static void
 explain_misplaced(const struct search *search, uint16_t state,
                   const struct machine_refusal *refusal, char why[PLAN_WHY_SIZE])

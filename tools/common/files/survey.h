@@ -1,6 +1,6 @@
 /*
- * survey: reads a whole table before its first row is used, and finds problems that no single row
- * shows.
+ * survey: reads a whole table of orders before its first row is used, and finds problems that are
+ * visible only when rows are compared.
  *
  *   - Numbers: finds the decimal mark of the table (amounts.h). If a cell has decimals, but its
  *     column is for whole numbers such as cents, all cells of the column are rejected: next to
@@ -25,7 +25,7 @@
 
 enum { SURVEY_SHOWN_MAX = 24 };
 
-/* A cell with decimals, in a column of whole numbers or in the column of a key. */
+/* A cell with decimals, in a column for whole numbers or in a column that contains a key. */
 struct survey_decimals {
     uint64_t line; /* 0 if there is no such line. */
     char text[SURVEY_SHOWN_MAX + 1];
@@ -37,9 +37,10 @@ struct survey {
      * decimal points, the second one if it has decimal commas. */
     struct survey_decimals decimals[2][CSV_COLUMNS_MAX];
     uint64_t units_line, totals_line; /* 0 if there is no such line. */
-    /* All ids, and their normalised forms: the form of 000123 is 123 (survey_form()). */
+    /* All ids, and their normalised forms. For example, survey_form() normalises 000123 to 123. */
     struct seen ids, forms;
-    /* Ids whose rows do not follow each other, and forms that several ids have. */
+    /* `apart`: ids whose rows are not adjacent. `similar`: normalised forms that several different
+     * ids share. */
     struct seen apart, similar;
     /* Like `ids`, `forms` and `similar`, for the numbers in the columns of keys. */
     struct seen values, value_forms, similar_values;
@@ -54,7 +55,7 @@ void survey_read(struct survey *survey, struct csv *csv, const struct machine *m
 void survey_free(struct survey *survey);
 
 /* Reads all objects of a JSON file, and finds decimals in attributes for whole numbers. The results
- * are in `decimals[0]`, by the index of the attribute instead of a column. */
+ * are stored in `decimals[0]`, which is then indexed by attribute and not by column. */
 void survey_read_items(struct survey *survey, struct items *items, const struct columns *columns);
 
 /* Returns the first cell with decimals in the column. Returns NULL if there is none, or if the
@@ -69,16 +70,16 @@ bool survey_similar(const struct survey *survey, const char *id, uint64_t lines_
 /* Like survey_similar(), but compares a cell with the other cells in the column of a key. */
 bool survey_similar_value(const struct survey *survey, uint32_t column, struct bytes cell,
                           uint64_t lines_out[2]);
-/* These return whether a column with this content (columns.h) holds a number attribute, or a
- * key. */
+/* `content` is an element of the `contents` of survey_read(). survey_is_number() returns whether
+ * such a column holds a numeric attribute, and survey_is_key() whether it holds a key. */
 bool survey_is_number(const struct machine *machine, int32_t content);
 bool survey_is_key(const struct machine *machine, int32_t content);
 /* Returns whether the text is an integer to which a program may have added a decimal, as in 2001.0.
  */
 bool survey_has_added_decimal(struct bytes text);
 
-/* Returns the id without differences that spreadsheets and scripts cause: `000123` and `123.0` are
- * `123`. The result is in `out`. */
+/* Returns the normalised form of an id, which ignores the changes that spreadsheets and scripts
+ * make to numbers: `000123` and `123.0` both become `123`. The result is in `out`. */
 const char *survey_form(const char *id, struct buf *out);
 
 #endif

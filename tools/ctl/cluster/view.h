@@ -15,19 +15,21 @@
 
 /* Converts the result of cluster.status to JSON, with the keys of the protocol. */
 json_t *view_answer(const struct qo_result *result);
-/* Asks all endpoints and all members that the answers name. `first` is the answer that the caller
- * already has. Returns all answers, including `first`. */
+/* Sends cluster.status to every configured endpoint, and to every member that is listed in one of
+ * the answers. `first` is an answer that the caller already has. Returns all answers, including
+ * `first`. */
 json_t *view_ask_all(struct ctl *ctl, json_t *first);
 /* Returns the answer with the most recent view of the cluster. `answers` must not be empty. */
 json_t *view_newest(json_t *answers);
 /* Returns the address of the leader in an answer, or NULL. */
 const char *view_leader(json_t *answer);
 
-/* Returns the members of the newest answer. `applied_index` and `committed_index` are from the
- * member's own answer, or null if it has not answered. `state` is the leader's view. If the leader
- * has not answered, `state` is also from the member's own answer, or "unreachable" if the member
- * has not answered either. `lag` is the number of entries that the leader has committed and the
- * member has not applied, or null if the leader has not answered. */
+/* Returns the list of members in the newest answer (view_newest()), with values from the other
+ * answers. For each member, `applied_index` and `committed_index` are from its own answer, or null
+ * if it has not answered. `state` is from the leader's answer. If the leader has not answered,
+ * `state` is also from the member's own answer, or "unreachable" if the member has not answered
+ * either. `lag` is the number of entries that the leader has committed and the member has not
+ * applied, or null if the leader has not answered. */
 json_t *view_merge(json_t *answers);
 
 /* Asks all members, and returns the list of members in the newest answer. */

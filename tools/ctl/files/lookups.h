@@ -1,5 +1,5 @@
 /*
- * lookups: sends many reads of one method, without waiting for each answer before the next read.
+ * lookups: pipelines many read requests that all call the same protocol method.
  *
  * Thread: main.
  */
@@ -13,7 +13,7 @@
 /* Sends one read for each map of parameters in the list `requests`. For each result, in the same
  * order, appends a map to the list `answers`. The map contains the result's values for `keys`, a
  * NULL-terminated array. Returns NULL if all reads succeed. Otherwise returns the result of the
- * first failed read, which the caller frees. The client must be open. */
+ * first failed read, which the caller frees. `ctl->client` must already be open. */
 struct qo_result *lookups_run(struct ctl *ctl, const char *method, json_t *requests,
                               const char *const *keys, json_t *answers);
 

@@ -1,8 +1,10 @@
 /*
- * replays: finds orders that an earlier import has created with the same request, for a dry run.
+ * replays: during the dry run of an import, finds the orders that an earlier import has already
+ * created with an identical request.
  *
  * The cluster answers the repeat of such a request with its first receipt, even if the order has
- * changed since. So the real import counts the order as existing, and does not refuse it.
+ * changed since. So a real import would count the order as existing and would not refuse it, and
+ * the dry run must predict the same.
  *
  * Thread: main.
  */

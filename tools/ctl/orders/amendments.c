@@ -19,7 +19,7 @@
 enum {
     IN_FLIGHT_MAX = 512, /* Half of the requests that a node accepts on one connection. */
     ATTEMPTS_MAX = 100,
-    DEADLINE_MS_MIN = 60000, /* So that an election does not end a migration. */
+    DEADLINE_MS_MIN = 60000, /* Long enough for a call to survive a leader election. */
     PROGRESS_US = 5000000,
 };
 
@@ -104,7 +104,8 @@ is_live(const struct amendments *all, const struct qo_order *order)
 
 /* -- Sending --------------------------------------------------------------------------------- */
 
-/* The request id contains the order's version, so that a repeated command has no second effect. */
+/* The request id contains the order's version. So if the user runs the command again and it sends
+ * the same amendment, the cluster recognises the repeat. */
 static struct qo_request *
 make_amend_request(const struct amendments *all, const struct migration *migration)
 {
@@ -149,7 +150,8 @@ flush_refused(struct amendments *all)
     }
 }
 
-/* Returns the node's message. If an option solves the problem for all orders, names the option. */
+/* Returns a message that explains why the amendment was refused. If a command-line option would
+ * solve the problem, the message names this option. By default, it is the node's message. */
 static json_t *
 explain_refusal(const struct amendments *all, const struct migration *migration,
                 const struct qo_failure *failure)
@@ -211,7 +213,8 @@ send_again(struct amendments *all, struct migration *migration)
     return is_still_live;
 }
 
-/* Waits for the first migration in flight, and counts or reports it. */
+/* Waits for the result of the oldest migration in flight, and repeats the amendment after a version
+ * conflict. Then counts a success, or reports a refusal or an error. */
 static void
 finish_first(struct amendments *all)
 {
@@ -295,7 +298,7 @@ amend_all(struct amendments *all)
     }
     (void)qo_request_set_text(list, "machine", all->ctl->machines[0]);
     (void)qo_request_set_integer(list, "limit", QO_LIMIT_MAX);
-    if (count < QO_IDS_MAX) { /* Otherwise lists the orders in all states. */
+    if (count < QO_IDS_MAX) { /* With too many states for one request, all states are listed. */
         (void)qo_request_set_texts(list, "states", states, count);
     }
     while (amend_page(all, list)) {

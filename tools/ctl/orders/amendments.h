@@ -2,10 +2,11 @@
  * amendments: migrates all live orders of a machine to another version of that machine. An order is
  * live until it reaches a final state.
  *
- * `order.list` returns the orders, and each one is amended separately. If an order has changed
- * since it was listed, it is read again, and the amendment is repeated. A repeated command
- * continues the migration: it skips the orders that already have the new version. The request id
- * contains the order's version, so an order from an outdated list is not amended twice.
+ * `order.list` returns the orders, and each one is amended separately: `order.amend` sets its new
+ * version of the machine. If an order has changed since it was listed, it is read again, and the
+ * amendment is repeated. If the user runs the command again, it continues the migration: it skips
+ * the orders that already use the new version of the machine. Each request id contains the order's
+ * own version number, so an order from an outdated list is not amended twice.
  *
  * Thread: main.
  */

@@ -38,8 +38,8 @@ make_request(const struct ctl *ctl, const char *method, enum qo_effect effect)
     return request;
 }
 
-/* Sends the request, and prints the values of `keys` in the result as an object. If `keys` is
- * empty, prints an empty object, or nothing in table format. Frees the request. */
+/* Sends the request, and prints an object with those keys of the result that `keys` lists. If
+ * `keys` is empty, the object is empty, and the table format prints nothing. Frees the request. */
 static int
 call_and_print(struct ctl *ctl, struct qo_request *request, const char *const keys[])
 {
@@ -248,8 +248,8 @@ run_consumer_secret(struct ctl *ctl)
 
 /* -- Operation ------------------------------------------------------------------------------- */
 
-/* Calls the method for the events on the command line, which follow the consumer's name. If there
- * are none, the parameter `seqs` is omitted, which means all failed events. */
+/* Calls the method for the events whose seqs follow the consumer's name on the command line. If
+ * there are none, the parameter `seqs` is omitted, which means all failed events. */
 static int
 handle_events(struct ctl *ctl, const char *method)
 {

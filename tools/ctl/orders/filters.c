@@ -12,8 +12,8 @@
 #include "tools/json.h"
 #include "tools/results.h"
 
-/* Sets --match in the old form, for clusters below feature level 4. It allows only one attribute,
- * which must be unique. */
+/* Sends --match as the parameters `attribute` and `value`, because clusters below feature level 4
+ * do not have the parameter `match`. This allows only one attribute, which must be unique. */
 static void
 set_old_match(struct qo_request *request, const char *match)
 {
@@ -44,7 +44,7 @@ make_list_request(const struct filters *filters, bool is_old_cluster)
     } else if (filters->match != NULL) {
         (void)qo_request_set_attributes(request, "match", filters->match);
     }
-    if (ctl->states_count == 1) { /* Every release supports this key. */
+    if (ctl->states_count == 1) { /* Unlike `states`, `state` works with every release. */
         (void)qo_request_set_text(request, "state", ctl->states[0]);
     } else if (ctl->states_count > 1) {
         (void)qo_request_set_texts(request, "states", ctl->states, ctl->states_count);

@@ -1,6 +1,6 @@
 /*
- * filters: fetches pages of orders with the filters on the command line, for `order list` and
- * `order export`.
+ * filters: fetches the orders that the options on the command line select, one page at a time, for
+ * `order list` and `order export`.
  *
  * Thread: main.
  */
@@ -22,13 +22,13 @@ bool filters_open(struct filters *filters, struct ctl *ctl, uint64_t limit);
 void filters_close(struct filters *filters);
 
 struct qo_result *filters_fetch(struct filters *filters);
-/* Prepares the page after the one that returned this cursor. */
+/* Prepares the request for the next page. `cursor` comes from the result of the previous page. */
 void filters_continue(struct filters *filters, const char *cursor);
 
 /* Reports an error if the state of --state does not exist. A node does not report this, but returns
  * an empty list. Returns EXIT_OK if the state exists. */
 int filters_check_state(struct ctl *ctl);
-/* Warns if orders may be missing from the page. */
+/* Warns if orders may be missing from the page because an index is still being built. */
 void filters_report_incomplete(const struct qo_result *page);
 
 #endif

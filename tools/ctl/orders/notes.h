@@ -15,8 +15,8 @@
 #define NOTES_IMPORTED "import-"
 enum { NOTES_IMPORTED_DIGITS = 32 };
 
-/* Sets `notes` in an event (tools/results.h), such as "caused by m-1 (seq 41); takes driver/d-7".
- * Returns false if there is nothing to explain. */
+/* Sets the key `notes` of an event in JSON (tools/results.h) to a summary such as "caused by m-1
+ * (seq 41); takes driver/d-7". Returns false if there is nothing to explain. */
 bool notes_set(json_t *event);
 
 #endif

@@ -21,9 +21,10 @@
 #include "queue/skipped.h"
 
 enum {
-    WAIT_MS = 30000, /* The time for which a request waits for an order. */
-    /* Replaces WAIT_MS for a worker (--exec). A signal does not interrupt the request, because its
-     * answer can contain an order. So an idle worker may need this long to exit after a signal. */
+    WAIT_MS = 30000, /* The longest time that one request waits for an order. */
+    /* Replaces WAIT_MS for a worker (--exec). A signal does not interrupt a waiting request,
+     * because the request may already have taken an order, which the worker must then process. So
+     * an idle worker may need this long to exit after a signal. */
     WORKER_WAIT_MS = 2000,
     /* The pause after two consecutive failures. Each further failure doubles it. */
     PAUSE_MS_MIN = 1000,
@@ -64,9 +65,9 @@ make_take_request(struct ctl *ctl)
     return request;
 }
 
-/* Takes orders. If there are none, waits up to `wait_ms` or until a signal arrives. Before the
- * first wait, explains why the event does not apply to orders in the state. Returns the last
- * result. */
+/* Takes orders. If there are none, waits up to `wait_ms` or until a signal arrives. This can take
+ * several requests; returns the result of the last one. The first request of the command does not
+ * wait. If it takes nothing although the state has orders, prints why they refuse the event. */
 static struct qo_result *
 take_orders(struct ctl *ctl, struct qo_request *request, uint64_t wait_ms)
 {
@@ -113,14 +114,15 @@ take_once(struct ctl *ctl, struct qo_request *request)
 
 struct worker {
     struct ctl *ctl;
-    /* The number of orders taken, and how many of them did not receive their final event. */
+    /* The number of orders taken, and how many of them did not receive the event of --done or
+     * --failed because sending it did not succeed. */
     uint64_t taken, unsettled;
     uint32_t failures; /* The number of consecutive failures. */
     int status;        /* The exit status: EXIT_OK unless something has failed. */
 };
 
-/* Returns whether a repeated event would be refused too. A version conflict does not count: another
- * client has changed the order, so it no longer belongs to the worker. */
+/* Returns whether the cluster has refused an event and would refuse it again. Returns false for a
+ * version conflict: another client has changed the order, so the worker must leave it alone. */
 static bool
 is_permanently_refused(const struct qo_result *result)
 {
@@ -185,7 +187,8 @@ settle_order(struct worker *worker, const struct qo_order *order, const struct j
     return is_done;
 }
 
-/* Runs the program for an order and sends the event. Returns false if the program cannot be run. */
+/* Runs the program of --exec for an order, and then sends the event of --done or --failed. Returns
+ * false if the program cannot be started. */
 static bool
 process_order(struct worker *worker, const struct qo_order *order)
 {
@@ -200,8 +203,9 @@ process_order(struct worker *worker, const struct qo_order *order)
     return job.has_run;
 }
 
-/* Checks the program and the events before the first order is taken. Otherwise a worker with a
- * wrong option would take orders that it cannot complete. Returns the exit status. */
+/* Checks that the program of --exec and the events of --done and --failed exist, before the first
+ * order is taken. Otherwise a worker with a wrong option would take orders that it cannot complete.
+ * Returns the exit status. */
 static int
 check_options(struct ctl *ctl)
 {
@@ -252,8 +256,8 @@ worker_continues(const struct worker *worker)
 }
 
 /* Works until a signal arrives, --limit is reached, or no order has arrived for the time of --wait.
- * A program that fails and an event that is refused do not end the worker, but change the exit
- * status. */
+ * If the program fails or an event is refused, the worker continues, but its exit status reports
+ * the failure. */
 static int
 run_worker(struct ctl *ctl, struct qo_request *request)
 {

@@ -52,8 +52,9 @@ exchange_count(struct exchange *exchange, bool counted)
     }
 }
 
-/* Releases the client of a call with `wait_ms`, if it has one. Includes the request in
- * `gate->requests` again, so that a shutdown waits for the response. */
+/* Called when a call has ended. A long poll (a call with `wait_ms`) may use a client from the pool
+ * (waiting.h), which this function releases. A shutdown does not wait for long polls, but must now
+ * wait for the response, so the request is counted in `gate->requests` again. */
 static void
 end_waiting(struct exchange *exchange)
 {

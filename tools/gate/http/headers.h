@@ -1,5 +1,5 @@
-/* headers: request headers that can occur several times, because their value is a list (RFC 9110,
- * 5.3). Thread: that of the HTTP request. */
+/* headers: reads headers that occur several times in a request. HTTP allows this for headers whose
+ * value is a list (RFC 9110, 5.3). Thread: that of the HTTP request. */
 #ifndef GATE_HTTP_HEADERS_H
 #define GATE_HTTP_HEADERS_H
 

@@ -107,7 +107,7 @@ add_path_params(json_t *list, const struct route *route)
     }
 }
 
-/* Returns the route's parameters in the path, the query and the headers. */
+/* Returns a list that describes the route's path, query and header parameters. */
 static json_t *
 params_of(const struct route *route)
 {

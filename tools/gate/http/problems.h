@@ -1,5 +1,5 @@
 /*
- * problems: errors as application/problem+json.
+ * problems: converts errors to HTTP response bodies of the type application/problem+json.
  *
  * RFC 9457 defines the keys `title`, `status` and `detail`. PROTOCOL.md defines `code`, `applied`
  * and the other keys.

@@ -13,7 +13,8 @@ enum { WAYS = 8, SECOND_US = 1000000 };
 /* A token bucket for one client, stored as a single timestamp, `until_us`. Each request moves it
  * forward by `share_us`: one second, divided by the allowed requests per second. A request is
  * rejected if it would move `until_us` more than one second into the future. An `until_us` in the
- * past counts as the current time, so such an entry can be replaced without any effect. */
+ * past counts as the current time. Such an entry behaves like a new one, so replacing it loses
+ * nothing. */
 struct entry {
     uint64_t client; /* A hash of its token or address. */
     int64_t until_us;
@@ -49,8 +50,9 @@ rates_hash_address(const struct sockaddr *address)
     if (address->sa_family == AF_INET6) {
         const struct in6_addr *ip =
             &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
-        /* The first 8 bytes identify the network of a client. But an IPv6 address that contains an
-         * IPv4 address has it in the last bytes, so all bytes count. */
+        /* Hashes only the first 8 bytes, so that all addresses of a /64 network count as one
+         * client. An IPv4-mapped address is hashed completely, because its IPv4 address is in the
+         * last bytes. */
         return hash_xxh64(bytes_make(ip, IN6_IS_ADDR_V4MAPPED(ip) ? sizeof *ip : 8));
     }
     const struct in_addr *ip = &((const struct sockaddr_in *)(const void *)address)->sin_addr;

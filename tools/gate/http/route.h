@@ -19,10 +19,10 @@
 
 struct route {
     const char *method, *path; /* `{id}` in a path is the parameter `id`. */
-    const char *name;          /* The OpenAPI `operationId`, which names functions of clients. */
-    enum wire_method calls;    /* The protocol method, or CALLS_NOTHING. */
-    const char *type;          /* The response: a schema in schemas.json, or a media type. */
-    const char *about;         /* One sentence for documentation. */
+    const char *name;       /* The OpenAPI `operationId`: a function name in generated clients. */
+    enum wire_method calls; /* The protocol method, or CALLS_NOTHING. */
+    const char *type;       /* The response: a schema in schemas.json, or a media type. */
+    const char *about;      /* One sentence for documentation. */
     /* The following fields are optional. */
     exchange_fn begin;     /* Default: named_call(), which calls the method. */
     exchange_fn answer;    /* Responds with the result of named_call(). Default: named_answer(). */
@@ -31,27 +31,28 @@ struct route {
     const char *generated; /* A required parameter that the gateway makes if it is missing. */
     /* Parameters that the gateway handles itself. The list ends with an entry without a name. */
     const struct wire_param *own;
-    bool only_own;  /* Parameters of the method are not accepted. */
+    bool only_own;  /* Only `own` is accepted, not the parameters of the protocol method. */
     bool yaml;      /* The body is a definition in YAML. */
     bool any_query; /* The query is ignored. */
-    bool unlimited; /* --requests-per-second does not count it. */
+    bool unlimited; /* The limit of --requests-per-second does not apply to this route. */
 };
 
-/* Returns the route for a method and a path, which is still URL-encoded, or NULL. HEAD uses the
- * route of GET. `routes` ends with a route without a path. `words_out` gets the pieces of `path`
- * for each {name}, still encoded. `methods_out` gets the HTTP methods of the path, formatted for
- * the header Allow, or "" if no route has the path. */
+/* Returns the route for an HTTP method and a URL-encoded path, or NULL if there is none. HEAD uses
+ * the route of GET. `routes` ends with a route without a path. For each placeholder such as {id},
+ * `words_out` gets the matching segment of `path`, still encoded. `methods_out` gets the HTTP
+ * methods of the path, formatted for the header Allow, or "" if no route has the path. */
 enum { METHODS_SIZE = 64 };
 const struct route *route_find(const struct route *routes, const char *method, const char *path,
                                struct bytes words_out[PATH_WORDS_MAX],
                                char methods_out[METHODS_SIZE]);
 
-/* Returns the route's parameter number `index`, or NULL after the last one. Every route also
- * accepts the parameter `times` (`route_times`) in the query. */
+/* Returns the route's parameter number `index`, or NULL after the last one. In addition to these,
+ * every route accepts `times` (`route_times`) in the query, which selects the format of times in
+ * the response. */
 const struct wire_param *route_param(const struct route *route, uint32_t index);
 const struct wire_param *route_param_named(const struct route *route, const char *name);
-/* Returns the parameter for one of the {names} in the path, or NULL after the last one. `index`
- * counts them from 0. */
+/* Returns the parameter for a placeholder such as {id} in the path, or NULL after the last one.
+ * `index` counts the placeholders from 0. */
 const struct wire_param *route_path_param(const struct route *route, uint32_t index);
 extern const struct wire_param route_times;
 

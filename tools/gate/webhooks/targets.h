@@ -1,9 +1,9 @@
 /*
  * targets: the addresses to which the gateway may send webhooks.
  *
- * The operator allows origins, or HTTPS to every host with a public address. Whether an address is
- * public is checked for each connection, because a host name can resolve to another address at any
- * time.
+ * With --webhook-allow, the operator allows single origins (scheme, host and port), or uses a
+ * wildcard to allow HTTPS to every host with a public address. Whether an address is public is
+ * checked for each connection, because a host name can resolve to another address at any time.
  *
  * Thread: any, after the last targets_add().
  */
@@ -30,8 +30,8 @@ enum target {
     TARGET_ALLOWED,
 };
 
-/* Adds the value of --webhook-allow. Returns false if it is not an origin, or there are too many.
- */
+/* Adds the value of --webhook-allow. Returns false if the value is neither an origin nor the
+ * wildcard for HTTPS, or if `origins` is full. */
 bool targets_add(struct targets *targets, const char *origin);
 enum target targets_find(const struct targets *targets, const char *url);
 

@@ -1,6 +1,6 @@
-// One class for each code of the protocol, and for each error of the client. Errors of the client have
-// numbers from 600 on, the same as in quorder.h; AbortError exists only here. index.d.ts describes the
-// properties of all classes.
+// One class for each error code of the protocol, and for each error that the client itself detects. The
+// client's errors have numbers from 600 on. They are the same as in quorder.h, except that AbortError exists
+// only in this library. index.d.ts describes the properties of all classes.
 
 export class QuorderError extends Error {
   static number = 0;
@@ -107,7 +107,8 @@ function missing(what, params) {
  */
 export function explain(error, params, index) {
   const { what, order, index: failed = 0 } = /** @type {any} */ (error);
-  // If `order` is set, the error concerns an effect on another order, so the name is not in the request.
+  // If `order` is set, the call triggered an event on that other order, and the error comes from there. The
+  // request then does not contain the name.
   if (error.number !== 200 || order !== undefined) return error;
   error.message = missing(what, params.operations?.[index ?? failed] ?? params) ?? error.message;
   return error;
@@ -120,8 +121,8 @@ export function explain(error, params, index) {
  */
 export function errorOf([number, sentence, details]) {
   // Errors that later releases add have no class here. They become a QuorderError with the details of the
-  // answer, such as `code`. If `applied` is missing, only a refusal (a number below 300) certainly had no
-  // effect.
+  // answer, such as `code`. If the answer has no `applied`, it is false (no effect) for a refusal, which has
+  // a number below 300, and null (unknown) for all other errors.
   const Kind = BY_NUMBER.get(number) ?? QuorderError;
   return new Kind(sentence, { applied: number < 300 ? false : null, ...details, number });
 }

@@ -26,9 +26,9 @@ export class Mailbox {
   #wake = () => {};
 
   /**
-   * @param {number} nextSeq the program's position
+   * @param {number} nextSeq the seq of the next event that the program expects
    * @param {number} credit
-   * @param {boolean} pinned the program has chosen this node
+   * @param {boolean} pinned whether the program has chosen the node, so that the feed must not use another
    */
   constructor(nextSeq, credit, pinned) {
     this.nextSeq = nextSeq;
@@ -57,7 +57,8 @@ export class Mailbox {
     this.heardAt = performance.now();
     if (this.#left) return undefined;
     if (page.error) {
-      this.end(); // The next events no longer exist. The next feed.subscribe gets the same error.
+      // The next events no longer exist. iterate() subscribes again, gets the same error, and throws it.
+      this.end();
       return undefined;
     }
     const { events, nextSeq, highSeq } = fromWire(page);
@@ -86,7 +87,7 @@ export class Mailbox {
     return { events, nextSeq: this.nextSeq, highSeq: this.#highSeq };
   }
 
-  /** Called when the program has processed events. Gives the node new credit once half of it is used. */
+  /** Called when the program has processed events. Renews the node's credit once half of it is used. */
   giveBack(/** @type {number} */ count) {
     this.#used += count;
     if (this.#used * 2 < this.credit) return;
@@ -94,7 +95,7 @@ export class Mailbox {
     this.#used = 0;
   }
 
-  /** Ends the subscription for the program. */
+  /** Makes take() return null once the events that have arrived are taken. Does not notify the node. */
   end() {
     this.#ended = true;
     this.#wake();
@@ -172,7 +173,9 @@ async function* iterate(cluster, prepared) {
         const params = { ...filter, credit, epoch, from_seq: nextSeq };
         const accept = mailbox.open.bind(mailbox);
         await new Call(cluster, 'feed.subscribe', params, { ...frame, accept }).run();
-        epoch ??= cluster.epoch; // After a restore, nodes reject this epoch, so the feed notices the restore.
+        // Later subscriptions send this epoch. If the cluster has been restored from a backup by then, the
+        // nodes reject it, so the feed notices the restore.
+        epoch ??= cluster.epoch;
         while (!signal?.aborted && !cluster.isClosed) {
           const batch = await mailbox.take();
           if (!batch) break;

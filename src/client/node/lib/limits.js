@@ -5,15 +5,17 @@
 export const MESSAGE_BYTES = 1_048_576;
 export const OPERATIONS = 1_024;
 export const IDS = 256;
-export const NESTING = 32; // Attributes allow only 16. The node checks that, and names the attribute.
+// The depth of nested lists and maps in a request. Attributes may have a depth of only 16, but the client
+// leaves that check to the node, whose error names the attribute.
+export const NESTING = 32;
 export const TIMEOUT = 60_000; // The longest time for one copy of a request.
 export const FEEDS = 64;
 export const CREDIT = 100_000;
 
-export const NODES = 16; // Endpoints and learned addresses.
+export const NODES = 16; // Configured endpoints, plus addresses that the client has learned from nodes.
 export const CALLS = 65_536;
 export const CALL_BYTES = 64 * 1_048_576; // Encoded requests of all calls in progress.
-// The protocol allows 1,024 pending requests; feeds and hello need up to 130 of them.
+// The protocol allows 1,024 pending requests on a connection; up to 130 are reserved for feeds and hello.
 export const CONNECTION_CALLS = 894;
 export const UNSENT_BYTES = 4 * 1_048_576; // Bytes that one socket has not accepted yet.
 export const DEADLINE = 24 * 3_600_000; // The longest time for one call.
@@ -22,13 +24,17 @@ export const REDIRECTS = 2; // Consecutive redirects that are followed without a
 
 export const TICK = 100; // How often the connections are checked.
 export const LATE_MARGIN = 100; // Added to a lost copy's timeout, because clocks differ in speed.
-export const ANSWER_GRACE = 1_000; // A node that has not answered this long after a copy's timeout is stuck.
+// A node counts as stuck if it still has not answered a copy this long after the copy's timeout.
+export const ANSWER_GRACE = 1_000;
 export const HELLO_BUSY = 500; // The interval between hellos to a node while there are calls or feeds.
 export const HELLO_IDLE = 10_000; // The interval while there are no calls or feeds.
 export const SILENCE = 3_000; // A node that sends nothing for this time after a hello counts as lost.
 export const DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows that another node leads.
-export const ALONE = 3_000; // A node that knows no leader for this time, while others do, is cut off.
-export const SUSPECT = 1_000; // How long the client distrusts a node that failed to act as the leader.
+// A node counts as cut off from the other members if it has known no leader for this time, although the
+// client is connected to the leader.
+export const ALONE = 3_000;
+// After a node has failed to act as the leader, the client does not accept it as the leader for this time.
+export const SUSPECT = 1_000;
 export const LEADERLESS = 2_000; // A missing leader is logged after this time. Most elections take less.
 // A feed that has received no message for this time has failed. Nodes send one at least every 10 seconds.
 export const FEED_SILENCE = 30_000;
@@ -36,8 +42,8 @@ export const RETRY = { min: 20, max: 1_000 }; // A call's back-off. It doubles e
 export const RETRY_AFTER = 10_000; // The longest pause that a node can request.
 export const RECONNECT = { min: 50, max: 2_000 }; // Back-off of a connection.
 
-export const CONSUMER_WAIT = 5_000; // How long a node waits for an event of a consumer.
-export const STOPPED_PAUSE = 1_000; // Between two requests while the consumer is stopped.
+export const CONSUMER_WAIT = 5_000; // How long one consumer.take waits on the node if there are no events.
+export const STOPPED_PAUSE = 1_000; // A worker's pause between requests while the consumer is stopped.
 // After handling the events of a lease for this time, a worker reports its results and releases the remaining
 // events. This limits how many handled events are delivered twice if the process dies before it has reported
 // them.

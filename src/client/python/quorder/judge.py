@@ -1,4 +1,5 @@
-"""Decides how a call continues after an answer, or without one: the rules of "exactly once".
+"""Decides whether a call ends or is repeated after an answer or a lost connection, so that it has its effect
+exactly once.
 
 A call is a request of the program; a copy is one transmission of that request. A call may send several
 copies, one at a time and all with the same request id. The cluster lets at most one have an effect.
@@ -30,7 +31,7 @@ class Verdict(enum.IntEnum):
     REDIRECTED = 1  # Repeat it at the leader that the answer names.
     AGAIN = 2  # Repeat it after a while.
     AGAIN_LATE = 3  # Repeat it when no copy is live.
-    UNKNOWN = 4  # End it as unknown: an earlier copy may have had an effect.
+    UNKNOWN = 4  # End it with an unknown outcome: an earlier copy may have had an effect.
 
 
 def judge(error: Optional[QuorderError], live: bool, unrecognised: bool = False) -> Verdict:

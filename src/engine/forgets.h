@@ -1,13 +1,13 @@
 /*
- * forgets: completes order.forget, which erases the personal data of an order. The erasure has to
- * wait if the order has not reached a final state, or if it has too many events for one command.
- * The store lists such waiting orders (store/forget.h). The leader proposes a COMMAND_FORGET for
- * each waiting order that has reached a final state.
+ * forgets: completes order.forget, which erases the personal data of an order. The erasure cannot
+ * be completed at once if the order has not reached a final state, or if it has more events than
+ * one command can erase. The store lists such waiting orders (store/forget.h). The leader proposes
+ * a COMMAND_FORGET for each waiting order that has reached a final state.
  *
  * Every QO_FORGET_SCAN_MS, a background thread (consensus/host.h) examines the next
- * QO_FORGET_LOOK_MAX waiting orders. After the last one it starts again. So an order is forgotten a
- * few seconds after it ends, even if the leader has changed. A command that comes too early or
- * twice does no harm.
+ * QO_FORGET_LOOK_MAX waiting orders. After the last waiting order, it starts again with the first.
+ * So an order is forgotten a few seconds after it ends, even if the leader has changed. A command
+ * that comes too early or twice does no harm.
  *
  * Thread: loop.
  */

@@ -17,10 +17,10 @@ struct slot {
 
 /* A proposed entry. */
 struct batch {
-    uint64_t counter; /* Identifies the entry, together with this node and its incarnation. */
+    uint64_t counter; /* The last part of the entry's unique name (struct entry_name). */
     size_t bytes;
-    /* This node stopped leading at `open_us`, so it is unknown whether the entry will be
-     * committed. */
+    /* Whether the outcome is open: this node stopped leading at `open_us`, and the next leader may
+     * or may not commit the entry. */
     bool open;
     int64_t open_us;
     struct slot *slots; /* Has room for QO_ENTRY_COMMANDS_MAX items. */
@@ -36,7 +36,7 @@ struct writes {
     uint64_t in_flight_bytes;
     uint64_t counter;
     struct leader_clock clock;
-    bool time_known; /* A majority has reported its clocks since this node began to lead. */
+    bool time_known; /* A majority of members have reported their clocks to this leader. */
     struct log_limit time_log;
     struct buf entry; /* For propose_entry(). */
 };
@@ -45,7 +45,7 @@ struct writes *
 writes_open(struct engine *engine)
 {
     struct writes *writes = mem_zalloc(sizeof *writes);
-    /* The high bits count the starts of this node, so that names of entries are never reused. */
+    /* The high bits count the starts of this node, so that no counter is reused after a restart. */
     writes->counter = engine->identity->boot << 40;
     writes->batches_end = &writes->batches;
     pending_open(&writes->pending);
@@ -144,9 +144,9 @@ engine_time_ahead_us(struct engine *engine)
 int64_t
 writes_time_floor(struct engine *engine)
 {
-    /* Times never fall from one entry to the next. So entries in flight have at least the time of
-     * the last executed entry. If none is in flight, the next entry gets the time of its proposal,
-     * which is now or later. */
+    /* An entry never has an earlier time than the entry before it. So entries in flight have at
+     * least the time of the last executed entry. If none is in flight, the next entry gets the time
+     * of its proposal, which is now or later. */
     return engine->writes->in_flight > 0 ? engine->view.time : writes_time(engine);
 }
 
@@ -189,8 +189,9 @@ may_propose(struct engine *engine, struct engine_request *request, int64_t now_u
 #endif
 }
 
-/* Adds a removal of old data to writes->entry. It counts as QO_KEEP_ORDERS_MAX operations, the
- * number of orders that it may delete, because it takes as long. */
+/* Adds a command that removes old data (keeping.h) to writes->entry. The command may delete
+ * QO_KEEP_ORDERS_MAX orders, which takes as long as that many operations. So it counts as that many
+ * towards the entry's limit of operations. */
 static void
 add_removal(struct engine *engine, struct batch *batch, uint32_t *commands, uint32_t *operations)
 {
@@ -297,8 +298,9 @@ propose_entry(struct engine *engine)
     return true;
 }
 
-/* Reports whether the clocks of a majority are known. Until then, the only known time is that of
- * the last entry, which may be long ago. */
+/* Reports whether a majority of members have reported their clocks, from which the leader computes
+ * the time of its entries. Until then it proposes nothing, because it knows only the time of the
+ * last entry, which may be long ago. */
 static bool
 knows_time(struct engine *engine)
 {
@@ -353,8 +355,8 @@ remove_batch(struct writes *writes, struct batch **at)
     return batch;
 }
 
-/* Removes and returns the batch with this counter. Returns NULL if the batch has expired, or if it
- * was proposed before this node restarted. */
+/* Removes and returns the batch with this counter. Returns NULL if writes_expire() has already
+ * removed the batch, or if it was proposed before this node restarted. */
 static struct batch *
 remove_named(struct writes *writes, uint64_t counter)
 {
@@ -371,7 +373,7 @@ answer_request(struct engine *engine, const struct slot *slot, const struct appl
     struct engine_request *request = slot->proposer.request;
     uint32_t first = slot->first;
 #if defined(QO_MUTANT_RESULT_OF_ANOTHER)
-    first = 0; /* Every request in the entry receives the result of the first one. */
+    first = 0; /* Deliberate bug: every request receives the result of the entry's first one. */
 #endif
     if (engine_wanted(engine, request)) {
         engine->client.decided(engine->client.context, request, results, first, slot->count);

@@ -87,7 +87,8 @@ run_init(int count, char **values)
     return 0;
 }
 
-/* Ends the process unless the directory's member has joined the requested cluster. */
+/* Checks a `quorderd join` whose directory already belongs to a member. Ends the process unless
+ * that member has joined the cluster that the arguments name. */
 static void
 check_joined_directory(const struct arguments *arguments, const struct consensus_identity *identity)
 {
@@ -120,9 +121,9 @@ check_new_member(const struct node_options *node)
     check_parent(node->directory);
 }
 
-/* Adds this member to the cluster, unless it has already joined. That case is normal: the process
- * restarts with the same arguments, for example after it has fetched its state from another
- * member. */
+/* Adds this member to the cluster, unless it has already joined. It is normal for `quorderd join`
+ * to run again, because the process restarts itself with the same arguments, for example after it
+ * has fetched its state from another member. */
 static void
 prepare_join(struct arguments *arguments)
 {
@@ -271,7 +272,7 @@ run_check_config(int count, char **values)
     return 0;
 }
 
-/* Ends the process unless the node of --dev can listen. */
+/* For --dev: ends the process unless the node can listen on `address`. */
 static void
 check_dev_address(const char *address)
 {

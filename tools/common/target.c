@@ -61,7 +61,7 @@ target_open(const char *program, const struct endpoints *endpoints, uint32_t dea
             struct bytes source, int *status_out)
 {
     char listed[ENDPOINTS_MAX * ENDPOINT_SIZE];
-    /* Without this check, libquorder would try to reach the nodes until the deadline. */
+    /* Fails quickly if no node is reachable. libquorder would keep trying until the deadline. */
     int error = endpoints_probe_all(endpoints, PROBE_TIMEOUT_MS);
     if (error != 0) {
         endpoints_text(endpoints, ", ", listed, sizeof listed);

@@ -12,8 +12,8 @@
 #include "tools/json.h"
 #include "tools/text.h"
 
-/* QO_NESTING_MAX limits the value of an attribute. In the output, this value is nested in an order,
- * a list and a page. */
+/* QO_NESTING_MAX limits the nesting depth of an attribute's value. The output needs more levels,
+ * because the value may be inside an order, which is in a list, which is in a page of results. */
 enum { DEPTH_MAX = QO_NESTING_MAX + 8 };
 
 struct level {
@@ -74,8 +74,8 @@ put_quoted_text(struct buf *out, struct bytes text)
     put_string(out, "\"");
 }
 
-/* Appends a value and a line break. Returns false and appends nothing if it is a container that is
- * not empty. */
+/* Appends a value and a line break. If the value is a non-empty list or map, appends nothing and
+ * returns false. */
 static bool
 put_scalar(struct buf *out, json_t *value)
 {

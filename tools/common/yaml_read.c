@@ -8,8 +8,8 @@
 #include "tools/json.h"
 #include "tools/yaml.h"
 
-/* QO_NESTING_MAX limits the value of an attribute. The map of attributes around it is one more
- * level. */
+/* QO_NESTING_MAX limits the nesting depth of an attribute's value. The map of attributes around it
+ * is one more level. */
 enum { DEPTH_MAX = QO_NESTING_MAX + 1 };
 
 /* A list or map whose end has not been read yet. */
@@ -33,7 +33,7 @@ fail_yaml(struct yaml_reader *reader, const char *why)
     return false;
 }
 
-/* Returns the value of a scalar, see yaml.h. */
+/* Converts a YAML scalar to a JSON value. tools/yaml.h has the rules. */
 static json_t *
 read_scalar(const yaml_event_t *event)
 {

@@ -15,29 +15,29 @@
 
 struct pages {
     struct ctl *ctl;
-    const char *name;   /* The key of the list in JSON, such as "orders". */
+    const char *name;   /* The key of the list in JSON output, such as "orders". */
     const char *option; /* The parameter that requests the next page, such as "cursor". */
     const struct table_column *columns;
     uint32_t columns_count;
     size_t widths[TABLE_COLUMNS_MAX];
-    json_t *rows; /* All rows, for the object at the end. */
+    json_t *rows; /* With -o json or yaml: the rows of all pages so far. */
     json_t *next; /* The value of `option` that requests the next page, or null. */
     uint64_t count;
 };
 
-/* Prints a page, or keeps it for the object at the end. Takes ownership of `rows` and `next`;
- * `next` is null after the last page. */
+/* Prints a page. With -o json or yaml, keeps its rows for pages_end() instead. Takes ownership of
+ * `rows` and `next`; `next` is null after the last page. */
 void pages_add(struct pages *pages, json_t *rows, json_t *next);
-/* Sends `request`, which qo_request_new() has made, for each page, and prints the rows that
- * `make_rows` returns for the result. Returns the exit status. */
+/* Sends `request` once for each page, and prints the rows that `make_rows` makes from each result.
+ * `request` must come from qo_request_new(). Returns the exit status. */
 int pages_fetch(struct pages *pages, struct qo_request *request,
                 json_t *(*make_rows)(const struct ctl *ctl, const struct qo_result *result));
 /* Changes `request` so that it returns the page after `result`. Returns false if `result` is the
  * last page. */
 bool pages_continue(struct qo_request *request, const struct qo_result *result);
 /* Ends the output. For JSON and YAML, prints the object with all rows. For other formats, explains
- * how to get the next page, if there is one. Prints nothing if `is_ok` is false, which means that a
- * page has failed. */
+ * how to get the next page, if there is one. Prints nothing if `is_ok` is false, which means that
+ * the request for a page has failed. */
 void pages_end(struct pages *pages, bool is_ok);
 
 #endif

@@ -10,9 +10,9 @@
 
 #include "common/bytes.h"
 
-/* Runs a program and waits until it ends. `in` becomes its standard input. `out` becomes its
- * standard output, unless `out` is NULL. Returns 0 and stores the status from waitpid(), or returns
- * an errno. */
+/* Runs a program and waits until it ends. `words` is its argv. `in` becomes its standard input.
+ * `out` becomes its standard output, unless `out` is NULL. Returns 0 and stores the status from
+ * waitpid(), or returns an errno. */
 int program_run(char *const words[], FILE *in, FILE *out, int *status_out);
 
 /* Like program_run() without `out`, but `messages` becomes the standard error of the program. */
@@ -21,8 +21,9 @@ int program_run_with_stderr(char *const words[], FILE *in, FILE *messages, int *
 /* Returns 0 if program_run() would find the program, or else an errno. */
 int program_check(const char *program);
 
-/* Returns a temporary file with these bytes, for use as `in`. A pipe would block this process if
- * the program does not read it. On failure, returns NULL and sets errno. */
+/* Returns a temporary file with these bytes, for use as `in`. It is not a pipe, because writing to
+ * a pipe would block this process if the program did not read its input. On failure, returns NULL
+ * and sets errno. */
 FILE *program_make_input(struct bytes bytes);
 
 #endif

@@ -1,4 +1,4 @@
-/* See callers.h. Thread: any. */
+/* See callers.h. A `struct caller` is an access token with its libquorder client. Thread: any. */
 #include "callers.h"
 
 #include <pthread.h>
@@ -18,7 +18,7 @@ struct caller {
     uint32_t requests; /* Requests that use this caller now. */
     int64_t used_us;
     _Atomic bool confirmed;
-    _Atomic bool confirming; /* A hello is in flight. */
+    _Atomic bool confirming; /* A `hello` request is checking the token. */
 };
 
 struct callers {
@@ -150,7 +150,8 @@ callers_is_confirmed(struct callers *callers, const char *token)
     return confirmed;
 }
 
-/* The caller still exists, because closing its client waits for this callback. */
+/* Receives the answer to `hello`. The `struct caller` cannot have been freed yet, because closing
+ * its client waits for this callback. */
 static void
 receive_principal(struct qo_result *result, void *context)
 {

@@ -10,10 +10,10 @@
 
 #include "http/exchange.h"
 
-/* Creates or changes a consumer. Rejects a `url` to which this gateway does not deliver. */
+/* Creates or changes a consumer. Rejects a `url` to which this gateway may not send webhooks. */
 enum MHD_Result consumer_put(struct exchange *exchange);
-/* Responds after the call that consumer_put() has made. For a new consumer with a `url`, the
- * response has the secret with which its webhooks are signed. */
+/* Sends the HTTP response once the cluster has answered the call of consumer_put(). For a new
+ * consumer with a `url`, the response has the secret with which its webhooks are signed. */
 enum MHD_Result consumer_answer_put(struct exchange *exchange);
 /* Responds with the requested consumer, which is the only item in the result of consumer.list. */
 enum MHD_Result consumer_answer(struct exchange *exchange);

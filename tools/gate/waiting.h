@@ -1,7 +1,7 @@
 /*
- * waiting: a pool of libquorder clients for long polling: calls with `wait_ms`, which a node
- * answers only when orders or events are available or the time is up. Only calls without a token
- * use the pool, because each token has its own client (callers.h).
+ * waiting: a pool of libquorder clients for long polls. A long poll is a call with `wait_ms`: the
+ * node answers it only when orders or events are available, or when the time is up. Only calls
+ * without an access token use the pool, because each token has its own client (callers.h).
  *
  * A node limits the pending requests of a connection, so thousands of concurrent long polls need
  * several connections. Clients are opened when they are needed.
@@ -20,8 +20,8 @@ struct waiting_client;
 struct waiting *waiting_new(const struct qo_options *options);
 
 /* Sets `*client_out` to a client with room for one more call. After the call, pass the returned
- * value to waiting_release(). Returns NULL and sets `*client_out` to NULL if the limit is reached,
- * no client can be opened, or the gateway is stopping. */
+ * value to waiting_release(). Returns NULL and sets `*client_out` to NULL if the pool is full, no
+ * client can be opened, or the gateway is stopping. */
 struct waiting_client *waiting_acquire(struct waiting *waiting, struct qo_client **client_out);
 void waiting_release(struct waiting *waiting, struct waiting_client *client);
 

@@ -1,13 +1,12 @@
 /*
- * Stores each event of a cluster exactly once. The events and the position after them are written
- * in one transaction to the program's database, here SQLite, so the program can be killed at any
- * moment.
+ * Stores each event of a cluster exactly once. The program writes the events and its new position
+ * in the feed to its database (here SQLite) in one transaction, so it can be killed at any moment.
  *
  *     cc consumer.c -o consumer $(pkg-config --cflags --libs quorder sqlite3)
  *     ./consumer 127.0.0.1:7401,127.0.0.1:7402 orders.db
  *
- * Ends on SIGINT, or if the position is lost: the cluster was restored, or the events no longer
- * exist.
+ * The program ends on SIGINT, or if the feed cannot continue at the stored position. That happens
+ * if the cluster was restored from a backup, or if the next events have been removed.
  */
 #include <pthread.h>
 #include <signal.h>
@@ -18,7 +17,8 @@
 #include <quorder.h>
 #include <sqlite3.h>
 
-/* A power failure may undo the last transactions; the feed repeats their events. */
+/* A power failure may undo the last transactions. That is safe: the stored position goes back too,
+ * so their events are read again. */
 static const char tables[] =
     "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;"
     "CREATE TABLE IF NOT EXISTS steps (seq INTEGER PRIMARY KEY, id, event, state);"
@@ -27,7 +27,8 @@ static const char tables[] =
 static sqlite3 *db;
 static sqlite3_stmt *add_step, *set_position;
 
-/* Exits after a database error. After a restart, the feed repeats the uncommitted events. */
+/* Exits after a database error. When the program is started again, it reads the events of the
+ * unfinished transaction again. */
 static void
 check(int result)
 {

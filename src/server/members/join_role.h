@@ -3,8 +3,8 @@
  * is kept in the file `joins` of the node directory.
  *
  * `quorderd join` writes the file. Once the member has its role, the file contains `done`. So if
- * operators change the role later, the member does not ask for its original role again. Without a
- * file, the role is voter.
+ * operators change the role later, the member does not ask for its original role again. If the file
+ * does not exist, the member should become a voter.
  *
  * Thread: any; blocks on disk.
  */
@@ -13,7 +13,7 @@
 
 #include <stdbool.h>
 
-/* Also sent between members (joins.h). */
+/* These numbers are also used in messages between members (joins.h). */
 enum join_role {
     JOIN_ROLE_REACHED = 0, /* The member has its role. */
     JOIN_ROLE_VOTER = 1,

@@ -2,15 +2,15 @@
  * members: changes of the cluster's members that operators ask for (member.change).
  *
  * A change is a goal, such as "member 3 is removed". The leader repeatedly compares the goal with
- * the members and does the next step. So a client may repeat its request, to this leader or the
- * next one, and the result is the same.
+ * the current membership, and takes the next step towards the goal. So a client may repeat its
+ * request, to this leader or the next one, and the result is the same.
  *
- * One change is in progress at a time. It is cancelled by a different change of the same member.
- * Unless the pending change is a removal, it is also cancelled by the removal of another member.
- * All other changes are rejected until it ends. A change lasts as long as a client waits for it,
- * and for another QO_MEMBERS_KEEP_MS in which the client may repeat its request. Up to
- * QO_MEMBERS_ASKERS_MAX requests may wait for the same change; each of them is answered. A node can
- * join (joins.h) while a change is in progress.
+ * Only one change is in progress at a time. A request for a different change of the same member
+ * cancels it. A request to remove another member also cancels it, unless it is itself a removal.
+ * Requests for all other changes are rejected until it ends. A change lasts as long as a client
+ * waits for it, and for another QO_MEMBERS_KEEP_MS in which the client may repeat its request. Up
+ * to QO_MEMBERS_ASKERS_MAX requests may wait for the same change; each of them is answered. A node
+ * can join (joins.h) while a change is in progress.
  *
  * Thread: loop.
  */
@@ -33,14 +33,14 @@ void members_tick(struct node *node, int64_t now_us);
  * this node does not lead. */
 bool members_describe_change(struct node *node, struct buf *out);
 
-/* Appends a copy of a member.change request for the leader, with the client's name and address
- * added, which only this node knows. */
+/* Appends a copy of a member.change request, to be forwarded to the leader. Adds the client's name
+ * and address, which only this node knows. */
 void members_add_client(struct node *node, const struct request *request, struct bytes message,
                         struct buf *out);
 
 /* -- Also used by joins.c and status.c --------------------------------------------------------- */
 
-/* Return the member with this id or at this address, or NULL. */
+/* These two functions return the member with this id or at this address, or NULL. */
 const struct consensus_member_status *members_find(const struct consensus_status *status,
                                                    uint32_t id);
 const struct consensus_member_status *members_find_at(const struct consensus_status *status,
@@ -51,8 +51,9 @@ const struct consensus_member_status *members_find_at(const struct consensus_sta
 bool members_id_is_stored(struct node *node, uint32_t id);
 /* Returns false while the member abstains. A member that is being rebuilt abstains from voting
  * until it has caught up (consensus/members/abstention.h). It must not become a voter during that
- * time, because a voter can stop abstaining only when a majority, not counting itself, has answered
- * it. If two of four voters abstained, neither would ever get these answers. */
+ * time. An abstention ends only after a majority of the voters has confirmed the leader, and
+ * members that abstain confirm nothing. So if two of four voters abstained, neither abstention
+ * would ever end. */
 bool members_may_vote(struct node *node, uint32_t id);
 /* If the cluster's level is too low for changes of members, rejects the request and returns true.
  */

@@ -1,4 +1,5 @@
-/* See secret.h. Thread: main, before anything runs; the proofs of a join: any. */
+/* See secret.h. Thread: main, before the node starts. secret_prove_join() and secret_check_join()
+ * may run on any thread. */
 #include "secret.h"
 
 #include <errno.h>
@@ -25,11 +26,12 @@ is_in_group(gid_t group)
     return found;
 }
 
-/* Returns the permission bits that the file must not have. Its group may read it in two cases.
- * Kubernetes (fsGroup) provides secrets as files owned by root, which the node reads as a member of
- * the file's group. systemd (LoadCredential=) provides files that belong to root's group, with an
- * access control list that lets the node's user read them. Because of that list, their mode appears
- * to let the group read. */
+/* Returns the permission bits that the file must not have. Normally only its owner may access it,
+ * but its group may read it in two cases. First, Kubernetes (fsGroup) provides secrets as files
+ * owned by root, which the node reads as a member of the file's group. Second, systemd
+ * (LoadCredential=) provides files that belong to root's group, with an access control list that
+ * lets the node's user read them. Because of that list, their mode appears to let the group
+ * read. */
 static mode_t
 forbidden_mode(const struct stat *found)
 {
@@ -74,7 +76,8 @@ read_file(int file, uint8_t *data, size_t size)
     return (ssize_t)done;
 }
 
-/* `setting` names the file in messages. With `may_be_empty`, an empty file is accepted. */
+/* `setting` is the configuration key that names the file; it is used in error messages. With
+ * `may_be_empty`, an empty file is accepted. */
 static bool
 read_secret(const char *setting, const char *path, bool may_be_empty, struct secret *secret_out,
             char *why_out)

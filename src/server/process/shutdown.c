@@ -24,8 +24,8 @@ exit_process(struct node *node)
     _exit(0); /* Everything that was acknowledged is durable, so there is nothing to close. */
 }
 
-/* The result can be ignored: if the leadership transfer failed, the next loop iteration tries
- * again. */
+/* Called when a leadership transfer ends. Does nothing: if the transfer has failed,
+ * shutdown_continue() tries again in the next loop iteration. */
 static void
 ignore_transfer_result(void *context, uint32_t leader_id, const char *why)
 {
@@ -42,7 +42,7 @@ flush_store(uv_work_t *flush)
     store_flush(node->store);
 }
 
-/* Only clears the flag: shutdown_continue() is called at the end of this loop iteration anyway. */
+/* Need not call shutdown_continue(), which runs at the end of this loop iteration anyway. */
 static void
 store_flushed(uv_work_t *flush, int status)
 {

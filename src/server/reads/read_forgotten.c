@@ -1,4 +1,5 @@
-/* order.forgotten, and the orders that an order.forget with `match` selects. Thread: reader.
+/* Answers order.forgotten, which lists the forgotten orders. Also finds the orders that an
+ * order.forget with `match` (a search by attribute) selects. Thread: reader.
  *
  * order.forget erases the personal data of an order. The forgotten order itself still exists, until
  * it is removed because of its age. */
@@ -30,8 +31,9 @@ is_covered(const struct reading *reading, const struct order_record *record)
 }
 
 /* Returns whether the forgotten order still exists and the client may see it. If the order was
- * removed, another order may have the same id by now. To detect this, the function checks that the
- * order's event at the recorded version has the recorded seq. */
+ * removed, another order may have the same id by now. To detect this, the function looks up the
+ * version and seq that were recorded when the order was forgotten, and checks that the current
+ * order has an event with both. */
 static bool
 is_listed(struct reading *reading, struct bytes id)
 {
@@ -81,8 +83,8 @@ read_forgotten(struct reading *reading)
 
 /* -- order.forget with `match` ----------------------------------------------------------------- */
 
-/* Appends the ids of a page, and writes the position after them to `cursor`. Returns true if the
- * page is the last one. */
+/* Appends one page of ids of matching orders, and writes the position after them to `cursor`.
+ * Returns true if the page is the last one. */
 static bool
 append_ids(struct reading *reading, struct matching *matching, char cursor[QO_CURSOR_MAX + 1])
 {

@@ -77,7 +77,7 @@ is_erased(const struct reading *reading, const struct refusal *refusal, uint64_t
            number <= forgotten.refusals;
 }
 
-/* Returns false and appends nothing if the message is full. */
+/* Returns false and appends nothing if the response has no room for the refusal. */
 static bool
 append_refusal(struct reading *reading, struct refusal *refusal)
 {
@@ -96,7 +96,8 @@ append_refusal(struct reading *reading, struct refusal *refusal)
     return reading_fits(reading, before);
 }
 
-/* Appends refusals older than `*before`, and sets `*before` to the last refusal that was read.
+/* Refusals are numbered in the order in which they were recorded. Appends those with a number below
+ * `*before`, newest first, and sets `*before` to the number at which the next page continues.
  * Returns true if no older ones remain. */
 static bool
 append_page(struct reading *reading, struct wire_list *list, int32_t machine, uint64_t *before)

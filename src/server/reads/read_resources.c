@@ -11,9 +11,9 @@ static_assert((QO_LIMIT_MAX + 1) * (QO_RESOURCE_NAME_MAX + QO_ID_MAX + 128) < QO
 struct kind {
     uint16_t number;
     struct resource_kind of;
-    /* An operator has set a default capacity, which applies to the resources of this kind that have
-     * no capacity of their own. Responses show this default as a resource with the name `*`
-     * (WIRE_EACH_RESOURCE). */
+    /* Whether the store has a row for the kind itself. It has one if an operator has set a default
+     * capacity, which applies to the resources of this kind that have no capacity of their own.
+     * Responses show this default as a resource with the name `*` (WIRE_EACH_RESOURCE). */
     bool has_row;
 };
 

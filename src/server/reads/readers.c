@@ -1,4 +1,6 @@
-/* See readers.h. Thread: loop, and the readers in reader_main() and below it. */
+/* See readers.h. A job is one read, and a chunk is a group of jobs that a reader runs on one
+ * snapshot. Thread: loop, except that reader_main() and the functions that it calls run on the
+ * readers. */
 #include "readers.h"
 
 #include <pthread.h>
@@ -11,8 +13,8 @@
 #include "sessions/session.h"
 #include "store/principals.h"
 
-/* Jobs of sessions with few pending requests, of sessions with many, and of requests that other
- * nodes forwarded. */
+/* There are separate queues for sessions with few pending requests, for sessions with many, and for
+ * requests that other nodes have forwarded. So one busy client does not delay the others. */
 enum queue_kind { QUEUE_FEW, QUEUE_MANY, QUEUE_FORWARDED, QUEUES };
 
 struct job_queue {
@@ -29,7 +31,7 @@ struct readers {
     pthread_mutex_t lock; /* Protects the fields from here to `finished_bytes`. */
     pthread_cond_t work;
     struct job_queue queues[QUEUES];
-    enum queue_kind last_served; /* The queue of the last chunk. */
+    enum queue_kind last_served; /* The queue from which the last chunk was taken. */
     struct job_queue finished;
     uint64_t finished_bytes; /* Size of the answers in `finished`. */
 
@@ -37,7 +39,7 @@ struct readers {
     struct job_queue submitted; /* Jobs that were submitted in this loop iteration. */
     struct read_job *pool;
     uint32_t pool_count;
-    uint32_t jobs_count; /* Jobs that are not free. */
+    uint32_t jobs_count; /* Jobs in use, that is, not in `pool`. */
     uint64_t jobs_bytes; /* Size of their requests. */
 };
 
@@ -155,8 +157,9 @@ pass_to_loop(struct readers *readers, struct job_queue *done, size_t bytes)
     return may_continue;
 }
 
-/* Runs the jobs of a chunk. Their answers go to the loop together, or earlier if they are large.
- * Stops early if the chunk takes too long or the loop cannot keep up. */
+/* Runs the jobs of a chunk. Their answers go to the loop together at the end, or earlier whenever
+ * they add up to QO_MESSAGE_MAX bytes. Stops early if the chunk takes too long or the loop cannot
+ * keep up. */
 static void
 run_chunk(struct readers *readers, struct job_queue *chunk)
 {
@@ -177,8 +180,8 @@ run_chunk(struct readers *readers, struct job_queue *chunk)
                 break;
             }
         }
-        /* The clock is not read after each job, because this costs a noticeable part of a fast
-         * read. */
+        /* The clock is checked only after every eighth job, because that takes a noticeable time
+         * compared with a fast job. */
         if (chunk->count % 8 == 0 &&
             clock_monotonic_us() - begun_us > (int64_t)QO_READ_CHUNK_MS * 1000) {
             break;
@@ -292,7 +295,8 @@ readers_free_job(struct node *node, struct read_job *job)
     buf_clear(&job->message);
     buf_clear(&job->out);
     buf_free(&job->warnings);
-    /* The pool must not keep the memory of a rare large answer or of a rare burst of jobs. */
+    /* Pooled jobs keep their buffers only up to a limit, so that one large answer does not hold
+     * memory forever. The limit is lower if the pool already has many jobs, as after a burst. */
     size_t keep =
         readers->pool_count < QO_READ_CHUNK_MAX ? QO_FEED_CHUNK_BYTES : QO_SMALL_ANSWER_MAX;
     if (job->out.capacity > keep) {
@@ -358,8 +362,8 @@ readers_flush(struct node *node)
     for (int queue_kind = 0; queue_kind < QUEUES; queue_kind++) {
         queue_init(&queues[queue_kind]);
     }
-    /* The queues are chosen only now, after all input of this loop iteration was read. If they were
-     * chosen earlier, the first of a thousand requests would count as one of a few. */
+    /* The queues are chosen only now, after all input of this loop iteration was read. Otherwise,
+     * if a client sent a thousand requests at once, the first ones would go to QUEUE_FEW. */
     while ((job = queue_pop(&readers->submitted)) != NULL) {
         queue_add(&queues[queue_of_job(node, job)], job);
     }

@@ -205,6 +205,6 @@ cursor_read(struct bytes cursor, uint64_t *number_out)
     memcpy(text, cursor.data, cursor.size);
     text[cursor.size] = '\0';
     *number_out = strtoull(text + 1, &end, 16);
-    cursor_write(*number_out, again); /* strtoull() accepts other strings too. */
+    cursor_write(*number_out, again); /* Only cursor_write()'s exact spelling is valid. */
     return strcmp(text, again) == 0;
 }

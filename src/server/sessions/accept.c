@@ -6,8 +6,9 @@
 #include "common/assert.h"
 #include "session_state.h"
 
-/* The kernel may have assigned the node's port to an outgoing connection, which keeps the port for
- * a minute after it is closed. So the node tries to listen for a little more than a minute. */
+/* The kernel may have chosen the node's port as the local port of some program's outgoing
+ * connection. The port then stays in use for a minute after that connection is closed. So the node
+ * tries to listen for a little more than a minute. */
 enum { LISTEN_RETRY_MS = 100, LISTEN_GIVE_UP_MS = 65000 };
 
 static struct session *
@@ -82,7 +83,8 @@ on_connection(uv_stream_t *listener, int status)
     }
     QO_ASSERT(session->state == SESSION_FREE && sessions->count < SLOTS_MAX);
     uint32_t slot = session->slot, generation = session->generation;
-    /* The slot may still be in the list of sessions to flush, from its previous use. */
+    /* The previous session in this slot may still be in the list of sessions to flush, so the
+     * fields of that list must be preserved. */
     bool flush_queued = session->flush_queued;
     struct session *next_to_flush = session->next_to_flush;
     *session = (struct session){.node = sessions->node,
@@ -108,8 +110,8 @@ on_connection(uv_stream_t *listener, int status)
 
 /* Raises the soft limit of open files to the hard one, and returns how many connections this limit
  * allows. Even when all connections are in use, enough file descriptors must remain for the store,
- * the log and the links to other members. A node that cannot open a file for writing has to
- * stop. */
+ * the log and the links to other members. Otherwise the node could fail to open a file for writing,
+ * and would have to stop. */
 static uint32_t
 count_connections_max(void)
 {

@@ -7,7 +7,7 @@
 #include "node.h"
 #include "request.h"
 
-/* These answer at once and do not release the request. */
+/* These two functions answer at once and do not release the request. */
 void status_hello(struct node *node, struct request *request, const struct wire_request *wire);
 void status_ping(struct node *node, struct request *request);
 /* Handles cluster.status. Takes ownership of the request. */

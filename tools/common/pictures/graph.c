@@ -1,4 +1,5 @@
-/* See tools/picture.h: text for Graphviz and Mermaid. Thread: any; pure. */
+/* See tools/picture.h. Writes a machine as a diagram in the languages of Graphviz and Mermaid.
+ * Thread: any; pure. */
 #include <inttypes.h>
 
 #include "machine/outline.h"
@@ -19,7 +20,8 @@ put_dot_character(struct buf *out, char c)
     buf_put_u8(out, (uint8_t)c);
 }
 
-/* Some versions of Mermaid reject a second colon; `;` ends a line, and `<` may begin a tag. */
+/* Escapes the characters that Mermaid could misread. For example, some versions reject a second
+ * colon in a line, `;` ends a line, and `<` may begin an HTML tag. */
 static void
 put_mermaid_character(struct buf *out, char c)
 {
@@ -54,8 +56,9 @@ put_way(struct buf *out, put_character_fn put_character, const struct machine *m
     put_words(out, put_character, " / ", bytes_text(note.does));
 }
 
-/* Appends the label of a timeout's arrow. It has the time but not the actions, because the ordinary
- * arrow of the same event shows them. */
+/* Appends the label of a timeout's arrow. An event that a timeout sends has two arrows: its
+ * ordinary one, and this one. This label shows when the timeout fires, and does not repeat the
+ * actions. */
 static void
 put_timeout(struct buf *out, put_character_fn put_character, const struct machine *machine,
             uint32_t way)
@@ -115,7 +118,8 @@ put_dot_states(struct buf *out, const struct machine *machine)
     }
 }
 
-/* Starts an arrow between two states, up to its label. */
+/* Appends the beginning of an arrow between two states. The caller appends the label and the
+ * rest. */
 static void
 put_dot_arrow(struct buf *out, const struct machine *machine, struct machine_way way)
 {

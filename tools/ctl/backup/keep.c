@@ -13,10 +13,11 @@
 #include "common/assert.h"
 #include "common/clock.h"
 
-/* A *state* is a snapshot of the cluster's data (keep.h). A new state is due when the log since the
- * newest state is larger than both LOG_BYTES_MAX and that state. It is also due when the newest
- * state is a day old and the log has grown. This limits the time for a restore, which must execute
- * the log after a state: LOG_BYTES_MAX of log takes seconds. */
+/* A continuous backup consists of *states*, which are snapshots of the cluster's data, and the log
+ * between them (keep.h). A new state is due when the log since the newest state has more bytes than
+ * LOG_BYTES_MAX and more than the file of that state. It is also due when the newest state is a day
+ * old and the log has grown. These rules limit the time for a restore, which loads a state and then
+ * executes the log after it. Executing LOG_BYTES_MAX of log takes seconds. */
 #define LOG_BYTES_MAX (INT64_C(256) * 1024 * 1024)
 #define DAY_US (INT64_C(24) * 3600 * 1000000)
 enum { STATES_DEFAULT = 2, STATES_MAX = 10000, RETRY_US = 10000000, UNFINISHED_S = 3600 };
@@ -104,8 +105,8 @@ start_creator(struct keep *keep, const char *directory)
         words[count++] = node;
     }
     if (ctl->secret_file != NULL) {
-        /* The new process must make its own token from the secret: the token in the environment
-         * expires after minutes. */
+        /* The new process must make its own access token from the cluster's secret, because the
+         * token that it inherits in the environment expires after minutes. */
         (void)snprintf(secret, sizeof secret, "%s", ctl->secret_file);
         words[count++] = secret_option;
         words[count++] = secret;
@@ -159,7 +160,7 @@ count_obsolete(const struct keep *keep, const struct series *series)
     }
     int64_t until = clock_wall_us() - keep->span_us;
     while (count + 1 < series->states_count && series->states[count + 1].manifest.at <= until) {
-        count++; /* The next state is old enough to restore every moment that must be restorable. */
+        count++; /* The next state is at least `span_us` old, so this one is not needed. */
     }
     return count;
 }

@@ -4,7 +4,7 @@
 
 enum { NESTING_MAX = 16, OPEN_MAX = 64 };
 
-/* An open way: an arrow (sketch.h) whose target is not known yet. */
+/* A way is an arrow of the diagram (sketch.h). It is open while its target is not known yet. */
 struct open_way {
     uint16_t from;
     struct bytes label;
@@ -141,8 +141,8 @@ close_branches(struct reader *reader)
     }
 }
 
-/* Ends a loop. Adds ways with the label `again` back to its first step. The open ways that leave
- * the loop get the label `on`. */
+/* Ends a loop. Connects each open way back to the loop's first step, with the label `again`. The
+ * same ways also stay open as the exits of the loop, with the label `on`. */
 static void
 close_loop(struct reader *reader, struct bytes again, struct bytes on)
 {

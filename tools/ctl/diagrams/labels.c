@@ -8,7 +8,7 @@
 
 enum { NAME_SIZE_MAX = 56 };
 
-/* The letters of U+00C0 to U+017F without accents. */
+/* For each character from U+00C0 to U+017F, a similar ASCII character: 'e' for 'é'. */
 static const char folded[] = "AAAAAAACEEEEIIIIDNOOOOOxOUUUUYTsaaaaaaaceeeeiiiidnooooo_ouuuuyty"
                              "AaAaAaCcCcCcCcDdDdEeEeEeEeEeGgGgGgGgHhHhIiIiIiIiIiIiJjKkkLlLlLlLlLl"
                              "NnNnNnnNnOoOoOoOoRrRrRrSsSsSsSsTtTtTtUuUuUuUuUuUuWwYyYZzZzZzs";
@@ -20,8 +20,8 @@ is_letter(char c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-/* Reads the character at `*at`. Returns it if it is allowed in names, or else a similar character
- * that is allowed, such as 'e' for 'é', or else '_'. */
+/* Reads the character at `*at`, and returns it if it is allowed in names. Otherwise returns a
+ * similar character that is allowed, such as 'e' for 'é', or '_' if there is none. */
 static char
 next_letter(struct bytes label, size_t *at)
 {
@@ -71,7 +71,7 @@ label_lower_case(struct arena *arena, struct bytes name)
 
 /* -- Labels of arrows ------------------------------------------------------------------------ */
 
-/* Replaces `#58;`, which stands for a colon in Mermaid. */
+/* Replaces each `#58;`, Mermaid's escape for a colon, by a colon. */
 static struct bytes
 decode_entities(struct arena *arena, struct bytes label)
 {
@@ -88,8 +88,9 @@ decode_entities(struct arena *arena, struct bytes label)
     return bytes_make(text, size);
 }
 
-/* Reads a duration such as "30 minutes" and returns it as definitions write it ("30m"), or an empty
- * string. `*size_out` gets the number of bytes read. */
+/* Reads a duration such as "30 minutes" and returns it in the notation of definitions ("30m").
+ * Returns an empty string if `text` does not begin with a duration. `*size_out` gets the number of
+ * bytes read. */
 static struct bytes
 read_duration(struct arena *arena, struct bytes text, size_t *size_out)
 {

@@ -1,4 +1,5 @@
-/* See languages.h: writes a definition. A way is an arrow of the diagram (sketch.h). Thread:
+/* See languages.h. Converts a diagram to the definition of a machine. A *way* is an arrow of the
+ * diagram, and a *composite state* is a state that contains other states (sketch.h). Thread:
  * any. */
 #include <stdio.h>
 
@@ -96,9 +97,8 @@ has_way_to_end(const struct sketch *sketch, uint16_t node, uint16_t composite)
     return false;
 }
 
-/* A composite state contains other states. This function replaces a way out of a composite state by
- * a step from each inner state. If the way has no label and some inner states lead to the end of
- * the composite state, only those states get a step. */
+/* Replaces a way out of a composite state by a step from each inner state. If the way has no label
+ * and some inner states lead to the end of the composite state, only those states get a step. */
 static void
 leave_composite(struct writer *writer, const struct sketch_way *way)
 {
@@ -186,10 +186,10 @@ count_steps(const struct writer *writer, uint16_t state, uint32_t *on_out, uint3
     }
 }
 
-/* Replaces the diagram's end points by final states. A state becomes final if its ways lead only to
- * the end and have no label. Any other way to the end becomes an event that leads to a new final
- * state, ENDED. A state whose events all loop back to it also gets an event to ENDED, because every
- * order must be able to end. */
+/* Replaces the diagram's end points by final states. A state becomes final if all its outgoing ways
+ * lead to the end and have no label. Any other way to the end becomes an event that leads to a new
+ * final state, ENDED. A state whose events all loop back to it also gets an event to ENDED, because
+ * every order must be able to end. */
 static void
 resolve_ends(struct writer *writer)
 {
@@ -322,8 +322,8 @@ name_states(struct writer *writer)
     }
 }
 
-/* Returns whether an earlier step from the same state has this event, but leads to another state.
- * `step` is an index. */
+/* Returns whether the name `event` is unavailable for the step with the index `step`. It is
+ * unavailable if an earlier step from the same state uses it and leads to a different state. */
 static bool
 is_event_used(const struct writer *writer, uint32_t step, struct bytes event)
 {
@@ -368,7 +368,8 @@ put_name(struct buf *out, struct bytes name)
     json_decref(text);
 }
 
-/* Writes a state. Its timeout is the first step out of it whose label has a time. */
+/* Writes a state. The first step out of it whose label has a duration, such as "after 30m", becomes
+ * the state's timeout. */
 static void
 put_state(struct writer *writer, uint16_t state)
 {
@@ -395,7 +396,7 @@ put_state(struct writer *writer, uint16_t state)
         append_text(out, on > 0 ? ": {}" : ": {final: true}");
     }
     for (size_t i = 0; i < label.size; i++) {
-        if (label.data[i] >= 0x80) { /* Names are ASCII, so also show the label. */
+        if (label.data[i] >= 0x80) { /* The name is ASCII; a comment keeps the original label. */
             append_text(out, " # ");
             sketch_put_comment(out, label);
             break;

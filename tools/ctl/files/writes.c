@@ -35,7 +35,7 @@ writes_add_step(json_t **write, const struct machine *machine, const struct reco
                 const struct plan_step *step, int64_t since_us)
 {
     *write = *write != NULL ? *write : json_array();
-    /* Like qo_attributes_set_since(), ignores a time before 1970. */
+    /* A time before 1970 is ignored, as in qo_attributes_set_since(). */
     json_add(*write, make_operation(machine, record, step, since_us > 0 ? since_us : 0));
 }
 

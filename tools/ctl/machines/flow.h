@@ -1,5 +1,5 @@
 /*
- * flow: reads the flows of a definition, which are tests in its comments.
+ * flow: reads flows. A flow is a test case that is written in the YAML comments of a definition.
  *
  * Each line of a flow is a step with its expected result:
  *
@@ -20,8 +20,8 @@
 
 /* -- Finding lines --------------------------------------------------------------------------- */
 
-/* Finds the lines of flows in a definition. At first `rest` is the definition, and all other
- * members are zero. */
+/* Finds the lines of flows in a definition. Before the first call of flow_next(), set `rest` to the
+ * text of the definition and all other members to zero. */
 struct flow_reader {
     struct bytes rest;
     uint32_t line;   /* Number of the last line that was returned, from 1. */
@@ -29,7 +29,7 @@ struct flow_reader {
     bool is_in_flow; /* The line before `rest` belongs to a flow. */
 };
 
-/* Returns the next line without its `#>`, or false at the end. */
+/* Sets `*text_out` to the next line of a flow, without its `#>`. Returns false at the end. */
 bool flow_next(struct flow_reader *reader, struct bytes *text_out);
 
 /* -- Reading lines --------------------------------------------------------------------------- */
@@ -53,7 +53,7 @@ struct flow_step {
 
     /* The expected result of FLOW_EVENT and FLOW_ORDER. */
     bool is_refused;
-    json_t *word; /* The state or the error code; NULL if the order must not exist. */
+    json_t *word; /* The error code if `is_refused`, else the state (NULL: no such order). */
     json_t *map;  /* Attributes of the order or details of the error; NULL if the line has none. */
 };
 

@@ -20,8 +20,8 @@
 
 struct flow_run;
 
-/* Returns a run without machines, orders and resources, or returns NULL and sets errno if the
- * temporary store cannot be created. */
+/* Returns a new run, which has no machines, orders or resources yet. Returns NULL and sets errno if
+ * its temporary store cannot be created. */
 struct flow_run *flow_run_open(void);
 void flow_run_close(struct flow_run *run); /* NULL is allowed. */
 
@@ -33,8 +33,8 @@ bool flow_run_add_machine(struct flow_run *run, const struct machine *machine, s
                           struct machine_error *error_out);
 
 /* Runs a step. If the result is not the expected one, appends the expected and the actual result to
- * `why`, without a full stop, and returns false. Converts values in the step to the types of the
- * machine. */
+ * `why`, without a full stop, and returns false. Modifies the step: its attribute values are
+ * converted to the types that the machine declares. */
 bool flow_run_step(struct flow_run *run, const struct flow_step *step, struct buf *why);
 
 #endif

@@ -17,7 +17,8 @@ enum { PROBLEM_SIZE = 1024 };
 static bool reject_line(struct line *line, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Sets the problem of a line that has none yet. Returns false. */
+/* Stores an error message in `line->problem`, unless the line already has one. Always returns
+ * false. */
 static bool
 reject_line(struct line *line, const char *format, ...)
 {
@@ -106,8 +107,8 @@ read_operation_key(struct line *line, struct qo_operation *operation, const char
     return reject_line(line, "Unknown key `%s`.", key);
 }
 
-/* Gives an operation its own request id, unless the file has one. Only an atomic batch has one
- * request id for all operations. */
+/* Generates a request id for an operation, unless its line in the file has one. In an atomic batch,
+ * all operations share one request id, so a line must not have its own. */
 static bool
 set_request_id(const struct operations *list, struct line *line, struct qo_operation *operation)
 {
@@ -176,7 +177,8 @@ find_creation(const struct operations *list, uint32_t index)
 }
 
 /* Finds the machines of orders that exist already, by reading the orders. `indexes` are the
- * positions of their operations in the list. Without an answer, the machines stay NULL. */
+ * positions of their operations in the list. If the read fails, the remaining machines stay
+ * NULL. */
 static void
 fetch_machines(struct operations *list, const struct machine *machines[], const uint32_t indexes[],
                uint32_t count)
@@ -223,14 +225,15 @@ find_machines(struct operations *list, const struct machine *machines[QO_OPERATI
             machines[i] =
                 machine_cache_get(&list->cache, creation->machine, creation->machine_version);
         } else if (operation->id[0] != '\0' && strlen(operation->id) <= QO_ID_MAX) {
-            /* Only for valid ids, because an invalid one would make the whole request fail. */
+            /* Only valid ids are looked up: an invalid one would fail the lookup of all orders. */
             unknown[unknown_count++] = i;
         }
     }
     fetch_machines(list, machines, unknown, unknown_count);
 }
 
-/* If `machine` is NULL, the values are not converted. */
+/* Fills `line->attributes`. Converts the values to the types that `machine` declares, unless
+ * `machine` is NULL. */
 static void
 read_attributes(struct line *line, const struct machine *machine)
 {

@@ -1,8 +1,10 @@
 /*
- * skipped: explains why `quorderctl order take` has left orders in their state.
+ * skipped: explains why `quorderctl order take` has taken no order, although there are orders in
+ * the state.
  *
- * If an order refuses the event, the cluster skips it and reports no error. Without an explanation,
- * a user with a mistake in the command would wait forever.
+ * The command takes an order by sending it an event. If an order refuses the event, the cluster
+ * skips the order and reports no error. Without an explanation, a user with a mistake in the
+ * command would wait forever.
  *
  * Thread: main.
  */
@@ -11,7 +13,8 @@
 
 #include "ctl.h"
 
-/* If there is a matching order, prints why the event does not apply to it. */
+/* Looks for one order that the command could have taken. If there is one, prints why the event does
+ * not apply to it. */
 void skipped_explain(struct ctl *ctl);
 
 #endif

@@ -1,12 +1,13 @@
 /*
- * filters: selects the events that a stream, an open request for the feed (streams.h), receives. A
- * filter can list order ids, machines, states and shards. It can also have `match`, which selects
- * the orders with a given value of an attribute (match.h).
+ * filters: selects the events that a stream receives. A stream is an open HTTP request for the feed
+ * (streams.h). A filter can list order ids, machines, states and shards. It can also have `match`,
+ * such as `customer_id=c-7`, which selects the orders that have this value in this attribute
+ * (match.h).
  *
  * Streams with the same filter share one `struct filter`. For each event, an index finds the
  * filters that name its order or a value of its attributes. Only filters without `id` and `match`
- * are compared with every event. So the cost of an event does not depend on the number of customers
- * that follow their own orders.
+ * are compared with every event. So the cost of an event does not grow if thousands of customers
+ * each have a stream for their own orders.
  *
  * Thread: any, one at a time (under the mutex of streams.c).
  */
@@ -28,7 +29,7 @@ struct filter {
     char *key;           /* `wanted` as a string, by which filters are compared. */
     struct match *match; /* NULL without `match`. */
     uint32_t streams_count;
-    struct stream *waiting; /* Streams that have read all events of the window (window.h). */
+    struct stream *waiting; /* Streams that have read all buffered events (window.h). */
     uint64_t found_seq;     /* The first matching event since these streams began to wait, or 0. */
 };
 
@@ -37,7 +38,7 @@ struct filters {
     struct filter *named;   /* Filters with `id` or `match`. `by_id` finds them. */
     struct filter *general; /* All other filters. */
     uint32_t general_count;
-    struct filter *found; /* Filters with a `found_seq`. */
+    struct filter *found; /* Filters whose `found_seq` is not 0. */
     struct index by_key, by_id, by_value;
     /* The position of the latest event that filters_find() has received. */
     uint64_t epoch, latest_seq;
@@ -48,26 +49,28 @@ struct filters {
  * releases the object with json_decref(). */
 json_t *filter_read_query(const json_t *given);
 
-/* Returns a feed.read request, which the caller releases with qo_request_free(). Its parameters are
- * set by name, since struct qo_request has no filter by ids. */
+/* Returns a feed.read request for the events that the filter `wanted` selects. The caller releases
+ * it with qo_request_free(). Its parameters are set with qo_request_set_*(), because struct
+ * qo_request has no field for a list of order ids in feed.read. */
 struct qo_request *filter_make_request(const json_t *wanted, uint32_t limit);
 
-/* Adds a stream to the filter of a query. Creates the filter if no other stream uses it. Returns
- * NULL if there are too many filters, or too many ids in all filters. */
+/* Returns the filter for the query parameters `given`, and counts one more stream as its user.
+ * Creates the filter if no other stream uses it. Returns NULL if there are too many filters, or too
+ * many ids in all filters. */
 struct filter *filter_join(struct filters *filters, const json_t *given);
 /* Removes a stream from its filter, and frees the filter if no other stream uses it. */
 void filter_leave(struct filters *filters, struct filter *filter);
 
 bool filter_matches(const struct filter *filter, const struct frame *frame);
 
-/* Initializes a new filter with `match`. `ids` lists the orders that match as of event `seq`,
- * newest first. */
+/* Sets the initial orders of a new filter that has `match`. `ids` lists the orders that match as of
+ * event `seq`, newest first. */
 void filter_set_orders(struct filters *filters, struct filter *filter, const json_t *ids,
                        uint64_t seq);
-/* Updates the orders of a filter that has `match`, for an event that does not come from
- * filters_find(). Either the event was in the window before the filter was created, or a stream has
- * read it directly from a node (streams.h). The filter already reflects all events up to
- * `latest_seq`. Pass 0 if that position is unknown. */
+/* A filter that has `match` tracks which orders match, and filters_find() updates this list for
+ * each new event. This function updates it for other events: those that were buffered (window.h)
+ * before the filter was created, and those that a stream has read directly from a node (streams.h).
+ * The filter already reflects all events up to `latest_seq`. Pass 0 if that position is unknown. */
 void filter_learn(struct filters *filters, struct filter *filter, const struct frame *frame,
                   uint64_t latest_seq);
 

@@ -69,7 +69,7 @@ add_headers(struct post *post, const struct post_options *options, const struct 
 }
 
 /* Opens the socket for an address to which libcurl has resolved the host. Rejects an address that
- * is not public, unless the operator has allowed the origin by name. */
+ * is not public, unless the operator has explicitly allowed the URL's origin (--webhook-allow). */
 static curl_socket_t
 open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {
@@ -82,7 +82,8 @@ open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
     return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
-/* Ends the transfer if the response is too long; its status is known by then. */
+/* Discards the body of the response. Aborts the transfer if the body is too long; the HTTP status,
+ * which is all that matters, has arrived by then. */
 static size_t
 discard_answer(char *data, size_t size, size_t count, void *context)
 {

@@ -1,6 +1,6 @@
-// The life cycle of one call. The call waits for a node, sends a copy of its request, and judges the answer.
-// Then it ends, or sends another copy if its deadline allows that. judge.js has the rules for answers, and
-// explains the terms copy, doubt and live.
+// The life cycle of one call. The call waits for a node, sends its request, and judges the answer. Then it
+// ends, or sends the request again if its deadline allows that. Each transmission is called a copy. A copy is
+// in doubt if its effect is unknown, and live while a node may still execute it. judge.js has the rules.
 
 import * as errors from './errors.js';
 import { backoff, copyTimeout, judge, judgeAll, liveUntil } from './judge.js';
@@ -95,9 +95,10 @@ export class Call {
     const now = performance.now();
     const left = this.deadline - now;
     const { waitMs = 0, timeoutMs } = this.frame;
-    // Less time than `waitMs` may be left, because an earlier copy has used some or the call has been in the
-    // queue. A node must not wait beyond the call's deadline: it could assign an order to a caller that has
-    // already given up. Message.copy() can replace only a `wait_ms` of at least 256.
+    // A node must not wait beyond the call's deadline: it could assign an order to a caller that has already
+    // given up. So `wait_ms` is shortened if too little time is left, after an earlier copy or a wait in the
+    // queue. A value below 256 stays, because Message.copy() patches two bytes of the encoded request, and
+    // MessagePack encodes such a value in one.
     const shorter = waitMs >= 256 && left <= waitMs ? Math.max(0, Math.floor(left / 2)) : undefined;
     this.copyTimeoutMs = copyTimeout(timeoutMs, left - (shorter ?? waitMs));
     this.#sentLive = now < this.#liveUntil;
@@ -122,14 +123,18 @@ export class Call {
     this.resume();
   }
 
-  /** Ends the call when its deadline passes or its signal is aborted. Returns a function that undoes this. */
+  /**
+   * Ends the call when its deadline passes or its signal is aborted. Returns a function that removes the
+   * timer and the listener.
+   */
   #guard() {
     const { signal, deadlineMs } = this.frame;
     const abort = () => {
       const { reason: cause } = /** @type {AbortSignal} */ (signal);
       this.interrupt(() => new errors.AbortError('The call was aborted.', { cause }));
     };
-    // setImmediate() lets the client first read answers that arrived while the program blocked the loop.
+    // setImmediate() lets the client first read answers that arrived while the program blocked the event
+    // loop.
     const expire = () => setImmediate(() => this.interrupt(() => this.#timeout()));
     const timer = deadlineMs === Infinity ? undefined : setTimeout(expire, deadlineMs);
     signal?.addEventListener('abort', abort);
@@ -203,7 +208,8 @@ export class Call {
   }
 
   /**
-   * Judges each operation of a batch. An operation keeps its receipt, even if a later answer has an error.
+   * Judges each operation of a batch. Once an operation has a receipt (it has succeeded), it keeps the
+   * receipt, even if the answer to a later copy has an error for it.
    * @param {any[]} answers
    */
   #judgeBatch(answers) {

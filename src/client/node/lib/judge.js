@@ -1,4 +1,5 @@
-// Decides how a call continues after an answer, or without one: the rules of "exactly once".
+// Decides whether a call ends or is repeated, after an answer or after the loss of a connection. These rules
+// ensure that a write is executed exactly once. They use three terms:
 //
 // copy   one transmission of a request; a call that is repeated sends several, one at a time
 // doubt  the effect of some copy is unknown: its connection ended before the answer, or the node
@@ -6,8 +7,9 @@
 // live   describes a copy in doubt that a node may still execute
 //
 // A refusal describes only the copy that it answers. While another copy is live, the cluster may accept the
-// live copy afterwards, so the refusal is not final: the call is repeated when no copy is live. The next
-// refusal is final, because the cluster would have recognised the request id of an executed copy.
+// live copy afterwards, so the refusal is not final: the call is repeated when no copy is live. If that
+// repeat is refused too, the refusal is final: had any copy been executed, the cluster would have recognised
+// the request id and returned that copy's result.
 //
 // The cluster cannot recognise a repeat of a write without a request id, such as resource.put. If an earlier
 // copy of such a write is in doubt, a refusal proves nothing: the earlier copy may have had its effect, and
@@ -37,18 +39,20 @@ export function judge(error, isWrite, live, unrecognised = false) {
 const BY_REMAINING_WORK = ['done', 'final', 'again', 'again late'];
 
 /**
- * Combines the verdicts on the operations of a batch, and returns the one that requires the most work.
+ * Combines the verdicts on the operations of a batch, and returns the one that comes last in
+ * BY_REMAINING_WORK.
  * @param {Verdict[]} verdicts
  */
 export function judgeAll(verdicts) {
-  // A redirection of one operation does not apply to the batch.
+  // If a single operation is redirected to the leader, the batch is simply repeated.
   const ranks = verdicts.map((v) => BY_REMAINING_WORK.indexOf(v === 'redirected' ? 'again' : v));
   return BY_REMAINING_WORK[Math.max(0, ...ranks)];
 }
 
 /**
- * Returns when a copy that has been in doubt since `now` ceases to be live. Its timeout starts when a node
- * reads the copy, which may have happened just now. So it is counted from `now`, not from the sending.
+ * Returns when a copy that has been in doubt since `now` ceases to be live. The copy's timeout starts when a
+ * node reads the copy, which may have happened just now. So the timeout is counted from `now`, not from the
+ * time at which the copy was sent.
  * @param {number} now
  * @param {number} timeoutMs the timeout with which the copy was sent
  */

@@ -24,7 +24,7 @@ const PAGE = [...READ, 'limit', 'cursor'];
 const WRITE = [...CALL, 'requestId', 'actor'];
 const FILTER = ['shards', 'machines', 'states', 'ids', 'fromSeq', 'epoch'];
 
-/** @type {Record<string, string[]>} The options of each method. Methods that are not listed have CALL. */
+/** @type {Record<string, string[]>} The options of each method. Other methods accept those in CALL. */
 const OPTIONS = {
   'order.create': [...WRITE, 'machineVersion', 'firstOf', 'reason', 'since'],
   'order.transition': [...WRITE, 'expectVersion', 'expectState', 'firstOf', 'reason', 'since'],
@@ -87,7 +87,7 @@ export function checkRange(field, value, limit) {
 }
 
 /**
- * The options of a client, with the defaults of those that are missing.
+ * Checks the options of a client, and returns them with defaults for those that are missing.
  * @param {import('../index.js').ClientOptions} given
  * @returns {Settings}
  */
@@ -118,8 +118,9 @@ function warn(message, level) {
 }
 
 /**
- * The addresses of a client, by default those in QUORDER_ENDPOINTS. In a string, commas or blanks separate
- * them, because the string may come from a settings file.
+ * Returns the addresses of the nodes to which a client connects, by default those in QUORDER_ENDPOINTS. If
+ * they are given as one string, both commas and blanks separate them, because it may come from a settings
+ * file.
  * @param {string | readonly string[] | null | undefined} endpoints
  */
 export function addressesOf(endpoints) {

@@ -1,5 +1,5 @@
-// Goal: answers are judged as PROTOCOL.md describes, with and without a live copy: an earlier copy of the
-// request that a node may still execute.
+// Goal: after an answer, a call ends or is repeated as PROTOCOL.md describes. Each answer is tested with and
+// without a live copy, which is an earlier transmission of the request that a node may still execute.
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
@@ -77,7 +77,8 @@ test('late copies are remembered, including dropped ones', () => {
   late.remember(['a', 'b'], 100);
   assert.equal(late.until(['b', 'c']), 100);
   assert.equal(late.until(['c']), 0);
-  // These ids exceed the limit of 1,024, so `a` is dropped. From then on, its time applies to every other id.
+  // Only 1,024 ids are kept, so these push out `a`. From then on, every id counts as live at least until the
+  // time that was stored for `a` (100).
   late.remember(Array.from({ length: 1023 }, (_, i) => `later-${i}`), 200);
   assert.equal(late.until(['c']), 100, 'any id may be the dropped one');
   assert.equal(late.until([]), 0, 'a call without an id is no repeat');

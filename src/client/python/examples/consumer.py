@@ -11,7 +11,8 @@ from quorder import Client
 endpoints, path = sys.argv[1], sys.argv[2]
 db = sqlite3.connect(path)
 db.execute("PRAGMA journal_mode = WAL")
-# A power failure may undo the last transactions, with their positions. The feed then repeats their events.
+# A power failure may undo the last transactions. That is safe: the stored position in the feed goes back too,
+# so their events are read again.
 db.execute("PRAGMA synchronous = NORMAL")
 with db:
     db.execute("CREATE TABLE IF NOT EXISTS steps (seq PRIMARY KEY, id, event, state)")

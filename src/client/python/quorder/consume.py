@@ -18,9 +18,9 @@ from .records import Event
 
 Handler = Callable[[Event], Awaitable[Any]]
 
-WAIT = 5.0  # Seconds for which a node waits for an event.
+WAIT = 5.0  # The longest time, in seconds, that a node waits for events before it answers.
 STOPPED_PAUSE = 1.0  # Seconds between two requests while the consumer is stopped.
-# Seconds. After handling the events of a lease for this time, the worker reports the results that it has, and
+# After handling the events of a lease for this many seconds, the worker reports the results that it has, and
 # the remaining events can be leased again. This limits how many handled events are delivered twice if the
 # process dies before it has reported them.
 BATCH_TIME = 1.0
@@ -93,7 +93,7 @@ class Worker:
                     await self.handle(taken["events"], steps)
                 finally:  # Reports after a cancellation too, so that unfinished events can be leased at once.
                     reporting = asyncio.create_task(self.report(taken["lease"], steps, renewing, reporting))
-                    await asyncio.sleep(0)  # Starts report(), which usually sends the results before take().
+                    await asyncio.sleep(0)  # Lets report() start, so it usually sends before the next take().
         finally:
             if reporting:
                 await reporting
@@ -187,9 +187,9 @@ class Worker:
                 raise
             index = error.details.get("index")
             if index is None and report.owners[0] is not report.owners[-1]:
-                # The error names no operation, so the operations of all steps together may be too many or too
-                # large. The next attempt therefore reports only the steps up to the first one that has
-                # operations.
+                # The error does not name an operation. The likely cause is that the operations of all steps
+                # together are too many or too large. The next attempt therefore reports only the steps up to
+                # the first one that has operations.
                 del steps[steps.index(report.owners[0]) + 1:]
             else:
                 report.owners[index or 0].error = _describe(error)

@@ -1,8 +1,9 @@
 /*
  * bounds: describes, for error messages, the values that a machine allows for an attribute.
  *
- * A bound can be the value of another attribute. The functions look up that value in `given`, which
- * contains the attributes of the order or of the request, by name.
+ * A bound is the `min` or `max` of an attribute. It is a constant or the value of another
+ * attribute. The functions look up such a value in `given`, which contains the attributes of the
+ * order or of the request, by name.
  *
  * Thread: any.
  */
@@ -16,7 +17,8 @@
 #include "machine/machine.h"
 
 /* Appends a sentence such as "`days` must be at most 30, not 99" after the machine has refused a
- * value because of `max` (if `is_max`) or `min`. Appends nothing if there is no such bound. */
+ * value because of `max` (if `is_max`) or `min`. Appends nothing if the machine does not declare
+ * that bound. */
 void bounds_explain(struct buf *out, const struct machine *machine, uint16_t attribute, bool is_max,
                     json_t *given);
 

@@ -3,8 +3,9 @@
  *
  * Accepts RFC 4180 and the usual deviations of spreadsheets and people: commas, semicolons, tabs or
  * bars between cells, unnecessary quotes, every kind of line break, blank rows, spaces around
- * cells, and titles above the header. Columns can have any order, and their names match in any
- * case: `Order Id` and `order-id` are `order_id`. Quoted text is kept unchanged.
+ * cells, and extra lines above the header row. Columns can be in any order. A column's *title*, its
+ * cell in the header, is matched loosely: `Order Id` and `order-id` both match the name `order_id`.
+ * Quoted text is kept unchanged.
  *
  * Thread: one at a time. Memory: one row of at most CSV_ROW_MAX bytes.
  */
@@ -25,7 +26,7 @@ enum { CSV_ROW_MAX = 1024 * 1024, CSV_COLUMNS_MAX = 1024, CSV_WHY_SIZE = 512 };
 struct csv;
 
 struct csv_row {
-    uint64_t line;       /* Its first line in the file, from 1. */
+    uint64_t line;       /* The line in which the row begins, from 1. */
     const char *problem; /* Why the row is invalid, without a full stop; NULL if it is valid. */
     const struct bytes *cells; /* One for each column. `data` is never NULL. */
 };
@@ -55,12 +56,13 @@ bool csv_next(struct csv *csv, struct csv_row *row_out);
 /* Returns why the rest of the table cannot be read, without a full stop, or NULL. */
 const char *csv_failure(const struct csv *csv);
 
-/* Returns the index of the name that is equal to the title. If no name is equal, compares only the
- * letters and digits, ignoring case and treating full-width (East Asian) characters as ASCII:
- * returns the index of the name that matches, or -1 if no name or several names match. */
+/* Returns the index in `names` of the name that matches `title`. An exact match is preferred.
+ * Without one, only letters and digits are compared, case is ignored, and full-width (East Asian)
+ * characters count as ASCII. Returns -1 if no name or several names match in this way. */
 int32_t csv_find_name(struct bytes title, const char *const *names, uint32_t count);
 
-/* Appends a cell. Adds quotes if the cell needs them in a table with any of the delimiters. */
+/* Appends a cell. Quotes it where necessary, so that it is valid with any of the four
+ * delimiters. */
 void csv_put(struct buf *out, struct bytes cell);
 
 #endif

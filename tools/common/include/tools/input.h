@@ -7,8 +7,8 @@
  *   - If every word reads the same in all European code pages (`Müller`), the file is windows-1252.
  *   - Otherwise the file is rejected, because a guess could store wrong text. The message shows a
  *     word in the possible encodings (`Genève`, `Genčve`), each with the option that selects it.
- * A file that is rejected for its encoding has no effect, because the caller has received no part
- * of it.
+ * Because the scan comes first, the caller never processes a part of a file that is then rejected
+ * for its encoding.
  *
  * Thread: one at a time. Memory: 256 KiB. Standard input and pipes are copied to a temporary file.
  */
@@ -30,10 +30,10 @@ enum { INPUT_WHY_SIZE = 1536 };
 struct input *input_open(const char *path, const char *encoding, char why[INPUT_WHY_SIZE]);
 void input_close(struct input *input); /* `input` may be NULL. */
 
-/* Both return the next byte, or EOF. Only input_next() moves past it. */
+/* These two functions return the next byte, or EOF. Only input_next() moves past it. */
 int input_peek(struct input *input);
 int input_next(struct input *input);
-/* Returns the line of the next byte, from 1. */
+/* Returns the line number of the next byte, counted from 1. */
 uint64_t input_line(const struct input *input);
 /* Returns the text from the next byte on, as far as it is already in memory. Its line breaks are
  * not converted to '\n'. */
@@ -41,8 +41,8 @@ struct bytes input_buffered(const struct input *input);
 
 /* Moves back to the first byte. */
 void input_rewind(struct input *input);
-/* Appends the whole text, without converting its line breaks. Stops when `out` has more than
- * `size_max` bytes. Returns false after a failure, see input_failure(). */
+/* Appends the whole text to `out`, without converting its line breaks. Stops when `out` has more
+ * than `size_max` bytes. Returns false after a failure, see input_failure(). */
 bool input_read_all(struct input *input, size_t size_max, struct buf *out);
 
 /* Returns why the rest of the file cannot be read, or NULL if there was no failure. The phrase has

@@ -3,7 +3,7 @@
  *
  * Each tool has a table of `struct option_spec`, from which the parser, the list in --help and the
  * shell completion are made, so that they always agree. Options can be anywhere on the line; `--`
- * ends them. The functions that read values print one sentence if a value is invalid.
+ * ends them. The parse_*() functions print an error message if a value is invalid.
  *
  * Thread: main. Only one parser at a time, because getopt_long() keeps its position in globals.
  */
@@ -18,7 +18,7 @@
 enum { EXIT_OK = 0, EXIT_ERROR = 1, EXIT_USAGE = 2, EXIT_UNREACHABLE = 3, EXIT_NO_LEADER = 5 };
 
 struct option_spec {
-    int key;              /* Returned by options_next(); from 1. */
+    int key;              /* Returned by options_next(); at least 1. */
     char letter;          /* The letter of the short option, or 0. */
     const char *name;     /* Without the dashes. */
     const char *argument; /* Name of the value in the help; NULL if the option has none. */
@@ -50,8 +50,8 @@ void options_use_token_file(const char *path);
 /* Returns the access token that libquorder uses; "" if there is none or its file cannot be read. */
 const char *options_read_token(void);
 
-/* The options for TLS, as rows of `specs`. `first` is the key of the first one; the others have the
- * next three keys. */
+/* Expands to the four TLS options, for use in a table of `struct option_spec`. Their keys are
+ * `first` to `first + 3`. */
 enum { OPTIONS_TLS_COUNT = 4 };
 /* clang-format off */
 #define OPTIONS_TLS(first)                                                                         \

@@ -5,8 +5,9 @@
  *     if (qo_call_async(client, &request, pending_complete, &pending) == QO_CODE_OK) {
  *         struct qo_result *result = pending_wait(&pending);
  *
- * If the member `arrivals` is set, pending_next() returns the requests in the order in which their
- * results arrive. So the thread need not wait for a particular request.
+ * To wait for whichever request completes first, point the field `arrivals` of all requests to one
+ * `struct arrivals`. pending_next() then returns the requests in the order in which their results
+ * arrive.
  *
  * Thread: any; one thread for each `struct arrivals`. Memory: results belong to the caller.
  */
@@ -23,12 +24,12 @@ struct arrivals {
 };
 
 struct pending {
-    struct qo_result *result;  /* Set by another thread: use pending_look() until it is set. */
+    struct qo_result *result;  /* Set by another thread, so poll it only with pending_look(). */
     struct arrivals *arrivals; /* NULL if the caller waits with pending_wait(). */
     struct pending *next;      /* The next request in `arrivals`. */
 };
 
-/* The callback of a request whose context is a `struct pending`. */
+/* The callback to pass to qo_call_async(), with a `struct pending` as its context. */
 void pending_complete(struct qo_result *result, void *pending);
 
 /* Waits for the result. */

@@ -1,13 +1,15 @@
 /*
- * plan: finds the events that bring an imported order into its state, or checks that it can be
- * placed there without events.
+ * plan: an order that is imported from another system is already in some state. This module finds
+ * the events that lead a new order into that state, or checks that the order can be placed there
+ * directly, without events.
  *
  * An order that is not placed directly can reach its state only by the events of its machine. A
- * plan is a creation and the fewest events that lead into this state and require only attributes
- * that the order has. A step *brings* an attribute if its request contains the attribute. Each
- * event brings the attributes that it requires. The creation brings all attributes that it accepts,
- * except immutable ones that a later event brings. To find out whether a step is allowed, the
- * planner runs the same code as the nodes (machine/machine.h), with the order's own values.
+ * *plan* is a list of steps: the creation, then the shortest sequence of events that leads into
+ * this state. It uses only events for which the order has all required attributes. A step *brings*
+ * an attribute if its request contains the attribute. Each event brings the attributes that it
+ * requires. The creation brings all attributes that it accepts, except immutable ones that a later
+ * event brings. To find out whether a step is allowed, the planner runs the same code as the nodes
+ * (machine/machine.h), with the order's own values.
  *
  * Thread: main.
  */
@@ -69,9 +71,9 @@ bool plan_find(struct plans *plans, uint16_t state, json_t *attributes,
  * `why`. */
 bool plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
                 struct plan_step *step_out, char why[PLAN_WHY_SIZE]);
-/* Finds an event that leads an order with the attributes `held` from one state into another if the
- * request contains the attributes `brought`. If there is no such event, returns false with the
- * reason in `why`. */
+/* Finds an event that leads an order from the state `from` into the state `to`. `held` are the
+ * attributes that the order has, and `brought` are those that the request will contain. If there is
+ * no such event, returns false with the reason in `why`. */
 bool plan_event(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
                 json_t *brought, uint16_t *event_out, char why[PLAN_WHY_SIZE]);
 void plans_free(struct plans *plans);

@@ -1,8 +1,9 @@
 /*
  * signing: the secrets of webhooks, and signatures in the format of Standard Webhooks.
  *
- * A secret is derived from the key that all gateways share, the name of the consumer and the
- * version of the secret. So the cluster does not store it, and quorderctl can print it again.
+ * Each consumer has its own secret. It is derived from the key that all HTTP gateways share, the
+ * consumer's name, and a version number that increases when the secret is replaced. So the cluster
+ * need not store the secret, and quorderctl can print it again.
  *
  * Thread: any.
  */

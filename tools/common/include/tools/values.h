@@ -2,11 +2,13 @@
  * values: reads values as people and spreadsheets write them. A value that cannot be read exactly
  * is rejected.
  *
- * Nothing is rounded or guessed: 12,50 is neither 12.5 nor 1250. Functions that return false put a
- * phrase without a full stop into `why`. It continues a sentence that begins with the name of the
- * value, quotes the text where that helps, and ends with the remedy.
+ * Nothing is rounded or guessed: 12,50 is neither 12.5 nor 1250. A function that rejects a value
+ * returns false and puts the reason into `why`. The reason is a phrase without a full stop, which
+ * the caller prints after the name of the value. It quotes the rejected text where that helps, and
+ * ends with the remedy.
  *
- * Thread: any, but only the main thread may read times (tools/times.h).
+ * Thread: any, but only the main thread may call value_read_time() and value_time_of()
+ * (tools/times.h).
  */
 #ifndef TOOLS_VALUES_H
 #define TOOLS_VALUES_H
@@ -49,9 +51,9 @@ bool value_is_shortened(struct bytes text);
  * Appends a value to a table that people may open in a spreadsheet. Puts an apostrophe before the
  * text if a spreadsheet would run it as a formula: if it begins with = + - @ (also in full width),
  * a line break or a tab. An empty string gets an apostrophe too, because an empty cell means that
- * there is no value. So does a string that looks like a shortened number, which an import would
- * otherwise reject. If such a string already begins with apostrophes, it gets one more.
- * value_from_sheet() removes this apostrophe and changes no other text.
+ * there is no value. A string that looks like a shortened number also gets one, because an import
+ * would otherwise reject it. These rules ignore apostrophes that the string already begins with, so
+ * '=1 becomes ''=1. value_from_sheet() removes the added apostrophe and changes no other text.
  */
 void value_for_sheet(struct buf *out, struct bytes text);
 struct bytes value_from_sheet(struct bytes cell);

@@ -1,11 +1,11 @@
-// The selection: a machine, a state, an order and filters. The URL contains it, so that links and the back
-// button work:
+// Keeps track of the machine, state, order and filters that the user has selected. The selection is stored in the URL,
+// so that links and the back button work:
 // #MACHINE/STATE/ORDER?match=ATTRIBUTE=VALUE&sort=oldest&time=24h&show=consumers
 
 const FILTERS = ['match', 'sort', 'time', 'show'];
 const chosen = { machine: null, state: null, order: null, match: null, sort: null, time: null, show: null };
 
-/* Returns the fragment of the URL after a change of the selection. */
+/* Returns the URL fragment for the current selection with the fields of `change` replaced. */
 function addressOf(change) {
   const next = { ...chosen, ...change };
   if (next.machine !== chosen.machine && !('match' in change)) next.match = null; // The filter names an attribute of the old machine.

@@ -6,7 +6,7 @@ let order = null;
  * at which it originally happened. */
 const isImported = (event) => /^import-[0-9a-f]{32}$/.test(event.request_id);
 
-/* Events that the cluster itself defines, not a machine. */
+/* Labels for the built-in events, which no machine defines. */
 const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'personal data erased' };
 
 function historyItem(event) {
@@ -91,7 +91,8 @@ function referringItem(one) {
 
 // -- The order ----------------------------------------------------------------------------------
 
-/* Shows the state. Screen readers read it when it changes. */
+/* Shows the order's state. The element is changed only if its text differs, because screen readers announce every
+ * change. */
 function drawPlace() {
   const { deadline } = order;
   const sentence = element('p', {}, 'In ', element('b', {}, order.state), ' for ', timeElement(order.entered_at, true),

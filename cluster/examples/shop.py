@@ -29,7 +29,8 @@ def show_order(order_id):
 
 
 def place_order(order_id, body):
-    """Reserves the goods for half an hour. The browser chooses the id, so a second click changes nothing."""
+    """Creates the order, which reserves the goods for half an hour. The browser chooses the order's id, so
+    a second click changes nothing."""
     goods = dict(body["goods"])
     total = sum(PRICES[name] * count for name, count in goods.items())
     q.create(order_id, "purchase", customer_id=body["customer_id"], goods=goods, total_cents=total,
@@ -38,7 +39,8 @@ def place_order(order_id, body):
 
 
 def receive_payment(body):
-    """The provider repeats its message until the answer is 200. Only the first one has an effect."""
+    """Handles the webhook of the payment provider. The provider repeats its message until it gets status 200,
+    but only the first message has an effect."""
     order_id, payment_id = body["order_id"], body["payment_id"]
     try:
         q.send(order_id, "pay", payment_id=payment_id, request_id=payment_id)
@@ -86,7 +88,8 @@ class Handler(BaseHTTPRequestHandler):
 
 
 def work(machine, state, event, job, done):
-    """Takes the oldest order in a state, does the job, and sends the event `done` with the job's result."""
+    """Runs a worker. It takes the oldest order in `state` by sending it `event`, calls `job`, and then sends
+    the event `done` with the job's result."""
     while not stopping.is_set():
         try:
             for order in q.take(machine, state, event, wait=2):

@@ -1,7 +1,8 @@
 /*
- * call: the life cycle of one call of the program, from the inbox (inbox.h) to its result.
+ * call: the life cycle of one call that the application makes to the cluster, from the inbox
+ * (inbox.h) to its result.
  *
- * A call waits in the queue until a suitable node can accept its request. Then it sends the
+ * A call waits in a queue until a suitable node can accept its request. Then it sends the
  * request; each transmission is called a *copy*. The rules in judge.h decide what the answer means:
  * either the call ends, or it *rests* (backs off) for a while and then sends another copy. Thread:
  * the client's I/O thread, except as noted.
@@ -40,7 +41,7 @@ struct call {
     int64_t not_before_us;    /* When a resting call is sent again. */
     uint32_t attempts;        /* Failed attempts so far: the exponent of the back-off. */
     uint32_t redirects;       /* Consecutive answers that named another node as the leader. */
-    uint32_t copies;          /* Copies that were sent completely. */
+    uint32_t copies;          /* The number of copies that were sent completely. */
     bool doubt;               /* The effect of some copy is unknown (judge.h). */
     bool done_in_part;        /* At least one operation of a batch has succeeded. */
     int64_t live_until_us;    /* Until this time, a node may still execute an earlier copy. */
@@ -55,8 +56,8 @@ struct call {
 
 void calls_init(struct calls *calls, struct cluster *cluster, struct inbox *inbox);
 
-/* Makes a call from a request, which is copied. If the request is invalid, `result` is already set
- * to the error. Thread: any. */
+/* Creates a call, which does not refer to `request` afterwards. If the request is invalid, the new
+ * call has the error in its field `result`. Thread: any. */
 struct call *call_new(const struct qo_request *request, const struct request_defaults *defaults);
 /* Frees a call that was never added to the inbox. Thread: any. */
 void call_free(struct call *call);

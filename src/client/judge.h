@@ -1,6 +1,7 @@
 /*
- * judge: decides how a call continues after an answer, or without one. These are the rules of
- * "exactly once", as pure functions, so that table-driven tests can check them.
+ * judge: decides how a call continues after an answer, or when no answer arrives. These rules make
+ * a write take effect exactly once. They are pure functions, so that table-driven tests can check
+ * them.
  *
  * Terms
  *   copy    one transmission of a call's request on one connection
@@ -40,7 +41,7 @@ enum verdict {
     VERDICT_UNKNOWN,    /* An earlier copy may have had an effect: end the call as unknown. */
 };
 
-/* The contents of an answer, as far as the rules need them. */
+/* The parts of an answer on which the rules depend. */
 struct answer_facts {
     enum qo_code code;
     bool unknown_effect; /* The node does not know the effect: the error's key `applied` is nil. */
@@ -61,8 +62,10 @@ enum verdict judge_answer(struct answer_facts facts, struct call_facts call);
 /* Returns whether the copy that was answered is in doubt, and therefore live. */
 bool judge_doubtful(struct answer_facts facts);
 
-/* Combines the verdicts on two operations of a batch, and returns the one that requires more work.
- * Neither can be VERDICT_UNKNOWN, because each operation has a request id. */
+/* Combines the verdicts on two operations of a batch: returns the one that comes later in enum
+ * verdict, or VERDICT_AGAIN if either is VERDICT_REDIRECTED. So the batch is repeated if either
+ * operation must be repeated. Neither verdict can be VERDICT_UNKNOWN, because each operation has a
+ * request id. */
 enum verdict judge_worse(enum verdict a, enum verdict b);
 
 /* Returns when a copy that is in doubt since `since_us` ceases to be live. `timeout_ms` is the

@@ -15,7 +15,7 @@ struct link {
     struct link *before, *after; /* NULL if the link is in no list. */
 };
 
-/* The item of `type` whose member `member` is `link`. */
+/* Returns the struct of type `type` that contains `link` as its field `member` (container_of). */
 #define LIST_ITEM(link, type, member) ((type *)(void *)((char *)(link)-offsetof(type, member)))
 
 static inline void

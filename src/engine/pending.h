@@ -1,8 +1,11 @@
 /*
  * pending: a queue of encoded commands that wait to be proposed.
  *
- * Limits: QO_REQUESTS_MAX requests, and 5 sets of commands that the engine itself has added, such
- * as timers. writes.h limits the number of bytes. Thread: loop.
+ * The queue consists of *parts*. A part has the commands of one request, or a group of commands
+ * that the engine itself has added, such as those for time-outs.
+ *
+ * Limits: QO_REQUESTS_MAX parts of requests, and 5 parts of the engine. writes.h limits the number
+ * of bytes. Thread: loop.
  */
 #ifndef ENGINE_PENDING_H
 #define ENGINE_PENDING_H
@@ -28,18 +31,21 @@ struct pending_part {
     struct proposer proposer;
     size_t size; /* The size of the encoded commands. */
     uint32_t commands;
-    /* The total over all commands. An order.take counts as the maximum number of orders that it may
-     * take. */
+    /* The number of operations in these commands. An order.take counts as the maximum number of
+     * orders that it may take. */
     uint32_t operations;
-    uint8_t level; /* The new level for COMMAND_LEVEL, otherwise 1. The entry that gets these
-                      commands has at least this level. */
+    /* The minimum level (common/level.h) of the entry that will contain these commands. It is 1,
+     * unless one of them is a COMMAND_LEVEL, which raises the cluster to this level. */
+    uint8_t level;
 };
 
 struct pending {
     struct pending_part *parts; /* A ring buffer. */
     uint32_t first, count;
     uint32_t operations; /* The total over all parts. */
-    struct buf encoded;  /* `taken` bytes of removed parts, then the commands of all parts. */
+    /* The encoded commands of all parts. The first `taken` bytes belong to parts that
+     * pending_take() has removed. */
+    struct buf encoded;
     size_t taken;
 };
 

@@ -1,7 +1,7 @@
 /*
  * definitions: handles machine.put on the leader. A reader thread checks and compiles the
- * definition. The leader then proposes it, and executing the log entry decides whether the cluster
- * accepts it. Thread: loop.
+ * definition. The leader then proposes it. Whether the cluster accepts the definition is decided
+ * when its log entry is executed. Thread: loop.
  */
 #ifndef SERVER_DEFINITIONS_H
 #define SERVER_DEFINITIONS_H

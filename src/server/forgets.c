@@ -11,10 +11,10 @@
 
 struct forgetting {
     struct arena arena;   /* Memory of the strings. */
-    struct bytes *orders; /* The ids of the orders that must still be forgotten. */
+    struct bytes *orders; /* The ids of the orders whose data must still be erased. */
     uint32_t orders_count;
-    /* The request selects orders with `match` instead of naming an `id`. Selected orders that no
-     * longer exist are skipped. */
+    /* True if the request selects orders with `match` instead of naming an `id`. In that case,
+     * selected orders that no longer exist are skipped. */
     bool several;
     struct bytes actor, reason, cursor;
     uint32_t forgotten, waiting;
@@ -43,7 +43,7 @@ new_forgetting(const struct wire_operation *wire, uint32_t orders_max)
     return forgetting;
 }
 
-/* Proposes to forget the next orders. */
+/* Proposes one entry with a COMMAND_FORGET for each of the next orders in `orders`. */
 static void
 propose_orders(struct node *node, struct request *request)
 {
@@ -75,7 +75,7 @@ answer_result(struct node *node, struct request *request)
     request_answer_end(node, request);
 }
 
-/* Copies the ids of the orders that a reader thread has found to the request. */
+/* Stores in the request the ids of the orders that a reader thread has found. */
 static void
 take_found_orders(struct request *request, const struct read_job *job)
 {
@@ -160,8 +160,9 @@ count_results(struct forgetting *forgetting, const struct command_result *result
             continue;
         }
         if (result == NULL || result->failed || result->outcomes[0].forget == FORGET_CONTINUES) {
-            /* A failed order is proposed again. If it fails again as the first order of an entry,
-             * the client receives its error (forgets_decided()). */
+            /* If the command for an order has failed, it is proposed again. This cannot repeat
+             * forever: when the first command of an entry fails, the client receives that error
+             * (forgets_decided()). */
             forgetting->orders[kept++] = forgetting->orders[i];
         } else {
             forgetting->forgotten += result->outcomes[0].forget == FORGET_DONE;

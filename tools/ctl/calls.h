@@ -17,13 +17,14 @@ bool ctl_open_client(struct ctl *ctl);
  * client cannot be opened, after printing why. */
 struct qo_result *ctl_call(struct ctl *ctl, struct qo_request *request);
 
-/* Sends a secondary request, such as one whose result explains an error. Later messages still name
- * the order and machine of the main request. After a failure, returns NULL without a message. */
+/* Sends a secondary request, such as one whose result explains an error. Unlike ctl_call(), it does
+ * not change which order and machine later error messages name (ctl_set_subject()). If the request
+ * fails, returns NULL without printing a message. */
 struct qo_result *ctl_look_up(struct ctl *ctl, struct qo_request *request);
 
 /* Stores the request's order, machine and version in `subject_id`, `subject_machine` and
- * `subject_version` (ctl.h), so that messages can name them. ctl_call() does this, except for
- * requests that qo_request_new() has made. For these, the command sets the three members itself. */
+ * `subject_version` (ctl.h), so that error messages can name them. ctl_call() does this, except for
+ * requests that qo_request_new() has made. For these, the caller sets the three fields itself. */
 void ctl_set_subject(struct ctl *ctl, const struct qo_request *request);
 
 /* Adds the values of --consistency and --min-seq to a request that qo_request_new() has made. */

@@ -154,8 +154,8 @@ run_cert_make(struct ctl *ctl)
     }
     int status = read_pem(directory, "pem", &ca.cert);
     status = status == EXIT_OK ? read_pem(directory, "key", &ca.key) : status;
-    /* The certificate is also valid for `name` as a host, because nodes usually have the name of
-     * their computer. */
+    /* The list of host names begins with `name` itself, because a node is usually named after its
+     * computer. */
     if (status == EXIT_OK && !tls_issue(&ca, name, (const char *const *)ctl->arguments + 1,
                                         (size_t)ctl->arguments_count - 1, now_s(), &pair, why)) {
         fprintf(stderr, "quorderctl: %s.\n", why);

@@ -14,8 +14,9 @@
  *   states     the states of a machine; `of` is its name
  *   events     the events that an order accepts; `of` is its id
  *   kinds      the kinds of resources
- *   resources
- * Prints nothing if no node answers. Returns false if `what` has another value.
+ *   resources  the resources, as KIND/NAME
+ * Prints nothing if no node answers. Sets `*status_out` to the exit status. Returns false if `what`
+ * is none of the words above.
  */
 bool known_print(struct ctl *ctl, const char *what, const char *of, int *status_out);
 

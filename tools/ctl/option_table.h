@@ -1,6 +1,6 @@
 /*
- * option_table: all options of quorderctl with their help texts. The commands that accept each
- * option are in commands.c.
+ * option_table: all options of quorderctl with their help texts. commands.c defines which commands
+ * accept each option.
  *
  * Thread: main.
  */
@@ -11,10 +11,12 @@
 
 struct command;
 
-extern const struct option_spec option_specs[]; /* The row of the option `key` is at key - 1. */
+/* The option with the key K (enum ctl_key) is at index K - 1. */
+extern const struct option_spec option_specs[];
 extern const uint32_t option_specs_count;
 
-/* Copies option_specs with the help texts that are right for this command. */
+/* Copies option_specs to `specs_out`. Where `command` has its own help text for an option, the copy
+ * gets that text. */
 void option_specs_of(const struct command *command, struct option_spec specs_out[KEYS_END - 1]);
 
 #endif

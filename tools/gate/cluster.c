@@ -40,7 +40,7 @@ struct answers {
     size_t count;
 };
 
-/* Reads the status of every member in `status`, and waits for all answers. */
+/* Asks every member that `status` lists for its own status, and waits for all answers. */
 static void
 ask_members(struct gate *gate, const struct qo_status *status, struct answers *answers)
 {
@@ -111,7 +111,8 @@ number_or_null(struct qo_number number)
     return number.known ? json_natural(number.value) : json_null();
 }
 
-/* Returns the size `name` from the map `store` of a member's status, or JSON null. */
+/* Returns one of the sizes in bytes that a member reports under `store`, such as `disk_free`.
+ * Returns JSON null if the status has no size called `name`. */
 static json_t *
 size_named(const struct qo_status *status, const char *name)
 {
@@ -179,7 +180,8 @@ call_any_member(struct cluster *cluster, struct qo_request *request)
     return qo_call(cluster->gate->client, request);
 }
 
-/* Returns the merged status, which the caller releases, or NULL if no node responded. */
+/* Asks all members for their status and merges the answers. The caller releases the result. Returns
+ * NULL if no node responded. */
 static json_t *
 read_status(struct cluster *cluster)
 {

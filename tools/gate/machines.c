@@ -196,9 +196,9 @@ outline_of_states(const struct machine *machine)
     return states;
 }
 
-/* Adds the timeout that triggers this transition, if there is one. The key `after` has a duration
- * such as "30m", or null if there is no duration. The key `at` has a time relative to an
- * attribute. */
+/* Adds the timeout that triggers the transition `way`, if there is one. A duration such as "30m"
+ * goes into the key `after`, which is null in all other cases. A time that is relative to an
+ * attribute, such as "due_at + 4h", goes into the key `at`. */
 static void
 add_timeout(json_t *object, const struct machine *machine, const struct machine_way *way)
 {
@@ -396,7 +396,8 @@ enum MHD_Result
 machine_put(struct exchange *exchange)
 {
     size_t size = exchange->body.size;
-    buf_put_u8(&exchange->body, 0); /* With a size of 0, libquorder reads up to the NUL. */
+    /* Needed for an empty body: if `source_size` is 0, libquorder reads `source` up to a NUL. */
+    buf_put_u8(&exchange->body, 0);
     struct qo_request request = {.method = QO_METHOD_MACHINE_PUT,
                                  .source = (const char *)exchange->body.data,
                                  .source_size = size};

@@ -149,7 +149,8 @@ allow_webhooks(struct targets *targets, const char *value)
     return true;
 }
 
-/* Returns EXIT_OK to continue, -1 if the program has nothing else to do, or an error status. */
+/* Applies one option. Returns EXIT_OK to continue, EXIT_USAGE if the option is invalid, or -1 if
+ * the program should exit with success, as after --help. */
 static int
 read_option(struct gate *gate, struct line *line, int key, const char *value)
 {
@@ -282,7 +283,7 @@ wait_for_signal(struct gate *gate, const sigset_t *signals)
     } while (received <= 0);
 }
 
-/* Waits until all requests have their responses, the time is over, or another signal arrives. */
+/* Waits until all HTTP requests are answered, `within_ms` has passed, or a signal arrives. */
 static void
 finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
 {
@@ -293,9 +294,9 @@ finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
     }
 }
 
-/* Finishes the requests that have begun. Then ends the remaining calls, such as those that wait for
- * an order. This resumes all suspended connections, which libmicrohttpd requires before it can
- * stop. */
+/* Gives the HTTP requests in progress time to finish. Then ends the remaining calls to the cluster,
+ * such as those that wait for an order. Ending a call resumes the HTTP connection that was
+ * suspended for it; libmicrohttpd can stop only when no connection is suspended. */
 static void
 stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
 {
@@ -373,8 +374,8 @@ serve_until_signal(struct gate *gate, const struct line *line)
     /* Blocked before any thread starts, so that only main receives the signals. */
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
-    /* Results are allocated and freed all the time, so returning memory to the system would be
-     * useless. */
+    /* Makes malloc keep freed memory instead of returning it to the system, because the results of
+     * the next calls would need it again at once. */
     (void)mallopt(M_TRIM_THRESHOLD, GATE_HEAP_KEPT_BYTES);
     origin_set_own(gate);
     pthread_rwlock_init(&gate->open_lock, NULL);

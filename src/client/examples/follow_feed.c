@@ -21,8 +21,9 @@ struct follower {
     bool failed;
 };
 
-/* Runs on the client's thread. A program that stores results should store `next_seq` and `epoch`
- * with them, in one transaction, and continue from that position after a restart. */
+/* Runs on the client's thread. A program that writes events to its own database should store the
+ * batch's `next_seq` and `epoch` in the same transaction, and continue from that position after a
+ * restart. */
 static void
 print_events(const struct qo_feed_batch *batch, void *context)
 {

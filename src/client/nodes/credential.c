@@ -1,4 +1,4 @@
-/* See nodes/credential.h. Thread: callers and I/O. */
+/* See nodes/credential.h. Thread: the application's threads and the client's I/O thread. */
 #include "nodes/credential.h"
 
 #include <errno.h>

@@ -17,11 +17,12 @@
 #include "store/principals.h"
 #include "wire/reader.h"
 
-/* A hello that waits because no principal has its token yet. */
+/* A hello whose answer is delayed because its token belongs to no principal yet. A principal is a
+ * named client with its rights. */
 struct waiting_hello {
     struct waiting_hello *next;
     struct request *request;
-    struct wire_request wire; /* A copy of the request without its strings; see `client`. */
+    struct wire_request wire; /* The request without its strings. `client` has the client's name. */
     struct sha256 token;
     int64_t until_us;
     char client[QO_NAME_MAX + 1];
@@ -84,8 +85,8 @@ hello_knows_bearer(struct node *node, struct bytes token)
     return known;
 }
 
-/* Returns the principal of a token from an earlier hello, or NULL. Looks the token up only if the
- * principals have changed since the last time. */
+/* Returns the identity for a token that offer_token() has stored, or NULL. If the principals have
+ * not changed since the last lookup of this token, returns NULL without another lookup. */
 static struct identity *
 accept_offered(struct node *node, struct offered_token *token)
 {
@@ -140,7 +141,8 @@ reject_token(struct node *node, struct request *request)
     request_release(node, request);
 }
 
-/* Stores a token to which no principal belongs yet, because one may be added soon. */
+/* Stores a token in the session although it identifies no principal yet, because it may do so
+ * later. hello_identify() then looks it up again. */
 static void
 offer_token(struct node *node, struct session_ref session, const struct sha256 *hash, bool is_root)
 {
@@ -151,7 +153,8 @@ offer_token(struct node *node, struct session_ref session, const struct sha256 *
 
 /* Answers a hello without checking a token. Either the hello has no token, or the cluster level
  * that this node has seen is too low for access control. The client's certificate may still
- * identify the client. A token is stored for later, when the level may have risen. */
+ * identify the client. If the hello has a token, stores it, so that it can be checked once the
+ * level has risen. */
 static void
 answer_without_token(struct node *node, struct request *request, const struct wire_request *wire)
 {

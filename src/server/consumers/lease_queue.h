@@ -3,8 +3,9 @@
  * has its own queue. A lease gives one worker the events of one shard for a limited time. A shard
  * is a fixed subset of all orders (store/consumer.h).
  *
- * On the leader, a reader thread chooses events for one request of a consumer at a time, so that
- * two workers do not get the same shard. Requests for which there are no events wait.
+ * On the leader, a reader thread chooses the events. It serves the requests of a consumer one at a
+ * time, so that two workers do not get the same shard. If there are no events, a request waits for
+ * them on the node to which its worker is connected (leases.h).
  *
  * Limit: QO_REQUESTS_MAX requests. Each request that may wait keeps a copy of its message, which is
  * short.
@@ -30,16 +31,18 @@ struct shard_set {
     uint64_t bits[QO_SHARDS_MAX / 64];
 };
 
-/* The part of a request that only consumer.take needs. Freed with the request. */
+/* The additional state of a consumer.take request. It is freed with the request. */
 struct leasing {
     struct lease_queue *queue;
-    struct buf message; /* The client's message, to send it to the leader again after the wait. */
+    struct buf message; /* The worker's message. It is sent to the leader when events are found. */
     char request_id[QO_REQUEST_ID_MAX + 1], actor[QO_ACTOR_MAX + 1];
     uint32_t limit;
     int64_t until_us; /* When the worker stops waiting. */
     bool choosing;    /* A reader thread is choosing events for this request. */
     bool reserves;    /* `shard` is in queue->reserved. */
-    bool leases;      /* The first proposed command leases `shard` (consumers/choose.h). */
+    /* The commands that were proposed for this request begin with a lease of `shard`. If false,
+     * they only update the consumer's state (consumers/choose.h). */
+    bool leases;
     uint8_t shard;
     struct buf events; /* The events of the proposed lease, encoded one after the other. */
     uint32_t events_count;
@@ -53,15 +56,16 @@ struct leasing {
 struct lease_queue {
     struct lease_queues *all;
     char name[QO_NAME_MAX + 1];
-    uint32_t users;              /* Requests that point to this queue. */
+    uint32_t users;              /* The number of requests that point to this queue. */
     struct leasing_list arrived; /* On the leader: requests that need a lease. */
     struct leasing_list waiting; /* Requests that wait for events. */
     bool choosing;               /* A reader looks for events for a request of `arrived`. */
     bool looking;                /* A reader checks whether there are events for `waiting`. */
     struct shard_set reserved;   /* Shards that a request of this queue is about to lease. */
-    uint64_t seen_index;         /* The log index at the last search that found nothing. */
-    /* The time at which the next search starts even if no new log entry was executed, because the
-     * retry of a failed event may be due then. 0 if no such search is planned. */
+    uint64_t seen_index;         /* The applied index when a search last found no events. */
+    /* Normally, the next search for events starts when an entry after `seen_index` was executed. At
+     * this time it starts anyway, for example because the retry of a failed event is due. 0 if no
+     * such search is planned. */
     int64_t due_us;
     int64_t look_us; /* No search for `waiting` before this time. */
     struct lease_queue *next, *previous;

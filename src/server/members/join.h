@@ -14,7 +14,7 @@
 struct join_options {
     const char *directory;  /* A new or empty directory. */
     const char *address;    /* Where clients and the other members will reach the new member. */
-    const char *from;       /* Addresses of any members: host:port, comma-separated. */
+    const char *from;       /* One or more existing members: host:port, comma-separated. */
     const char *cluster_id; /* The expected cluster; NULL accepts any. */
     struct bytes secret;
     bool standby; /* The new member replicates without a vote. */
@@ -24,8 +24,9 @@ struct join_options {
  */
 bool join_cluster(const struct join_options *options, char *why_out);
 
-/* Returns false if a cluster other than `cluster_id` answers at `from`. The id of that cluster is
- * then in `other_out` (QO_CLUSTER_ID_MAX + 1 bytes). */
+/* Checks that the addresses in `from` belong to the cluster `cluster_id`. Returns true if they do,
+ * and also if no node answers. If another cluster answers, returns false and writes its id to
+ * `other_out` (QO_CLUSTER_ID_MAX + 1 bytes). */
 bool join_finds_cluster(const char *from, const char *cluster_id, char *other_out);
 
 #endif

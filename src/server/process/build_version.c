@@ -1,6 +1,7 @@
 /* See process/build_version.h. Thread: any.
  *
- * Only this file includes the commit, so only this file is compiled again after each commit. */
+ * generated_version.h contains the id of the Git commit. Only this file includes that header, so a
+ * new commit does not cause other files to be compiled again. */
 #include "process/build_version.h"
 
 #include "generated_version.h"

@@ -87,7 +87,7 @@ read_get_many(struct reading *reading)
     wire_end_list(&list, (struct wire_page){.more = more, .applied_seq = reading->applied_seq});
 }
 
-/* The list that receives events, and its limit. */
+/* The list in an answer to which append_event() adds events. */
 struct event_sink {
     struct reading *reading;
     struct wire_list *list;
@@ -104,7 +104,7 @@ append_event(void *context, const struct event_record *event, const struct defin
     struct wire_event rendered =
         render_event(event, definition, reading_definition(sink->reading, event->left));
     wire_put_event(out, &rendered);
-    /* The first event always fits: it is far smaller than a message. */
+    /* The first event is always added. It is far smaller than the maximum size of a message. */
     if (sink->list->count > 0 && out->size - sink->start > sink->bytes_max) {
         out->size = before;
         return false;
@@ -199,7 +199,7 @@ append_machine(struct reading *reading, uint32_t definitions_count, uint16_t mac
 static void
 read_machine_list(struct reading *reading)
 {
-    /* Read once, because definitions may be published while this runs. */
+    /* The count is read only once, because the state thread may add definitions meanwhile. */
     uint32_t definitions_count = registry_count(reading->registry, REGISTRY_PUBLISHED);
     int32_t machines = -1;
     for (uint32_t i = 0; i < definitions_count; i++) {
@@ -220,7 +220,8 @@ read_machine_list(struct reading *reading)
 void
 read_job_method(struct read_job *job, struct store *store, struct store_view *view)
 {
-    /* The loop has already checked the message against the cluster's level. */
+    /* The decoder may accept the features of all levels, because the loop thread has already
+     * checked the message against the cluster's level. */
     static _Thread_local struct wire_decoder decoder = {.level = LEVEL_NEWEST};
     struct wire_refusal refusal;
     bool decoded =
@@ -270,8 +271,8 @@ read_job_method(struct read_job *job, struct store *store, struct store_view *vi
     reading_end(&reading);
 }
 
-/* Reduces the machines of the filter to those that the client may see. Returns false and changes
- * nothing if the client may see every machine. */
+/* Restricts `machines`, the machines whose events a feed request asks for, to those that the client
+ * may see. Returns false and changes nothing if the client may see every machine. */
 static bool
 limit_machines(struct reading *reading, struct wire_texts *machines)
 {
@@ -334,7 +335,7 @@ append_feed_events(struct reading *reading, struct wire_list *list, size_t bytes
     return page;
 }
 
-/* The failure of a feed whose next events were removed. */
+/* Returns the error for a feed request whose next events were removed from the store. */
 static struct wire_failure
 position_lost(const struct reading *reading)
 {

@@ -55,7 +55,7 @@ session_label(const struct session *session)
     if (uv_tcp_getpeername(&session->socket, (struct sockaddr *)&other, &size) != 0 ||
         getnameinfo((const struct sockaddr *)&other, (socklen_t)size, host, sizeof host, port,
                     sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-        (void)snprintf(label.text, sizeof label.text, "client=unknown"); /* After a reset. */
+        (void)snprintf(label.text, sizeof label.text, "client=unknown"); /* After a TCP reset. */
     } else {
         (void)snprintf(label.text, sizeof label.text,
                        other.ss_family == AF_INET6 ? "client=[%s]:%s" : "client=%s:%s", host, port);
@@ -165,8 +165,9 @@ on_shut_down(uv_shutdown_t *shutdown, int status)
     session->close_us = node_now_us(session->node) + (int64_t)QO_CLOSE_DRAIN_MS * 1000;
 }
 
-/* Ends the stream once everything is answered and sent. Further input is read and discarded:
- * closing a socket with unread bytes would reset the connection, and the answer could be lost. */
+/* Shuts down the sending side of the socket, after all requests were answered. Further input is
+ * read and discarded: closing a socket with unread bytes would reset the connection, and the client
+ * could lose the last answers. */
 static void
 shut_down_writing(struct session *session)
 {
@@ -248,7 +249,8 @@ session_clear_output(struct buf *out)
     }
 }
 
-/* Writes what the socket accepts now; libuv sends the rest. `last` is set for the final output. */
+/* Writes as much output as the socket accepts now, and passes the rest to libuv to send later.
+ * `last` is true if the session will have no more output. */
 static void
 write_output(struct session *session, bool last)
 {

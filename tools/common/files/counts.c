@@ -27,7 +27,7 @@ trim_spaces(struct bytes text)
     return text;
 }
 
-/* Removes the part before the next comma or semicolon from `*rest`, and returns it. */
+/* Returns the text before the next comma or semicolon, and advances `*rest` past that separator. */
 static struct bytes
 cut_part(struct bytes *rest)
 {

@@ -7,9 +7,9 @@
 #include "common/bytes.h"
 
 enum form {
-    FORM_LINES,  /* One value on each line; assumed until the file shows another form. */
+    FORM_LINES,  /* One JSON value on each line; assumed until the file shows another form. */
     FORM_VALUES, /* Values that span several lines. */
-    FORM_LIST,   /* Values inside brackets. */
+    FORM_LIST,   /* The values are the elements of one JSON list. */
     FORM_ENDED,  /* After the closing bracket of the list. */
 };
 
@@ -17,9 +17,10 @@ struct items {
     struct input *input;
     uint64_t number;
     enum form form;
-    /* The key, with its quotes, that begins a page (the output of `order list -o json`). */
+    /* A page is the output of `order list -o json` or `resource list -o json`: an object whose
+     * first key has the list of values. This is the expected key, with its quotes. */
     const char *page_key;
-    bool in_page; /* The list is in a page of `order list`. Text after the list is ignored. */
+    bool in_page; /* The file is a page, so text after the list is ignored. */
     struct buf text;
     uint32_t depth;          /* Open brackets before the next byte of the value. */
     bool in_string, escaped; /* The next byte is inside a string, or after a backslash. */
@@ -69,8 +70,8 @@ is_json_space(int byte)
     return byte == ' ' || byte == '\t' || byte == '\n';
 }
 
-/* Returns the size of `{"orders": [`, with which a page of `order list -o json` begins, or 0 if the
- * text begins differently. `key` is the first key of the page with its quotes: `"orders"`. */
+/* If `text` begins like a page, for example with `{"orders": [`, returns the size of this prefix.
+ * Otherwise returns 0. `key` is the expected key with its quotes, such as `"orders"`. */
 static size_t
 page_head_size(struct bytes text, const char *key)
 {
@@ -156,7 +157,7 @@ skip_to_value(struct items *items)
     return byte != EOF && items->failure[0] == '\0';
 }
 
-/* Returns whether the value ends before the next byte of the file. */
+/* Returns whether the value that is being read ends before `byte`, the next byte of the file. */
 static bool
 ends_before(struct items *items, int byte)
 {

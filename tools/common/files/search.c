@@ -108,7 +108,8 @@ search_make_list(const struct search *search, const struct attribute_set *set, s
     return attributes_built(&builder);
 }
 
-/* Decides a creation if `event` is PLAN_CREATION. Otherwise decides an event of an order that is in
+/* Asks the machine whether it accepts a request with the attributes `brings`. If `event` is
+ * PLAN_CREATION, the request creates an order. Otherwise it sends `event` to an order that is in
  * `state` and has the attributes `held`. */
 static enum qo_error
 decide_with(struct search *search, uint16_t state, int32_t event, struct bytes held,

@@ -25,7 +25,8 @@ send_lookup(struct ctl *ctl, const char *method, json_t *parameters, struct pend
     }
     *pending = (struct pending){.result = NULL};
     if (qo_call_async(ctl->client, request, pending_complete, pending) != QO_CODE_OK) {
-        pending_complete(qo_call(ctl->client, request), pending); /* Waits for room. */
+        /* Unlike qo_call_async(), qo_call() waits if the client has too many calls in progress. */
+        pending_complete(qo_call(ctl->client, request), pending);
     }
     buf_free(&raw);
     qo_request_free(request);

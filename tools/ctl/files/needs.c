@@ -5,7 +5,9 @@ struct walk {
     struct mirror *mirror;
     struct arena *arena;
     struct reached_order *orders;
-    uint32_t effects_left; /* Limits the effects of one operation, which can form a cycle. */
+    /* How many more effects of the current operation may be followed. An effect is a creation or
+     * event that an operation causes for another order. The limit ends a cycle of effects. */
+    uint32_t effects_left;
 };
 
 static struct reached_order *
@@ -17,7 +19,8 @@ add_order(struct walk *walk, struct reached_order order)
     return walk->orders;
 }
 
-/* Returns NULL if the order does not exist, or is not copied yet. */
+/* Returns NULL if the order does not exist, or if the mirror (the local copy of the cluster's data,
+ * mirror.h) does not have it yet. In both cases, asks the mirror to fetch the order. */
 static struct reached_order *
 find_order(struct walk *walk, struct bytes id)
 {
@@ -73,15 +76,16 @@ decide_step(struct walk *walk, const struct reached_order *order, const struct o
         is_accepted = machine_create(machine, &command, &out, step_out, &refusal) == QO_OK;
     }
     if (is_accepted && step_out->held.size > 0) {
-        step_out->held = arena_copy(walk->arena, step_out->held); /* It may be in `out`. */
+        step_out->held = arena_copy(walk->arena, step_out->held); /* It may point into `out`. */
     }
     buf_free(&out);
     return is_accepted;
 }
 
-/* Follows one operation without its effects. Returns false if it cannot be followed or is refused.
- * Requests only the resources that the order needs afterwards. Those that it held before were
- * copied together with the order. */
+/* Simulates one operation without its effects. Returns false if its order or machine is missing, if
+ * it creates an order that exists, or if the machine refuses it. Asks the mirror only for the
+ * resources that the order needs after the operation, because the mirror has fetched the order's
+ * earlier resources together with the order. */
 static bool
 walk_operation(struct walk *walk, const struct operation *operation, struct machine_step *step_out)
 {
@@ -134,7 +138,7 @@ needs_find(struct mirror *mirror, const struct command *command, struct arena *a
 {
     struct walk walk = {.mirror = mirror, .arena = arena};
     struct machine_step *steps = arena_alloc(arena, command->operations_count * sizeof *steps);
-    /* As in a cluster, the effects follow after all operations. */
+    /* Like a cluster, this runs all operations first and then their effects. */
     for (uint32_t i = 0; i < command->operations_count; i++) {
         if (!walk_operation(&walk, &command->operations[i], &steps[i])) {
             return walk.orders;

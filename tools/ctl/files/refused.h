@@ -1,5 +1,6 @@
 /*
- * refused: reports the refused rows of a user's file, and writes them to the file of --refused.
+ * refused: reports the rows of an input file that were refused, for example during an import. If
+ * the option --refused names an output file, also writes these rows to that file.
  *
  * Thread: main.
  */
@@ -18,15 +19,16 @@ struct refused_rows {
     uint64_t count;
 };
 
-/* Opens the file of --refused. It must not be the user's file, which is at `path`. After a problem,
- * prints it and returns false. */
+/* Opens the output file, if there is one. Prints a message and returns false if that fails, or if
+ * the output file is the same as the input file at `path`. */
 bool refused_open(struct refused_rows *rows, const struct ctl *ctl, struct records *records,
                   const char *path);
-/* Rejects a record with the message of the cluster's refusal. */
+/* Marks a row as refused. `message` is the cluster's error message, and becomes the reason. */
 void refused_set_reason(struct record *record, const char *message);
-/* Counts a refused row and writes it to the file. Prints the reason only for the first rows. */
+/* Counts a refused row and writes it to the output file. Prints the reason only for the first ten
+ * refused rows. */
 void refused_add(struct refused_rows *rows, const struct record *record);
-/* Closes the file of --refused. If a write has failed, prints a message and returns false. */
+/* Closes the output file. If a write has failed, prints a message and returns false. */
 bool refused_close(struct refused_rows *rows);
 
 #endif

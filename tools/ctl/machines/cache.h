@@ -1,5 +1,5 @@
 /*
- * cache: fetches machines from the cluster, each version only once.
+ * cache: fetches the definitions of machines from the cluster, each version only once.
  *
  * Thread: main. Memory: machines are valid until machine_cache_free().
  */
@@ -25,8 +25,8 @@ const struct machine *machine_cache_get(struct machine_cache *cache, const char 
                                         uint64_t version);
 void machine_cache_free(struct machine_cache *cache);
 
-/* Replaces the timestamp attributes and the deadline of an order or event by readable strings.
- * `object` is the JSON form from tools/results.h. */
+/* `object` is an order or event as JSON (tools/results.h). Replaces its deadline and the values of
+ * its timestamp attributes by readable strings. */
 void machine_cache_format_times(struct machine_cache *cache, json_t *object);
 
 #endif

@@ -1,5 +1,6 @@
-/* The command `order amend`, which changes the state, attributes or machine version directly, for
- * one order or for all live orders of a machine (amendments.h). Thread: main. */
+/* The command `order amend`, which sets the state, attributes or machine version directly instead
+ * of sending an event. It changes one order, or all orders of a machine that are not in a final
+ * state (amendments.h). Thread: main. */
 #include <stdio.h>
 
 #include "attributes.h"

@@ -13,7 +13,9 @@ struct job {
     /* Why the program failed, such as "ended with status 3: unknown postcode", or "" if the program
      * succeeded. */
     char failure[QO_REASON_MAX + 1];
-    struct qo_attributes *attributes; /* The printed result, for the event of --done, or NULL. */
+    /* The program's result (see job_run()), or NULL. These attributes are sent with the event that
+     * the option --done names. */
+    struct qo_attributes *attributes;
 };
 
 /* Runs the program of --exec. The program's *result* is the last JSON object in its output

@@ -59,7 +59,8 @@ add_page(struct exchange *exchange)
     return ends ? exchange->searched(exchange) : request_page(exchange, page->cursor);
 }
 
-/* Continues search_orders() after the machine was read. */
+/* Continues search_orders() when the cluster has returned the machine's definition. Converts the
+ * value in the parameter `match` to its attribute's type, and requests the matching orders. */
 static enum MHD_Result
 convert_match(struct exchange *exchange)
 {

@@ -6,9 +6,10 @@
  * once, however many of these streams there are. A stream with a token reads from the nodes, which
  * check its rights.
  *
- * Sequence numbers have no gaps, so the index of an event is `seq` modulo the size.
+ * Sequence numbers have no gaps, so the index of an event is `seq` modulo the size of the ring.
  *
- * Thread: any, one at a time (under the mutex of streams.c). Memory: the window owns its frames.
+ * Thread: any, one at a time (under the mutex of streams.c). Memory: the window owns its frames,
+ * which are the formatted events.
  */
 #ifndef GATE_FEED_WINDOW_H
 #define GATE_FEED_WINDOW_H
@@ -28,7 +29,7 @@ struct frame {
     uint32_t at_begin, at_end; /* Position of the event's time in the text. */
     uint32_t size;             /* The length of `text`, in bytes. */
     const char *text;
-    const char *id, *machine, *to, *shard; /* For filters. */
+    const char *id, *machine, *to, *shard; /* Fields of the event that filters compare. */
 };
 
 /* Returns a frame, which the caller releases with mem_free(). */
@@ -40,10 +41,10 @@ struct window {
     struct frame *frames[GATE_WINDOW_EVENTS];
     uint64_t first_seq, next_seq; /* The first event, and the one after the last. */
     uint64_t bytes;
-    uint64_t epoch; /* 0 until it is known. */
+    uint64_t epoch; /* The cluster's epoch (PROTOCOL.md), or 0 until it is known. */
 };
 
-/* Removes all events. The next one must be `seq`. */
+/* Removes all events. The next event that is added must have the sequence number `seq`. */
 void window_reset(struct window *window, uint64_t seq);
 /* Adds the next event, which the window then owns. Evicts the oldest events if the window is
  * full. */

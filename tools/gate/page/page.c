@@ -11,8 +11,8 @@
 
 enum { POLICY_SIZE = 512, HASH_SIZE = BASE64_SIZE(sizeof(struct sha256)) };
 
-/* Writes the SHA-256, in base64, of the text between two tags, each of which occurs once in the
- * page. */
+/* Hashes the part of the page between the tags `begin` and `end` with SHA-256, and writes the hash
+ * to `out` in base64. Each of the tags occurs only once in the page. */
 static void
 hash_between(const char *begin, const char *end, char out[HASH_SIZE])
 {

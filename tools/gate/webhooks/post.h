@@ -1,6 +1,6 @@
 /*
- * post: sends one event to the URL of a consumer, with libcurl and the headers of Standard
- * Webhooks.
+ * post: sends one event to the URL of a consumer with libcurl. The HTTP request has the headers
+ * that the Standard Webhooks specification defines.
  *
  * Thread: the one that delivers webhooks (webhooks.c).
  */
@@ -17,7 +17,7 @@ struct post; /* A request in progress. */
 
 struct post_options {
     const struct signing_key *key;
-    const char *consumer; /* Its name. */
+    const char *consumer; /* The consumer's name. */
     const char *url;
     uint32_t secret_version;
     enum target target; /* Must not be TARGET_REFUSED. */
@@ -28,7 +28,8 @@ struct post_result {
     bool done, gone; /* `done`: status 2xx; `gone`: status 410. */
     /* The HTTP status, or the reason why no response arrived. Never contains the response body. */
     char error[QO_CONSUMER_ERROR_MAX + 1];
-    uint64_t retry_after_ms; /* Requested by the receiver, or 0. */
+    /* The delay in the response's Retry-After header, at most GATE_WEBHOOK_RETRY_AFTER_S; or 0. */
+    uint64_t retry_after_ms;
 };
 
 /* Starts a request. `context` is returned by post_context(). */

@@ -26,9 +26,9 @@ struct subscriber {
     uint32_t secret_version, lease_ms;
     uint64_t retry_ms[QO_CONSUMER_RETRIES_MAX];
     size_t retries_count;
-    bool listed; /* The last list of consumers contains it. */
+    bool listed; /* The consumer was in the last result of consumer.list. */
     bool taking; /* A request for a lease is in progress. */
-    bool gone;   /* The receiver has answered 410. Reset by the next request for a lease. */
+    bool gone;   /* The URL has answered 410 Gone. The next request for a lease clears this. */
     int64_t pause_until_us; /* No lease is requested before this time. */
     uint32_t leases;
 };
@@ -67,7 +67,7 @@ struct webhooks {
     pthread_t thread;
     CURLM *multi;
     _Atomic bool ending;
-    _Atomic bool outdated; /* A consumer has changed since the last list. */
+    _Atomic bool outdated; /* A consumer has changed since the last consumer.list. */
 
     pthread_mutex_t mutex;
     struct reply *replies; /* Guarded by the mutex; the latest first. */
@@ -78,7 +78,7 @@ struct webhooks {
     uint32_t leases_count;
     bool listing;
     int64_t list_us; /* When to read the consumers again. */
-    /* The outcome of the last list, so that an error is printed only once. */
+    /* The outcome of the last consumer.list, so that a repeated error is printed only once. */
     enum qo_code list_code;
 };
 
@@ -98,7 +98,7 @@ hand_over(struct qo_result *result, void *context)
     (void)curl_multi_wakeup(webhooks->multi);
 }
 
-/* Sends a request and frees it. Returns false if the client does not accept it. */
+/* Sends a request and frees it. Returns false if libquorder does not accept it. */
 static bool
 call_cluster(struct webhooks *webhooks, struct qo_request *request, reply_fn then, void *subject)
 {
@@ -173,7 +173,8 @@ finish_call(struct webhooks *webhooks, void *subject, struct qo_result *result)
     qo_result_free(result);
 }
 
-/* Reports the results to the cluster. Events that were not handled can be leased again at once. */
+/* Ends a lease by telling the cluster how many of its events were handled, and which of them have
+ * failed. The remaining events can be leased again at once. */
 static void
 report_lease(struct webhooks *webhooks, struct lease *lease)
 {
@@ -184,7 +185,7 @@ report_lease(struct webhooks *webhooks, struct lease *lease)
     (void)qo_request_set_integer(done, "count", (int64_t)lease->handled);
     buf_free(&failed);
     lease->reported = true;
-    /* If the client does not accept the call, the events are delivered again after the lease has
+    /* If libquorder does not accept the call, the events are delivered again after the lease has
      * expired. */
     lease->calls += call_cluster(webhooks, done, finish_call, lease);
     if (lease->gone) {
@@ -211,7 +212,8 @@ waits_for_failed(const struct lease *lease, const char *id)
     return false;
 }
 
-/* Sends the next event, or reports the results. */
+/* Posts the next event of the lease to the consumer's URL. If no event is left or the lease must
+ * end early, reports the results to the cluster instead. */
 static void
 continue_lease(struct webhooks *webhooks, struct lease *lease)
 {
@@ -353,8 +355,8 @@ take_events(struct webhooks *webhooks, struct subscriber *subscriber)
     subscriber->taking = call_cluster(webhooks, take, handle_taken, subscriber);
 }
 
-/* Requests a lease for each consumer without a pending request. Frees consumers that were removed.
- */
+/* Requests a lease for each consumer that is not waiting for one yet. Frees the consumers that were
+ * removed. */
 static void
 check_subscribers(struct webhooks *webhooks, int64_t now_us)
 {

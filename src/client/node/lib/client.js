@@ -1,4 +1,4 @@
-// The methods of the client. Each makes one call of the protocol; index.d.ts describes them.
+// The methods of the client, which index.d.ts describes. Most of them call one method of the protocol.
 
 import { randomUUID } from 'node:crypto';
 import { Call } from './call.js';
@@ -12,7 +12,7 @@ import { addressesOf, checkOptions, checkRange, settingsOf } from './options.js'
 import { toParams } from './values.js';
 
 /**
- * An answer with several pages: a promise of the first page, and an iterator over the items of all pages.
+ * An answer with several pages. `await` gives the first page, and `for await` gives the items of all pages.
  * @template {object} Page
  */
 class Pages {
@@ -59,7 +59,7 @@ export class Client {
   /**
    * @param {string} method
    * @param {object} params
-   * @param {import('../index.js').CallOptions} options including further parameters of the method
+   * @param {import('../index.js').CallOptions} options may also contain parameters of `method`
    * @param {{ isWrite?: boolean, wantsLeader?: boolean, ids?: string[], isRecognised?: boolean,
    *   waitMs?: number }} [kind]
    * @returns {Promise<any>}
@@ -265,7 +265,8 @@ export class Client {
 
   /** @type {import('../index.js').Client['putMachine']} */
   putMachine(source, options = {}) {
-    // `isRecognised`: a repeat succeeds, because the cluster accepts a definition that it already has.
+    // `isRecognised` means that the call can be repeated safely although it has no request id: the cluster
+    // accepts a definition that it already has.
     const kind = { isWrite: true, isRecognised: true };
     return this.#call('machine.put', { source: String(source) }, options, kind);
   }

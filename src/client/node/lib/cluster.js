@@ -1,4 +1,5 @@
-// The nodes of one cluster, its leader, and the calls that wait for a node.
+// The nodes of one cluster, its leader, and the calls that wait for a node. A copy is one transmission of a
+// call's request.
 
 import { Closed, LocalOverloaded } from './errors.js';
 import { LateCopies } from './late.js';
@@ -148,7 +149,8 @@ export class Cluster {
   }
 
   /**
-   * Handles a node that did not act as the leader: for a while, ignores answers that name it as the leader.
+   * Handles a node whose error (300 to 399, such as not_leader or timeout) suggests that it is not a working
+   * leader. For a while, the client ignores answers that name this node as the leader.
    * @param {Node} node
    */
   suspect(node) {
@@ -170,7 +172,7 @@ export class Cluster {
   }
 
   /**
-   * Called when a node has answered a call, and has room for another.
+   * Called when a node has answered a call. The node now has room for another call.
    * @param {Node} node
    * @param {any} error
    */
@@ -183,7 +185,7 @@ export class Cluster {
 
   // -- Calls -----------------------------------------------------------------------------------------
 
-  /** Counts a new call against the limits. @param {Call} call */
+  /** Registers a new call. Throws if the client is closed or at its limits. @param {Call} call */
   admit(call) {
     const { callsMax, bytesMax } = this.options;
     if (this.isClosed) throw new Closed('The client is closed.');

@@ -1,5 +1,5 @@
-// Goal: values, pages, limits, signals and closing the client work as index.d.ts describes. Method: a real
-// cluster.
+// Goal: the client converts values, reads pages, enforces its limits, obeys abort signals and closes as
+// index.d.ts describes. Method: the tests run against a real cluster.
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -203,7 +203,7 @@ test('a feed starts at its position and ends with its loop, its signal or its cl
   }
   assert.deepEqual(seen, new Set([id, ...ids]));
 
-  const later = q.feed(); // The feed starts with this call, not with the first next().
+  const later = q.feed(); // The feed starts at this call, not at the first later.next().
   const created = await q.create(randomUUID(), 'toggle');
   assert.equal((await later.next()).value?.seq, created.seq);
   await later.return();

@@ -1,8 +1,10 @@
 """Makes all decisions of a client about its calls, the nodes and the leader. Uses no sockets and no clock.
 
 connections.py reports the time and the events of its sockets, and then calls turn(). When a call ends, its
-function `done` receives the result. judge.py has the rules for answers and explains the terms copy, doubt
-and live. A node is `ready` when it is connected and has answered hello.
+function `done` receives the result. A node is `ready` when it is connected and has answered hello.
+
+A copy is one transmission of a call's request. A copy is in doubt if its effect is unknown, and it is live
+while a node may still execute it. judge.py has the rules that follow from this.
 """
 
 import logging
@@ -18,25 +20,25 @@ from .judge import Verdict
 from .records import Receipt
 from .wire import Messages, Request
 
-NODES_MAX = 16  # Endpoints and learned addresses.
+NODES_MAX = 16  # Configured endpoints plus the addresses that the client has learned from nodes.
 CALLS_MAX = 65_536  # Calls in progress.
 BYTES_MAX = 64 << 20  # Total size of the requests of all calls in progress.
-# The protocol allows 1,024 unanswered requests; the rest are reserved for hello.
+# The protocol allows 1,024 unanswered requests on a connection; the other 24 are reserved for hello.
 CONNECTION_CALLS_MAX = 1_000
 CONNECTION_BYTES_MAX = 4 << 20  # Bytes that one socket has not accepted yet.
 LATE_MAX = 1_024  # Request ids that are remembered after an unknown outcome (Core.late).
 REDIRECTS_MAX = 2  # Consecutive redirects that are followed without a pause.
 
 # All times are in seconds.
-TICK = 0.005  # The minimum time between two timers. Work that is due within this time is done together.
+TICK = 0.005  # The shortest sleep that turn() asks for. Work that is due within this time is done together.
 ANSWER_GRACE = 1.0  # Added to a copy's timeout. A node that has not answered by then is stuck.
-# The interval between two hellos to a node: while there are calls but no known leader, while there are calls
-# and a leader, and while there are no calls.
+# The interval between two hellos to a node. HELLO_SEEKING applies while there are calls but no known leader,
+# HELLO_BUSY while there are calls and a leader, and HELLO_IDLE while there are no calls.
 HELLO_SEEKING, HELLO_BUSY, HELLO_IDLE = 0.1, 0.5, 10.0
 # A node that sends nothing for SILENCE after a hello counts as lost. If the client knows that another node
-# leads, DEPOSED_SILENCE applies.
+# leads, it waits only for DEPOSED_SILENCE.
 SILENCE, DEPOSED_SILENCE = 3.0, 1.0
-SUSPECT = 1.0  # If a node did not act as the leader, it is not accepted as the leader for this time.
+SUSPECT = 1.0  # After a node answers with an error of _NOT_LEADING, it is not used as the leader this long.
 LEADERLESS = 2.0  # A missing leader is logged after this time. Most elections take less.
 RETRY_LEAST, RETRY_MOST = 0.02, 1.0  # Pause before a call is repeated.
 RECONNECT_LEAST, RECONNECT_MOST = 0.05, 2.0  # Pause before the next attempt to connect to a node.
@@ -52,7 +54,7 @@ _NOT_LEADING = (NotLeader, Unavailable, UnknownOutcome, Timeout)
 
 
 class Call:
-    """A request of the program, until `done` receives its result or its error."""
+    """A request of the application that is in progress. It ends when `done` receives its result or error."""
 
     def __init__(self, request: Request, *, to: str, done: Callable[[Any, Optional[QuorderError]], None],
                  copy_timeout: float, deadline: float, wait: float = 0.0, is_write: bool = False,
@@ -66,7 +68,7 @@ class Call:
         self.wait = wait  # How long a node may wait before it answers.
         self.is_write = is_write
         self.request_ids = request_ids  # The ids by which the cluster recognises a repeat.
-        self.request_id = request_id  # The id of the whole call, or None.
+        self.request_id = request_id  # The request id of the whole call, or None.
         self.is_recognised = is_recognised or bool(request_ids)  # The cluster recognises a repeat.
         # The state of the call, over all copies.
         self.attempts = 0
@@ -100,7 +102,7 @@ class Link:
     is_full = True  # The connection accepts no more bytes for now.
 
     def write(self, data: bytes) -> None:
-        """Sends bytes. From now on, all of them may reach the node."""
+        """Sends bytes. The caller must assume that all of them reach the node, even after abort()."""
         raise NotImplementedError
 
     def abort(self) -> None:
@@ -134,7 +136,7 @@ class Node:
         self.queued = self.written = 0  # Total bytes added to `out`, and total bytes passed to the link.
         self.last_msgid = 0
         self.hello_msgid = 0  # The msgid of the unanswered hello, or 0.
-        self.shows_token = False  # The last hello has a token.
+        self.shows_token = False  # The last hello that was sent contained the token.
         self.asked_at = self.heard_at = 0.0  # Time of the last hello, and of the last bytes received.
 
     def has_room(self) -> bool:
@@ -247,7 +249,7 @@ class Core:
         self.end_call(call, None, error)
 
     def abandon(self, call: Call) -> None:
-        """Ends a call whose caller has gone. Its copies may still be executed."""
+        """Ends a call for which its caller no longer waits. Its copies may still be executed."""
         if call in self.calls:
             self.give_up(call)
 
@@ -321,7 +323,8 @@ class Core:
         errors = [error]
         if error is None and call.request_id is None and "results" in result:
             errors = self.take_results(call, result["results"])
-        # Removed only now: if reading the answer above raises an error, the copy counts as lost.
+        # The slot is removed only now. If the code above raises an exception for a malformed answer, lose()
+        # still finds the slot and treats the copy as unanswered.
         del node.slots[call.msgid]
         live = call.sent_live and call.is_write
         if any(judge.is_doubtful(one) for one in errors):
@@ -423,8 +426,8 @@ class Core:
             _log.warning("No node knows a leader; calls that need one wait until their time is over.")
 
     def suspect(self, node: Node) -> None:
-        """Handles a node that did not act as the leader. For a while, the client does not accept it as the
-        leader, even if other nodes name it."""
+        """Handles a node whose answer suggests that it is not a working leader. For a while, the client does
+        not accept it as the leader, even if other nodes name it."""
         node.suspect_until = self.now + SUSPECT
         if self.leader is node:
             self.leader = None
@@ -481,7 +484,7 @@ class Core:
         self.learn_leader(hello["leader"])
         self.watch_leader(hello["leader"])
         if any(one.given and one.failures for one in self.nodes):
-            # The endpoint that has failed may have left the cluster, so the client needs the other members.
+            # A configured endpoint does not respond and may have left the cluster, so connect to all members.
             for address in hello.get("members", ()):
                 self.find_node(address)
 

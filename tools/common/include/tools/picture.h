@@ -13,10 +13,11 @@
 
 /* Appends a digraph for Graphviz.
  *
- * picture_dot() and picture_mermaid() show the start, each state with the kinds of resources that
- * it holds, and each transition with its event, condition and actions. An event that does not
- * change the state is a loop, marked with `(restart)` if it restarts the timeout. The event of a
- * timeout has a second arrow, which is labelled with the time; Graphviz draws this arrow dashed.
+ * picture_dot() and picture_mermaid() show where an order starts, each state with the kinds of
+ * resources that an order holds in it, and each transition with its event, condition and actions.
+ * An event that does not change the state is a loop, marked with `(restart)` if it restarts the
+ * timeout. If a timeout triggers a transition, the transition has a second arrow, which is labelled
+ * with the time of the timeout; Graphviz draws this arrow dashed.
  */
 void picture_dot(const struct machine *machine, struct buf *out);
 

@@ -1,4 +1,4 @@
-// Elements, requests and formats that all parts of the page use.
+// Helpers for all parts of the page: they create elements, call the gateway and format values.
 'use strict';
 
 const ID_BYTES_MAX = 128; // The longest id of an order.
@@ -51,7 +51,8 @@ function formatValue(value) {
   return JSON.stringify(value, (key, inner) => (typeof inner === 'bigint' ? JSON.rawJSON(String(inner)) : inner));
 }
 
-/* Formats a value for people: {"mug": 2} becomes `2 mug`, ["a", "b"] `a, b`, {"city": "Leeds"} `city: Leeds`. */
+/* Formats a value for people: {"mug": 2} becomes `2 mug`, ["a", "b"] becomes `a, b`, and {"city": "Leeds"} becomes
+ * `city: Leeds`. */
 function describeValue(value) {
   const parts = value !== null && typeof value === 'object' ? Object.entries(value) : [];
   const isNumber = (part) => typeof part === 'number' || typeof part === 'bigint';
@@ -109,7 +110,7 @@ function saveFile(name, type, text) {
 
 // -- Keyboard: the tab key stops once per list, arrow keys move inside it -----------------------
 
-/* The items of a list have `data-key`, which identifies them when the list is drawn again. */
+/* Returns the visible items of a list. Each item has a `data-key`, which identifies it when the list is drawn again. */
 const itemsOf = (list) => [...list.querySelectorAll('[data-key]')].filter((one) => !one.hidden);
 
 function setTabStop(list) {

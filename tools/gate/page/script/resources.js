@@ -3,9 +3,11 @@
 const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each machine for holders of a resource.
 let resourcesCursor = null;
 let openResource = null; // The name of the resource whose holders are shown.
-let chosenKind = null;   // The kind that the user has chosen. If null, the page shows a kind of the selected machine.
+// The kind of resource that the user has chosen. If null, the page shows a kind that the selected machine uses.
+let chosenKind = null;
 
-/* Returns the machines that use each kind of resource, with the attributes that name resources and the states that hold them. */
+/* Returns a Map from each kind of resource to the machines that use it. For each machine, `attributes` lists the
+ * attributes that name such resources, and `held_in` lists the states in which an order holds them. */
 async function findKinds() {
   const kinds = new Map();
   for (const [machine, { resources }] of await findOutlines()) {
@@ -14,7 +16,8 @@ async function findKinds() {
   return kinds;
 }
 
-/* Returns how much of the resource `name` an attribute uses. Its value is a name, a list of names, or counts. */
+/* Returns how many units of the resource `name` the value of an attribute stands for. The value is a name, a list of
+ * names, or counts such as {"mug": 2}. */
 const amountIn = (value, name) => (typeof value === 'string' ? Number(value === name)
   : Array.isArray(value) ? Number(value.includes(name)) : Number(value?.[name] || 0));
 

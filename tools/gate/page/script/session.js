@@ -1,4 +1,4 @@
-// Errors, the token of the user, and the rights that it gives.
+// Shows errors, logs the user in and out with a token, and checks the user's rights.
 
 const ANSWER_MS = 10000; // Without a response for this time, the connection counts as lost.
 const ERROR_MS = 8000;   // How long the error of a failed request is shown.
@@ -58,7 +58,7 @@ async function logOut() {
 
 // -- Rights -------------------------------------------------------------------------------------
 
-let rights = { may: null, roles: null, machines: null }; // The members are null while access control is off.
+let rights = { may: null, roles: null, machines: null }; // All three fields are null while access control is off.
 
 async function readRights() {
   rights = await callGateway('/principal');

@@ -17,6 +17,8 @@
  *         the fingerprint have moved out of pages, it has only the latest. A row of the second kind
  *         is written when a new request id has the same fingerprint as an older one of the same
  *         order. request_id_find() has then already read all versions that belong in this row.
+ *         The row is also written if `keep` has removed the events of all older versions. Their
+ *         rows remain, and a lookup that finds a row does not search the slots and pages.
  * Costs   The first QO_FINGERPRINTS_MAX versions of an order cost nothing. The next PAGES_VERSIONS
  *         versions cost one put per 32 versions, and each new request id needs a search through at
  *         most QO_FINGERPRINT_PAGES pages. After that, each version costs one more put, and each
@@ -225,7 +227,8 @@ request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
         return false;
     }
 #endif
-    struct versions hints = versions_with(apply, id, shard, record, fingerprint);
+    const struct versions all = versions_with(apply, id, shard, record, fingerprint);
+    struct versions hints = all;
     struct event_record event;
     while (hints.count > 0 && !event_of_version(apply, id, record, hints.list[0], &event)) {
         hints.list++; /* The event was removed: its request id is no longer known. */
@@ -247,6 +250,10 @@ request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
          * operations, which matches no command, so the caller refuses the id as reused. */
         *hit_out = (struct request_use){.seq = event.seq};
         return true;
+    }
+    if (hints.count == 0 && all.count > 0) {
+        /* All events were removed. One removed version is enough to have the row written. */
+        hints = (struct versions){&all.list[all.count - 1], 1};
     }
     *collisions_out = hints;
     return false;

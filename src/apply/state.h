@@ -298,7 +298,8 @@ struct request_use {
  * request_fingerprint(). If no event has the id, `collisions_out` gets the versions whose request
  * ids have the same fingerprint. This list is nearly always empty. If it has
  * QO_FINGERPRINT_SHARED_MAX or more versions, which cannot happen by chance, the function returns
- * true with a `use_out` that matches no command. The request id is then refused as reused. */
+ * true with a `use_out` that matches no command. The request id is then refused as reused. Versions
+ * whose events were removed are omitted; if no other version remains, the list has the last one. */
 bool request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
                      const struct order_record *record, struct bytes request_id,
                      uint32_t fingerprint, struct request_use *use_out,

@@ -8,6 +8,7 @@
 #include "support/test.h"
 
 #include "common/level.h"
+#include "pages.h"
 #include "store/files.h"
 #include "store/index.h"
 #include "store/keep.h"
@@ -247,6 +248,59 @@ forgets_the_request_ids_of_long_orders(void **state)
     world_close(&world);
 }
 
+/* Adds PAGE_VERSIONS versions to the order "o", each with a new request id. */
+static void
+add_page_of_notes(struct world *world)
+{
+    static struct command commands[PAGE_VERSIONS];
+    static char request_ids[PAGE_VERSIONS][32];
+    struct operation note = transition_of("o", "note", BYTES_NONE);
+    for (unsigned i = 0; i < PAGE_VERSIONS; i++) {
+        (void)snprintf(request_ids[i], sizeof request_ids[i], "%u.%u", (unsigned)world->index, i);
+        commands[i] = command_of(&note, 1, request_ids[i]);
+    }
+    assert_applied(world_submit(world, commands, PAGE_VERSIONS).commands[0].outcomes);
+}
+
+static void
+remove_all_events(struct world *world)
+{
+    world->time += 11 * SECOND;
+    assert_true(remove_old(world, "job"));
+}
+
+/* The fingerprint of a request id outlives its event. It must not hide a later use of the id. */
+static void
+remembers_a_request_id_that_is_used_again(void **state)
+{
+    struct world world;
+    (void)state;
+    open_world(&world);
+    for (int life = 0; life < 2; life++) {
+        assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+        assert_applied(world_send(&world, "o", "start", "", "early"));
+        assert_applied(world_send(&world, "o", "note", "", "late"));
+        add_page_of_notes(&world);
+        remove_all_events(&world);
+        /* The old fingerprint is in a page, and moves to a row before the repeat. */
+        assert_applied(world_send(&world, "o", "note", "", "early"));
+        for (unsigned i = 0; i < QO_FINGERPRINT_PAGES; i++) {
+            add_page_of_notes(&world);
+        }
+        assert_true(world_send(&world, "o", "note", "", "early")->receipt.replayed);
+        /* The old fingerprint is already in a row. Removed uses do not count towards the limit. */
+        for (unsigned i = 0; i <= QO_FINGERPRINT_SHARED_MAX; i++) {
+            assert_applied(world_send(&world, "o", "note", "", "late"));
+            assert_true(world_send(&world, "o", "note", "", "late")->receipt.replayed);
+            remove_all_events(&world);
+        }
+        assert_applied(world_send(&world, "o", "finish", "", NULL));
+        remove_all_events(&world);
+        assert_false(exists(&world, "o"));
+    }
+    world_close(&world);
+}
+
 /* -- Holds --------------------------------------------------------------------------------- */
 
 /* Sets the hold `name`, which prevents the removal of the events after `seq`. */
@@ -472,6 +526,7 @@ main(void)
         cmocka_unit_test(removes_nothing_if_the_definition_has_changed),
         cmocka_unit_test(removes_many_orders_in_steps),
         cmocka_unit_test(forgets_the_request_ids_of_long_orders),
+        cmocka_unit_test(remembers_a_request_id_that_is_used_again),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),

@@ -74,7 +74,8 @@ tar_read_head(const uint8_t head[TAR_BLOCK], struct tar_file *file_out)
     file_out->size = strtoull(number, NULL, 8);
     memcpy(number, head + TIME_AT, LONG_NUMBER_SIZE);
     file_out->seconds = (int64_t)strtoull(number, NULL, 8);
-    if (file_out->size >= TAR_SIZE_MAX || file_out->seconds >= (int64_t)TAR_SIZE_MAX) {
+    if (file_out->size >= TAR_SIZE_MAX || file_out->seconds < 0 ||
+        file_out->seconds >= (int64_t)TAR_SIZE_MAX) {
         return false;
     }
     tar_write_head(file_out, again);

@@ -190,6 +190,18 @@ each_shorter_length_is_detected(void **state)
     write_archive();
 }
 
+static void
+a_negative_time_in_a_header_is_detected(void **state)
+{
+    enum { TIME_AT = 136 };
+    (void)state;
+    int fd = open(path, O_WRONLY);
+    assert_int_equal(pwrite(fd, "-1", 3, TIME_AT), 3);
+    (void)close(fd);
+    assert_non_null(strstr(find_damage(TIME_AT), "damaged at its beginning"));
+    write_archive();
+}
+
 /* -- Manifest and times ------------------------------------------------------------------------ */
 
 static void
@@ -240,6 +252,7 @@ main(void)
         cmocka_unit_test(is_read_as_written),
         cmocka_unit_test(each_changed_byte_is_detected),
         cmocka_unit_test(each_shorter_length_is_detected),
+        cmocka_unit_test(a_negative_time_in_a_header_is_detected),
         cmocka_unit_test(a_later_version_is_named),
         cmocka_unit_test(times_are_parsed),
     };

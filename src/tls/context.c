@@ -75,16 +75,17 @@ use_certificate(struct tls_context *context, const struct tls_files *files, char
         explain_file(files->cert, "a certificate", why_out);
         return false;
     }
-    /* This also fails if the file is valid, but its key does not belong to the certificate. Then
-     * the error is from OpenSSL's X.509 library. */
-    if (SSL_CTX_use_PrivateKey_file(context->ssl, files->key, SSL_FILETYPE_PEM) != 1) {
-        if (ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_X509) {
-            ERR_clear_error();
-            (void)snprintf(why_out, TLS_WHY_MAX, "%.200s is not the private key of %.200s",
-                           files->key, files->cert);
-        } else {
-            explain_file(files->key, "a private key without a passphrase", why_out);
-        }
+    /* Loading fails with an error from OpenSSL's X.509 library if the key does not belong to the
+     * certificate. But OpenSSL compares the two only if their keys have the same type. */
+    bool loaded = SSL_CTX_use_PrivateKey_file(context->ssl, files->key, SSL_FILETYPE_PEM) == 1;
+    if (!loaded && ERR_GET_LIB(ERR_peek_error()) != ERR_LIB_X509) {
+        explain_file(files->key, "a private key without a passphrase", why_out);
+        return false;
+    }
+    if (!loaded || SSL_CTX_check_private_key(context->ssl) != 1) {
+        ERR_clear_error();
+        (void)snprintf(why_out, TLS_WHY_MAX, "%.200s is not the private key of %.200s", files->key,
+                       files->cert);
         return false;
     }
     context->expiry_s = read_expiry(context->ssl);

@@ -6,6 +6,7 @@
  */
 #include "support/test.h"
 
+#include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +63,18 @@ issue(const struct tls_pair *authority, const char *file, const char *name, int6
     tls_pair_free(&pair);
 }
 
+/* Writes a key of another type than the keys from tls/issue.h. */
+static void
+write_ed25519_key(const char *name)
+{
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
+    FILE *file = fopen(path_of(name), "wb");
+    assert_true(key != NULL && file != NULL);
+    assert_int_equal(PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL), 1);
+    assert_int_equal(fclose(file), 0);
+    EVP_PKEY_free(key);
+}
+
 static int
 create_files(void **state)
 {
@@ -79,6 +92,7 @@ create_files(void **state)
     issue(&other, "stranger", "billing", now_s);
     write_file("marked.pem", bytes_text("\xef\xbb\xbf-----BEGIN CERTIFICATE-----\n"));
     write_file("wide.pem", bytes_make("\xff\xfe-\0-\0", 6));
+    write_ed25519_key("ed25519.key");
     tls_pair_free(&other);
     return 0;
 }
@@ -86,8 +100,8 @@ create_files(void **state)
 static int
 remove_files(void **state)
 {
-    static const char *const names[] = {"ca",      "other-ca", "node",   "expired",
-                                        "billing", "stranger", "marked", "wide"};
+    static const char *const names[] = {"ca",       "other-ca", "node", "expired", "billing",
+                                        "stranger", "marked",   "wide", "ed25519"};
     char file[32];
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -331,6 +345,7 @@ names_the_unusable_file(void **state)
         {"node.pem", "node.key", "wide.pem", "it is UTF-16: save it as ASCII"},
         {"node.pem", "node.pem", NULL, "node.pem: cannot read a private key"},
         {"node.pem", "billing.key", NULL, "billing.key is not the private key of "},
+        {"node.pem", "ed25519.key", NULL, "ed25519.key is not the private key of "},
         {"node.pem", "node.key", "node.key", "node.key: cannot read certificates of authorities"},
     };
     (void)state;

@@ -80,17 +80,14 @@ check_cluster(struct series *series, const char *cluster_id, char *why_out)
     return same;
 }
 
+/* Adds the file to `states` if it is a saved state. Of a segment, only checks the cluster. */
 static bool
-add_file(struct series *series, const char *name, struct buf *states, struct buf *segments,
-         char *why_out)
+add_state(struct series *series, const char *name, struct buf *states, char *why_out)
 {
     char path[SERIES_PATH_MAX];
     struct series_segment segment;
     struct series_state state = {0};
     if (read_segment_name(name, &segment)) {
-        series_path(series, name, path);
-        segment.fd = segment.last == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-        buf_append(segments, &segment, sizeof segment);
         return check_cluster(series, segment.cluster_id, why_out);
     }
     if (name[0] == '.' || !ends_with(name, ".tar")) {
@@ -103,6 +100,21 @@ add_file(struct series *series, const char *name, struct buf *states, struct buf
     }
     buf_append(states, &state, sizeof state);
     return check_cluster(series, state.manifest.cluster_id, why_out);
+}
+
+/* Adds the file to `segments` if it is a segment. */
+static bool
+add_segment(struct series *series, const char *name, struct buf *segments, char *why_out)
+{
+    char path[SERIES_PATH_MAX];
+    struct series_segment segment;
+    if (!read_segment_name(name, &segment)) {
+        return true;
+    }
+    series_path(series, name, path);
+    segment.fd = segment.last == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    buf_append(segments, &segment, sizeof segment);
+    return check_cluster(series, segment.cluster_id, why_out);
 }
 
 static int
@@ -142,7 +154,15 @@ series_open(const char *directory, struct series *series, char *why_out)
     }
     bool right = true;
     while (right && (entry = readdir(listing)) != NULL) {
-        right = add_file(series, entry->d_name, &states, &segments, why_out);
+        right = add_state(series, entry->d_name, &states, why_out);
+    }
+    /* The first pass has found the cluster id, which is part of the mark's name. The segments are
+     * listed after the mark is read. Otherwise `backup follow` could begin and mark a segment in
+     * between, and its entries would seem to be lost. */
+    right = right && mark_read(series, why_out);
+    rewinddir(listing);
+    while (right && (entry = readdir(listing)) != NULL) {
+        right = add_segment(series, entry->d_name, &segments, why_out);
     }
     (void)closedir(listing);
     series->states = (struct series_state *)(void *)states.data;
@@ -155,7 +175,6 @@ series_open(const char *directory, struct series *series, char *why_out)
     if (series->segments_count > 1) {
         qsort(series->segments, series->segments_count, sizeof *series->segments, compare_segments);
     }
-    right = right && mark_read(series, why_out);
     if (!right) {
         series_close(series);
     }

@@ -7,6 +7,7 @@
  */
 #include "support/test.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -196,6 +197,38 @@ a_segment_may_end_while_it_is_read(void **state)
     series_close(&series);
 }
 
+/* If set, this segment is followed by a new, marked one whenever a listing reaches its end. */
+static struct segment *racing;
+
+struct dirent *__real_readdir(DIR *listing);
+struct dirent *__wrap_readdir(DIR *listing);
+struct dirent *
+__wrap_readdir(DIR *listing)
+{
+    struct dirent *entry = __real_readdir(listing);
+    if (entry == NULL && racing != NULL) {
+        assert_true(segment_end(racing) && segment_begin(racing));
+        append(racing, 2);
+        assert_true(segment_mark(racing, 1000000));
+    }
+    return entry;
+}
+
+static void
+a_segment_may_begin_while_the_directory_is_opened(void **state)
+{
+    struct segment segment;
+    (void)state;
+    begin(&segment, FIRST);
+    append(&segment, ENTRIES);
+    racing = &segment;
+    uint64_t next = read_from(FIRST);
+    racing = NULL;
+    assert_true(segment.first > FIRST);
+    assert_true(next >= FIRST + ENTRIES);
+    (void)close(segment.fd);
+}
+
 static void
 a_segment_may_be_removed_during_verification(void **state)
 {
@@ -227,6 +260,8 @@ main(void)
         cmocka_unit_test_setup_teardown(damage_before_the_mark_is_detected, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_gap_is_detected, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_segment_may_end_while_it_is_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_segment_may_begin_while_the_directory_is_opened, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_segment_may_be_removed_during_verification, set_up,
                                         tear_down),
     };

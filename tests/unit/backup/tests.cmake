@@ -1,5 +1,8 @@
 qo_unit_test(backup/archive)
+
+# The test writes segments while the directory is listed.
 qo_unit_test(backup/series)
+target_link_options(backup_series_test PRIVATE -Wl,--wrap=readdir)
 
 # The test lets writes and syncs fail.
 qo_unit_test(backup/segment)

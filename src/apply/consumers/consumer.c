@@ -20,7 +20,9 @@ load_count(struct apply *apply)
     struct consumer_key key = consumer_key_kind(CONSUMER_COUNT);
     struct bytes row = consumer_row_get(apply, &key);
     struct consumer_count count = {0};
-    check_decoded(row.data == NULL || consumer_count_decode(row, &count), BYTES_NONE);
+    if (row.data != NULL && !consumer_count_decode(row, &count)) {
+        qo_fatal(FATAL_CORRUPT, "the row that counts the consumers does not decode");
+    }
     return count;
 }
 

@@ -27,9 +27,10 @@
  *                      long as a node may still execute a copy.
  *
  * Binary compatibility: callers allocate struct qo_request and index arrays of struct qo_order, so
- * these structs can never get new fields. Structs that callers only point to, such as struct
- * qo_receipt, can grow at their end, and so can struct qo_options, because qo_client_open() passes
- * its size. Newer methods, parameters and keys are used by name (requests/named.c, results/body.c).
+ * these structs can never get new fields. Structs that callers only access through a pointer, such
+ * as struct qo_receipt, can grow at their end. So can struct qo_options, because qo_client_open()
+ * passes the size that the caller was compiled with. Methods, parameters and result keys that have
+ * no place in these structs are identified by strings instead (requests/named.c, results/body.c).
  */
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H

@@ -4,7 +4,8 @@
 #include "common/assert.h"
 #include "common/limits.h"
 
-/* Uses the ranges of error codes in PROTOCOL.md, which also apply to codes of later releases. */
+/* Classifies an error by the numeric range of its code (PROTOCOL.md), so that this also works for
+ * codes that later releases add. */
 enum verdict
 judge_answer(struct answer_facts facts, struct call_facts call)
 {
@@ -34,8 +35,9 @@ judge_answer(struct answer_facts facts, struct call_facts call)
 bool
 judge_doubtful(struct answer_facts facts)
 {
-    /* A node answers unknown_outcome if it has forwarded the copy and then lost its link to the
-     * leader. The leader may still read the copy. */
+    /* A node answers unknown_outcome if it has forwarded a copy (one transmission of the request)
+     * to the leader, and then lost its link to the leader. The leader may still receive and execute
+     * that copy. */
     return facts.code == QO_CODE_UNKNOWN_OUTCOME ||
            (facts.code >= QO_CODE_NOT_LEADER && facts.unknown_effect);
 }

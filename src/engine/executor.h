@@ -1,16 +1,17 @@
 /*
  * executor: executes committed entries in log order, on a thread of its own.
  *
- * The event loop pushes entries into a ring buffer for this thread, the state thread. It receives
- * the executed entries in the same order from a second ring buffer. Removing them from the second
- * ring is called taking them back.
+ * That thread is the state thread. The event loop passes entries to it through a ring buffer. The
+ * executed entries return to the loop in the same order, through a second ring buffer. The loop
+ * *takes back* an entry when it removes the entry from the second ring.
  *
- * Waking the thread, and then the loop, is a large part of the cost of a single entry (decision
- * 0014). So if the thread is idle and a request waits, the loop executes the entry itself, provided
- * that it is light (apply_light(): it never blocks). The loop executes up to QO_LIGHT_ENTRIES_MAX
- * entries in a row, and answers their requests before it writes the results of the last entry to
- * the store. That is safe: the log has the entry, and a restarted node executes it again. If no
- * request waits, the thread is woken once for a group of entries.
+ * For a single entry, much of the time goes into waking the state thread and then waking the loop
+ * again (decision 0014). So if the state thread is idle and a request is waiting, the loop executes
+ * the entry itself, provided that the entry cannot block (apply_light()). The loop executes up to
+ * QO_LIGHT_ENTRIES_MAX entries in a row, and answers their requests before it writes the results of
+ * the last entry to the store. That is safe: the log has the entry, and a restarted node executes
+ * it again. If no request waits, the loop lets several entries accumulate, and wakes the state
+ * thread once for all of them.
  *
  * Limits: QO_APPLY_QUEUE_ENTRIES_MAX entries and QO_APPLY_QUEUE_BYTES_MAX bytes. The log calls
  * executor_room() before it delivers an entry, and waits if the queue is full. Up to
@@ -77,31 +78,34 @@ void executor_push(struct executor *executor, uint64_t index, uint64_t term, str
 void executor_wake_for_entries(struct executor *executor, bool wake);
 /* Takes back all executed entries, and calls `executed` of struct executor_options for each. */
 void executor_take_back(struct executor *executor);
-/* Returns false if the results of the entry that the loop executed last have not been written to
- * the store yet. executor_commit() writes them. After executor_take_back(), call executor_commit()
- * in the same phase of the loop, and before any read of the store begins. The reason is that
- * readers, such as the scan for due timers, assume that the results of all entries that were taken
- * back are in the store. executor_push() also writes these results. */
+/* When the loop executes entries itself, it postpones writing the results of the last one to the
+ * store. executor_committed() returns false while this write is outstanding; the name does not
+ * refer to Raft's commit. executor_commit() makes the write, and so does executor_push(). After
+ * executor_take_back(), call executor_commit() in the same phase of the loop, and before any read
+ * of the store begins. The reason is that readers, such as the scan for due timers, expect the
+ * store to have the results of all entries that were taken back. */
 bool executor_committed(const struct executor *executor);
 void executor_commit(struct executor *executor);
-/* Wakes the thread if entries were pushed without waking it, because a larger group was expected.
- * Called on every tick. */
+/* Wakes the state thread if executor_push() has let entries accumulate without waking it. Called on
+ * every tick. */
 void executor_hurry(struct executor *executor);
-/* Wakes the loop if the results of an entry that it executed itself have not been taken back.
- * Called before the loop waits, after the last call that may push an entry. */
+/* Makes the loop run another iteration if it has executed an entry itself and has not taken that
+ * entry back yet. Called before the loop goes to sleep, after the last call that may push an
+ * entry. */
 void executor_stay_awake(struct executor *executor);
 
 /* Returns the last index up to which everything is executed, written to the store and taken back,
  * including Raft's own entries. */
 uint64_t executor_applied_index(const struct executor *executor);
 
-/* Returns the memory of the items that are kept for reuse. */
+/* Returns the size in bytes of the queue items that are kept for reuse. */
 uint64_t executor_pool_bytes(const struct executor *executor);
 
 /* -- The thread -------------------------------------------------------------------------------- */
 
-/* Executes the next entry and writes its results to the store. Call it `count` times after each
- * `wake` of struct engine_worker. Thread: state. */
+/* Executes the next entry and writes its results to the store. Each call of `wake` (struct
+ * engine_worker) passes a `count`; the state thread must then call this function `count` times.
+ * Thread: state. */
 void executor_execute(struct executor *executor);
 
 #endif

@@ -15,7 +15,7 @@ struct forgets {
      * the first order. */
     struct buf last;
     struct host_work work;
-    struct arena arena; /* Memory of the ids. */
+    struct arena arena; /* Holds the ids in `orders`. */
     uint32_t count;
     struct forget orders[QO_FORGETS_PER_ENTRY_MAX];
     struct command commands[QO_FORGETS_PER_ENTRY_MAX];
@@ -28,7 +28,8 @@ forgets_open(void)
 }
 
 /* Reports whether the order is in a final state. An order that no longer exists counts as ended, so
- * that a COMMAND_FORGET is proposed and deletes its row in the list of waiting orders. */
+ * that the leader proposes a COMMAND_FORGET for it. That command removes the id from the list of
+ * orders that wait for their erasure. */
 static bool
 has_ended(struct store_view *view, struct bytes id, struct buf *bytes)
 {

@@ -6,13 +6,15 @@
 #include "consensus/parcels.h"
 #include "parts.h"
 
+/* An *offer* is the message with which the leader regularly invites the other members to forward
+ * requests to it. A *parcel* is a message between members; it can hold many requests or answers. */
 enum {
     OFFER_MS = QO_FORWARD_CLOCK_MS / 10, /* The time between two offers. */
     OFFER_RETRY_MS = OFFER_MS / 10,      /* The time to the next attempt if sending fails. */
     /* Bytes that precede each message and each answer in a parcel. */
     REQUEST_HEAD = 8 + 8 + 4,
     ANSWER_HEAD = 8 + 4,
-    BOOT_SHIFT = 40, /* The high bits of a request's id count the starts of this node. */
+    BOOT_SHIFT = 40, /* A request's id has this node's boot count in the bits from here up. */
 };
 static_assert(8 + REQUEST_HEAD + QO_PEER_MESSAGE_MAX <= QO_LINK_PARCEL_BYTES_MAX,
               "a parcel has room for one forwarded message, or for one answer");
@@ -20,11 +22,12 @@ static_assert(8 + REQUEST_HEAD + QO_PEER_MESSAGE_MAX <= QO_LINK_PARCEL_BYTES_MAX
 struct offer {
     uint32_t member; /* 0 if no leader is known. */
     uint64_t term;
-    int64_t ahead_us;    /* A lower bound of the leader's clock minus this node's clock. */
+    int64_t ahead_us;    /* The leader's clock is at least this far ahead of this node's. */
     int64_t received_us; /* When the offer that set `ahead_us` arrived. */
 };
 
-/* A request that waits for the leader's answer, at index id % QO_FORWARDS_MAX of `places`. */
+/* A request that waits for the leader's answer. It is stored in `places` of struct forward, at
+ * index id % QO_FORWARDS_MAX. */
 struct sent {
     struct engine_request *request; /* NULL if this item is unused. */
     uint64_t id;
@@ -36,7 +39,7 @@ struct sent {
 struct follower {
     uint32_t member;
     bool unlinked;
-    uint64_t last_id;  /* The last request that was accepted. */
+    uint64_t last_id;  /* The id of the last request that was accepted from this member. */
     struct buf parcel; /* Answers that are not sent yet. */
 };
 
@@ -45,10 +48,10 @@ struct forward {
     /* When a new leader's first offer arrived. It is reset to 0 once the requests that were sent to
      * the former leader have been failed. */
     int64_t replaced_us;
-    struct sent *places; /* QO_FORWARDS_MAX */
+    struct sent *places; /* An array of QO_FORWARDS_MAX items. */
     uint32_t count;      /* The number of items of `places` that are in use. */
     uint64_t last_id;
-    struct buf waiting; /* Requests of this loop iteration: id and message. */
+    struct buf waiting; /* The id and message of each request that has not been sent yet. */
     struct buf parcel;  /* The parcel of requests that is being filled. */
     struct follower followers[QO_MEMBERS_MAX];
     int64_t next_offer_us;
@@ -125,7 +128,7 @@ engine_forward(struct engine *engine, struct engine_request *request, struct byt
     buf_put_bytes32(&forward->waiting, message);
 }
 
-/* Sends the parcel, or fails all requests in it. */
+/* Sends the parcel of requests to the leader. If it cannot be sent, fails all requests in it. */
 static void
 send_requests(struct engine *engine)
 {
@@ -209,7 +212,9 @@ receive_answers(struct engine *engine, struct bytes parcel)
         }
         if (answer.size == 0) {
             if (sent->term == offer->term) {
-                offer->member = 0; /* The sender does not lead this term, or no longer does. */
+                /* An empty answer means "not executed": the member that made the offer is not
+                 * leading in this term. Stop forwarding to it. */
+                offer->member = 0;
             }
             fail_request(engine, sent, QO_UNAVAILABLE);
             continue;
@@ -260,7 +265,7 @@ follower_of(struct forward *forward, uint32_t member)
     return free;
 }
 
-/* Returns false if the link has no room. */
+/* Returns false if the link to the follower has no room for the parcel of answers. */
 static bool
 send_answers(const struct engine *engine, struct follower *follower)
 {
@@ -313,9 +318,9 @@ receive_requests(struct engine *engine, uint32_t from, struct bytes parcel)
     uint64_t term = cursor_le64(&cursor);
     struct follower *follower = follower_of(engine->forward, from);
     if (engine->forward->first_term == 0 || term < engine->forward->first_term) {
-        /* This process has not led `term`. If this member led it before a restart, it may have
-         * executed the requests then. So it must not send the empty answer that means "not
-         * executed". */
+        /* This process was not the leader in `term`, but this member may have been before a
+         * restart, and may have executed the requests then. So it ignores them, instead of sending
+         * the empty answer that means "not executed". */
         return;
     }
     while (!cursor_done(&cursor)) {
@@ -373,7 +378,7 @@ send_offers(struct engine *engine)
         now_us + (all_sent ? OFFER_MS : OFFER_RETRY_MS) * INT64_C(1000);
 }
 
-/* -- Turns, ticks and links -------------------------------------------------------------------- */
+/* -- Loop iterations, ticks and links ---------------------------------------------------------- */
 
 void
 forward_flush_answers(struct engine *engine)
@@ -428,7 +433,7 @@ link_changed(void *context, uint32_t member, bool up)
     }
     buf_clear(&follower->parcel);
     if (forward->offer.member == member) {
-        forward->offer.member = 0; /* `term` stays: older offers are still ignored. */
+        forward->offer.member = 0; /* Keep `term`, so that older offers are still ignored. */
     }
     for (uint32_t i = 0; forward->count > 0 && i < QO_FORWARDS_MAX; i++) {
         struct sent *sent = &forward->places[i];

@@ -53,9 +53,9 @@ append_order(struct buf *out, const struct outcome *outcome, struct arena *arena
     wire_put_order(out, &order);
 }
 
-/* order.take: appends the orders in their new states. Orders that do not fit in the message are
- * omitted. The worker has still taken those orders but does not learn of it, just as if the answer
- * had been lost. */
+/* Appends the answer to order.take: the orders that a worker has taken from a work queue, in their
+ * new states. Orders that do not fit in the message are omitted. Those orders have been taken all
+ * the same, but the worker never learns of them, just as if the answer had been lost. */
 static void
 append_taken(struct buf *out, const struct command_result *result, struct arena *arena)
 {
@@ -72,8 +72,9 @@ append_taken(struct buf *out, const struct command_result *result, struct arena 
     wire_end_list(&list, (struct wire_page){0});
 }
 
-/* order.batch: in the log, an atomic batch is one command with all operations. Any other batch has
- * one command for each operation. */
+/* Appends the answer to order.batch. An atomic batch is one command with all operations, so
+ * `results` has one element. Any other batch has one command, and one result, for each
+ * operation. */
 static void
 append_batch(struct buf *out, const struct request *request, const struct command_result *results,
              uint32_t count, struct arena *arena)

@@ -1,10 +1,11 @@
 /*
- * loop: starts a node, connects its parts, and runs the loop.
+ * loop: starts a node, connects its parts, and runs the event loop.
  *
- * In each iteration, sockets are read and requests dispatched first. Then waiting writes are
- * proposed, linearizable reads get a read point (the log index that they must see), reader threads
- * are woken, and each session sends its answers with one write. Everything that arrived in one
- * iteration is thus handled together, so batches grow with the load.
+ * Each iteration first reads the sockets and dispatches the requests. Then it proposes the waiting
+ * writes, gives linearizable reads a read point (the log index that they must see), and wakes the
+ * reader threads. Finally, each session (a client's connection) sends all its answers with one
+ * write to its socket. Everything that arrived in one iteration is thus handled together, so
+ * batches grow with the load.
  */
 #ifndef SERVER_LOOP_H
 #define SERVER_LOOP_H

@@ -1,5 +1,5 @@
 /*
- * commands: the table of all commands.
+ * commands: the table of all commands of quorderctl.
  *
  * Each row of the table has a command's name, its help, the options that it accepts, and the
  * function that runs it. The help, the validation of the command line and shell completion all use
@@ -19,18 +19,21 @@ struct ctl;
 
 struct command {
     const char *noun, *verb; /* `verb` is "" for a command of one word. */
-    const char *arguments;   /* "ID EVENT", or "". */
+    const char *arguments;   /* Their names, such as "ID EVENT"; "" if there are none. */
     int arguments_min, arguments_max;
     uint64_t options; /* One bit for each accepted option: OWN() in ctl.h. */
     const char *summary;
-    const char *examples; /* Lines that end with '\n', optionally followed by details. */
+    /* The end of the command's help: example command lines, optionally followed by explanations.
+     * Each line ends with '\n'. */
+    const char *examples;
     int (*run)(struct ctl *ctl);
 };
 
 extern const struct command commands[];
 extern const uint32_t commands_count;
 
-/* Returns word number `place` of `arguments`, counted from 0, or an empty string. */
+/* Returns the name of the argument at index `place`: "EVENT" for index 1 of "ID EVENT". Returns an
+ * empty string if `arguments` has too few words. */
 struct bytes command_argument_name(const struct command *command, int place);
 
 int run_order_create(struct ctl *ctl);

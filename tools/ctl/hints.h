@@ -15,17 +15,17 @@
 struct machine;
 struct machine_cache;
 
-/* Appends a sentence without a full stop that says more than the node's message. Returns false if
- * there is nothing to add. */
+/* Appends a hint that adds to the node's error message: one sentence, without a full stop. Returns
+ * false if there is nothing to add. */
 bool hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf *out);
 
-/* If a creation is missing several attributes, appends a sentence that lists them all, because the
- * node names only the first. `given` has the request's attributes, by name. `machine` may be
- * NULL. */
+/* If a request to create an order is missing several required attributes, appends a sentence that
+ * lists them all, because the node names only the first. `given` has the request's attributes, by
+ * name. `machine` may be NULL. */
 void hint_missing_attributes(const struct machine *machine, json_t *given, struct buf *out);
 
-/* Returns the machine that the command line names, or else the machine of the order that it names.
- * Returns NULL if the machine cannot be fetched. */
+/* Returns the machine that is named on the command line. If the command line names an order
+ * instead, returns that order's machine. Returns NULL if the machine cannot be fetched. */
 const struct machine *hint_subject_machine(struct machine_cache *cache);
 
 /* These return whether any version of a machine has the state or event. Old versions count because

@@ -10,7 +10,9 @@
 #include "tools/results.h"
 #include "tools/text.h"
 
-enum { ANSWER_TIMEOUT_MS = 1000 }; /* Short, because the user has pressed a key and waits. */
+/* This file serves shell completion. The timeout is short, because the user has pressed Tab and is
+ * waiting. */
+enum { ANSWER_TIMEOUT_MS = 1000 };
 
 /* Prints a name, unless it has characters such as `$`, which the shell would expand. */
 static void
@@ -101,7 +103,7 @@ print_kinds(struct ctl *ctl, const char *of)
     return for_each_machine(ctl, print_kinds_of_machine);
 }
 
-/* Prints the names of the resources of a kind, from the first page of the list. */
+/* Prints the resources of one kind as KIND/NAME. Fetches only the first page of resource.list. */
 static void
 print_resources_of(struct ctl *ctl, const char *kind)
 {

@@ -4,9 +4,10 @@
 
 #include "http/exchange.h"
 
-/* Calls order.batch with an array of struct qo_operation. The client library, libquorder, requires
- * this array for a batch that is not atomic, because it retries each operation separately. So this
- * function cannot use named_call() (http/named.h), which passes the parameters on unchanged. */
+/* Handles an HTTP request for order.batch. Most routes use named_call() (http/named.h), which
+ * passes the parameters on unchanged. This function converts them to an array of struct
+ * qo_operation instead. libquorder needs that array for a batch that is not atomic, because it
+ * retries each operation separately. */
 enum MHD_Result order_batch(struct exchange *exchange);
 
 #endif

@@ -3,8 +3,9 @@
  * caller` is a token with its client. The gateway has no rights of its own: it forwards each
  * request through the client of the request's token, and the nodes check that token's rights.
  *
- * A token is *confirmed* once a node has named its principal, until a node rejects it. A successful
- * call is no proof, because the nodes ignore invalid tokens while access control is off.
+ * A token becomes *confirmed* when a node reports its principal (the service or person that owns
+ * the token). It stays confirmed until a node rejects it. A successful call does not prove that a
+ * token is valid, because the nodes ignore invalid tokens while access control is off.
  *
  * Limits: GATE_CALLERS_MAX tokens at a time. An unused client is closed after GATE_CALLER_IDLE_MS,
  * or earlier to make room for a new token. Thread: any; callers_end(): main.
@@ -18,7 +19,7 @@ struct gate;
 struct callers;
 struct caller;
 
-/* Copies the options except the token. */
+/* Creates an empty set of callers. Copies `options` for their clients, but ignores its token. */
 struct callers *callers_new(const struct qo_options *options);
 /* Returns the caller with this token. After the request, pass it to callers_release(). Returns NULL
  * if the token is too long, the gateway is stopping, or no client can be opened, for example
@@ -28,8 +29,9 @@ void callers_release(struct callers *callers, struct caller *caller);
 struct qo_client *caller_client(const struct caller *caller);
 /* Reports whether the token is confirmed. Opens no client. */
 bool callers_is_confirmed(struct callers *callers, const char *token);
-/* Updates whether the token is confirmed, after a call with `result`. If the token is neither
- * confirmed nor rejected, asks a node for its principal in the background. */
+/* Takes note of the result of a call that used the caller's token. If the node rejected the token,
+ * the token is no longer confirmed. Otherwise, if it is not confirmed yet, asks a node for its
+ * principal in the background. */
 void caller_note_result(struct caller *caller, struct gate *gate, const struct qo_result *result);
 /* Closes one client that has been unused for GATE_CALLER_IDLE_MS, if there is one. */
 void callers_tick(struct callers *callers);

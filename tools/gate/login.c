@@ -71,7 +71,8 @@ answer_login(struct exchange *exchange)
                                     "The token is invalid or revoked.", 0);
 }
 
-/* Asks a node for the principal of the token: the service or person to which it belongs. */
+/* Checks the token by asking a node for its principal, the service or person that owns the
+ * token. */
 enum MHD_Result
 login_begin(struct exchange *exchange)
 {

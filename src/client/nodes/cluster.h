@@ -3,14 +3,15 @@
  *
  * A client keeps a connection to each endpoint (an address that the program has configured), and to
  * every address that a node has named as the leader. If an endpoint does not respond, the client
- * also connects to the other members of the cluster, because the node may have been replaced. Each
- * connection starts with the request `hello`, whose answer names the leader. While there are calls,
- * the client repeats `hello` twice a second, to learn a new leader and to detect a node that no
- * longer answers. So if the leader's host loses power, calls are delayed by about 2 s.
+ * also connects to the other members of the cluster, because the node at that endpoint may have
+ * been replaced. Each connection starts with the request `hello`, whose answer names the leader.
+ * While calls of the program are in progress, the client repeats `hello` twice a second, to learn
+ * of a new leader and to detect a node that no longer answers. So if the leader's host loses power,
+ * calls are delayed by about 2 s.
  *
- * The client rejects nodes of another cluster, because they would not recognise its request ids. It
- * also rejects nodes with a lower epoch than the highest one seen: the epoch increases when a
- * cluster is restored or recovered, so such nodes have outdated data.
+ * The client rejects nodes of another cluster, because they would not recognise a repeated request
+ * by its id. It also rejects nodes with a lower epoch than the highest one seen: the epoch
+ * increases when a cluster is restored or recovered, so such nodes have outdated data.
  *
  * Thread: I/O.
  */
@@ -38,7 +39,7 @@ struct tls_stream;
 /* -- Requests in flight ------------------------------------------------------------------------ */
 
 /* Functions that receive the answer to a request. Each part of the client that sends requests has
- * its own. */
+ * its own `struct sender`. */
 struct sender {
     /* Receives the answer. Returns NULL, or the reason to close the connection. In that case `lost`
      * is called as well. */
@@ -47,7 +48,9 @@ struct sender {
      * sent, so that the node may have executed it. `code` is the reason why the connection ended.
      * The function may be NULL. */
     void (*lost)(void *context, struct node *node, bool sent, enum qo_code code);
-    bool sends_calls; /* Its requests count against QO_CLIENT_CONNECTION_CALLS_MAX. */
+    /* The requests belong to calls of the program, and so count against
+     * QO_CLIENT_CONNECTION_CALLS_MAX. */
+    bool sends_calls;
 };
 
 /* A request that the node has not answered yet. */
@@ -56,14 +59,14 @@ struct slot {
     const struct sender *sender; /* If NULL, the answer will be dropped. */
     void *context;
     bool is_call;
-    uint64_t end;        /* The node's `queued` after this request was added to `out`. */
+    uint64_t end;        /* `node.queued` just after the request was added to `node.out`. */
     int64_t deadline_us; /* A node that has not answered by then is stuck. */
 };
 
-/* Notifications that a feed expects from a node. */
+/* A subscription to the feed: the node sends events for it as notifications. */
 struct subscription {
     struct link place; /* The link in node.subscriptions, from the moment the request is sent. */
-    bool is_open;      /* The node has answered: `id` is valid. */
+    bool is_open;      /* The node has confirmed the subscription: `id` is valid. */
     uint64_t id;
     /* Receives events. Returns NULL, or why the connection must be closed. */
     const char *(*notified)(struct subscription *subscription, struct wire_page *page);
@@ -113,8 +116,8 @@ struct node {
     uint32_t msgid_last;
     uint32_t slots_used;
     int64_t slots_due_us; /* At or before the earliest deadline of a slot. */
-    uint32_t calls_count; /* Calls without an answer. Includes abandoned ones, since they still
-                             count against the node's limit for a connection. */
+    uint32_t calls_count; /* Calls without an answer. Includes calls that no longer wait for it,
+                             since they still count against the node's limit for a connection. */
     int64_t heard_us;     /* When the last bytes arrived. */
     int64_t asked_us;     /* When the last hello was sent. */
     bool asking;          /* The last hello has no answer yet. */
@@ -144,16 +147,16 @@ struct cluster {
                             random, so that clients use different nodes. */
     /* The cluster id from the first node that answered, or "" until then. */
     char id[QO_ID_MAX + 1];
-    uint64_t epoch;       /* The highest one seen in a hello. */
+    uint64_t epoch;       /* The highest epoch in any answer to hello. */
     uint32_t calls_count; /* Calls in progress (call.c). */
     /* Why the last connection failed, or "" if none has failed. */
     char trouble[QO_ERROR_MESSAGE_MAX + 1];
-    enum qo_code trouble_code; /* The code that belongs to `trouble`. */
-    bool logged_outage;        /* The log has reported that no node responds. */
+    enum qo_code trouble_code; /* The error code of that failure. */
+    bool logged_outage;        /* The client has logged that no node responds. */
     /* Since this time, calls have been in progress but no node has named a leader. 0 if a node
      * names one, or if there are no calls. */
     int64_t leaderless_since_us;
-    bool logged_leaderless; /* The log has reported that calls wait for a leader. */
+    bool logged_leaderless; /* The client has logged that calls wait for a leader. */
 };
 
 void cluster_init(struct cluster *cluster, struct inbox *inbox);
@@ -167,7 +170,7 @@ struct node *cluster_find(struct cluster *cluster, struct bytes address, bool le
  * `address` is the only node that may get the request, or "" for any node. If `wants_leader` is
  * set, the leader is preferred. */
 struct node *cluster_choose(struct cluster *cluster, const char *address, bool wants_leader);
-/* Whether any node is ready. */
+/* Returns whether any node is in the state NODE_READY. */
 bool cluster_is_reached(const struct cluster *cluster);
 
 /* Handles the answer to hello. Returns NULL, or the reason why the node must not be used. */
@@ -175,22 +178,22 @@ const char *cluster_greeted(struct node *node, const struct wire_hello *hello);
 /* Returns whether the node has an older epoch than another node. Such a node has the data from
  * before the cluster was restored or recovered, so its answers are outdated. */
 bool cluster_is_outdated(const struct node *node);
-/* Returns whether the client can trust an answer that the position of a feed no longer exists
- * (`position_lost`). A node with outdated data gives this answer too. To rule that out, the client
- * must have tried all endpoints, so that it knows the highest epoch, and must be connected to the
- * leader. */
+/* Returns whether the client knows the cluster's current epoch: it has tried all endpoints and is
+ * connected to the leader. Only then can it trust the error `position_lost`, which means that a
+ * position in the feed no longer exists. Before that, the error may come from a node with outdated
+ * data. */
 bool cluster_knows_epoch(const struct cluster *cluster);
-/* Records the leader that a node has named. Ignores BYTES_NONE. */
+/* Records the leader that a node has named. Does nothing if `address` is BYTES_NONE. */
 void cluster_learn_leader(struct cluster *cluster, struct bytes address);
-/* Handles a node that did not act as the leader: for a while, the client does not accept it as the
- * leader, even if other nodes name it. */
+/* Marks a node that was expected to be the leader but did not act as one. For a while, the client
+ * does not accept it as the leader, even if other nodes name it. */
 void cluster_suspect(struct node *node);
 /* If the last attempt to connect has failed for every node, logs once that no node responds. */
 void cluster_log_outage(struct cluster *cluster);
 /* Logs that the outage has ended, if there was one. */
 void cluster_log_recovery(struct node *node);
-/* Returns whether the node has not known a leader for a while, although the client is connected to
- * the leader. */
+/* Returns whether the node seems to be cut off from the leader: its answers to hello have named no
+ * leader for QO_CLIENT_ALONE_MS, although the client itself is connected to one. */
 bool cluster_is_cut_off(const struct node *node);
 
 #endif

@@ -16,16 +16,18 @@ struct qo_attributes {
     /* `list` has the attributes, in the format of common/attributes.h. add_value() builds the next
      * version in `spare`, and swaps the two buffers. */
     struct buf list, spare;
-    /* The values that are offered for one attribute, of which the cluster chooses the first
-     * available one. This is an attribute list like `list`, with a single attribute whose value is
-     * the list of all candidates. */
+    /* Candidate values for one attribute, such as several drivers for `driver_id`. The cluster
+     * chooses the first candidate whose resources are available. `first_of` has the same format as
+     * `list`, and holds a single attribute whose value is the list of all candidates. */
     struct buf first_of;
-    struct buf offers;           /* The candidates that are lists or counts, one after the other. */
-    uint32_t offers_count;       /* 0 if `first_of` has strings, or is empty. */
-    uint64_t since;              /* See qo_attributes_set_since(); 0 if it is not set. */
-    struct buf value;            /* The value that is being added. */
-    struct wire_decoder decoder; /* For raw values. */
-    struct arena arena;          /* For raw values. */
+    /* The encoded candidates that qo_attributes_offer_names() and qo_attributes_offer_counts() have
+     * added, one after the other. */
+    struct buf offers;
+    uint32_t offers_count;          /* 0 if there are no candidates, or if they are strings. */
+    uint64_t since;                 /* See qo_attributes_set_since(); 0 if it is not set. */
+    struct buf value;               /* The value that is being added. */
+    struct wire_decoder decoder;    /* For qo_attributes_add_raw(). */
+    struct arena arena;             /* For qo_attributes_add_raw(). */
     char rejected[QO_NAME_MAX + 1]; /* The first rejected name, possibly truncated. */
     bool has_rejected;
 };
@@ -34,8 +36,8 @@ struct qo_attributes *
 qo_attributes_new(void)
 {
     struct qo_attributes *attributes = mem_zalloc(sizeof *attributes);
-    /* Rejects only values that no cluster level allows. The cluster checks the rest against its own
-     * level. */
+    /* The cluster's feature level is not known here, so accept every value that the newest level
+     * allows. The cluster checks the values again, against its actual level. */
     attributes->decoder.level = LEVEL_NEWEST;
     return attributes;
 }

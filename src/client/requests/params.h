@@ -17,14 +17,15 @@ enum { PARAMS_ID_SIZE = 33 }; /* 32 lower-case hex digits and a NUL. */
 struct bytes params_text(struct arena *arena, const char *text);
 /* Writes a new request id: 16 bytes from getrandom(), in hex. */
 void params_make_id(char out[PARAMS_ID_SIZE]);
-/* Copies a list of names. If `names` is NULL, `present` of the result is false. */
+/* Copies a list of names. If `names` is NULL, the result has `present` set to false. */
 struct wire_names params_names(struct arena *arena, const char *const *names, size_t count);
-/* Copies a filter, which may be NULL. Returns NULL, or the name of the field that exceeds its
- * limit. */
+/* Copies a filter for the feed into `request`. `filter` may be NULL. Returns NULL, or the name of
+ * the field that exceeds its limit. */
 const char *params_filter(struct arena *arena, const struct qo_filter *filter,
                           struct wire_request *request);
-/* Finds a key in a sequence of MessagePack keys and values, which must be valid. Unless `pair_out`
- * is NULL, it receives the bytes of the key and the value together. */
+/* Looks up `key` in `pairs`, which must be valid MessagePack with alternating keys and values.
+ * Returns false if the key is missing. `value_out` receives the encoded value. `pair_out`, which
+ * may be NULL, receives the encoded key and value together. */
 bool params_find(struct bytes pairs, const char *key, struct bytes *value_out,
                  struct bytes *pair_out);
 

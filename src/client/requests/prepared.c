@@ -43,7 +43,7 @@ prepared_set_wait(struct prepared *prepared, uint32_t wait_ms)
     QO_PRE(wait_ms <= prepared->wire.wait_ms);
     prepared->wire.wait_ms = wait_ms;
     if (!params_find(params, "wait_ms", &value, &pair)) {
-        return; /* The encoded parameters, if there are any, have no `wait_ms`. */
+        return; /* `named.params` is empty or has no `wait_ms` to update. */
     }
     struct buf changed = {0};
     const uint8_t *after = pair.data + pair.size;

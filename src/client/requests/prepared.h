@@ -3,7 +3,7 @@
  * that is sent for it is called a copy; all copies together are one call.
  *
  * Thread: one at a time. The caller's thread makes it, then the I/O thread owns it. Memory: `arena`
- * holds everything that the members point to.
+ * holds everything that the fields of struct prepared point to.
  */
 #ifndef CLIENT_REQUESTS_PREPARED_H
 #define CLIENT_REQUESTS_PREPARED_H
@@ -15,13 +15,14 @@
 #include "common/limits.h"
 #include "wire/request.h"
 
-/* The encoded parameters of a request that was made by name (qo_request_new()). */
+/* The encoded parameters of a request that was *made by name*: the program has passed the method's
+ * name to qo_request_new(), and has set each parameter by its name. */
 struct named {
     struct bytes method; /* BYTES_NONE if the request was not made by name. */
     struct bytes params; /* Keys and values, alternating, without `timeout_ms` and `trace`. */
     uint32_t count;      /* Pairs in `params`. */
-    /* The answer is decoded into the API's structs for `wire.method`. Otherwise only
-     * qo_result_value() can read it. */
+    /* If set, the answer is decoded into the API's structs for `wire.method` of struct prepared.
+     * Otherwise only qo_result_value() can read it. */
     bool has_struct;
 };
 
@@ -32,14 +33,14 @@ struct prepared {
     struct named named;
     char node_address[QO_ADDRESS_MAX + 1]; /* The only node to send to, or "" for any node. */
     bool is_write;
-    bool is_recognised; /* The cluster recognises a repeat. */
+    bool is_recognised; /* The cluster can tell if it has already executed the request. */
     bool wants_leader;
     uint32_t timeout_ms; /* The timeout of one copy. */
     int64_t deadline_us; /* The deadline of the call, on the monotonic clock. */
     /* The size of the longest possible copy, or 0 if the request cannot be sent. */
     size_t encoded_bytes;
 
-    /* If the request cannot be sent, the name of the field that is the reason. */
+    /* If the request cannot be sent, the name of the field that is invalid. */
     const char *invalid_field;
     int64_t limit; /* That field's limit in bytes, or -1 if no limit is reported. */
 };
@@ -51,8 +52,9 @@ void prepared_encode(struct buf *buf, const struct wire_request *wire, const str
  * events before it answers. */
 void prepared_set_wait(struct prepared *prepared, uint32_t wait_ms);
 
-/* The request ids by which the cluster recognises a repeat: one for each operation, or one for the
- * whole request. */
+/* These return the number of request ids, and the id at `index`. The cluster recognises a repeated
+ * request by these ids. There is one id for each operation, or a single id if the request is
+ * atomic. */
 uint32_t prepared_ids_count(const struct prepared *prepared);
 struct bytes prepared_id(const struct prepared *prepared, uint32_t index);
 

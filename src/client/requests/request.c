@@ -177,11 +177,11 @@ prepare_source(struct preparation *preparation)
     preparation->wire->source = arena_copy(preparation->arena, bytes_make(source, size));
 }
 
-/* Copies the numeric parameters of all methods. The wire module encodes only those that the
- * request's method has. The protocol's order.list accepts `descending` too, but struct qo_request
- * defines it only for history. */
+/* Copies the numeric parameters of all methods. That is harmless, because the wire module encodes
+ * only the parameters of the request's own method. `descending` needs a check: struct qo_request
+ * defines it only for order.history, but the wire module would also encode it for order.list. */
 static struct wire_request
-numbers_of(const struct qo_request *from)
+copy_numeric_params(const struct qo_request *from)
 {
     bool next = from->from_seq == QO_SEQ_NEXT;
     return (struct wire_request){
@@ -292,7 +292,7 @@ prepare_params(struct preparation *preparation)
         preparation->invalid = "method";
         return;
     }
-    *wire = numbers_of(from);
+    *wire = copy_numeric_params(from);
     wire->method = methods[from->method];
     if (from->method >= QO_METHOD_GET && from->method <= QO_METHOD_LIST) {
         wire->consistency = from->consistency == QO_LOCAL ? WIRE_LOCAL : WIRE_LINEARIZABLE;
@@ -304,7 +304,7 @@ prepare_params(struct preparation *preparation)
         class != WIRE_CLASS_LOCAL && wire->consistency == WIRE_LINEARIZABLE;
 }
 
-/* Copies the fields that every request has: times, trace and node. */
+/* Copies the fields that every request has: `timeout_ms`, `deadline_ms`, `trace` and `node`. */
 static void
 prepare_common(struct preparation *preparation)
 {
@@ -362,8 +362,9 @@ request_prepare(const struct qo_request *request, const struct request_defaults 
     };
     prepare_params(&preparation);
     prepare_common(&preparation);
-    /* The cluster recognises a repeat by its request id. machine.put has none, but a repeat of it
-     * succeeds, because the cluster accepts a definition that it already has. */
+    /* The cluster recognises a repeated request by its request id. machine.put has no request id,
+     * but is just as safe to repeat, because the cluster accepts a definition that it already
+     * has. */
     prepared->is_recognised =
         prepared_ids_count(prepared) > 0 || prepared->wire.method == WIRE_MACHINE_PUT;
     prepared->limit = -1;
@@ -376,7 +377,7 @@ request_prepare(const struct qo_request *request, const struct request_defaults 
             prepared->limit = QO_MESSAGE_MAX;
         }
     }
-    /* The name is copied, as it may be in the caller's memory. */
+    /* The name of the invalid field is copied, because it may point into the caller's request. */
     if (preparation.invalid != NULL) {
         const char *field = preparation.invalid;
         prepared->invalid_field =

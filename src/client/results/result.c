@@ -1,4 +1,4 @@
-/* See result.h and quorder.h. Thread: the one that makes the result, then any. */
+/* See result.h and quorder.h. Thread: any; a result is built by a single thread. */
 #include "results/result.h"
 
 #include <stdio.h>
@@ -117,8 +117,8 @@ read_items(struct qo_result *result, const struct prepared *request, const struc
     return true;
 }
 
-/* Reads the list in the answer, and the keys about its position, such as `cursor` and
- * `next_seq`. */
+/* Reads an answer that is one page of a list. Stores the items, still encoded, in `page_out`, and
+ * the keys for paging, such as `cursor` and `next_seq`, in `result->page`. */
 static bool
 read_page(struct qo_result *result, struct wire_page *page_out)
 {
@@ -198,9 +198,10 @@ read_machine(struct qo_result *result, struct wire_reader *reader)
     return true;
 }
 
-/* Accepts any map: the API has no struct for this answer, only qo_result_value(). */
+/* Checks only that the answer is a map. This is for answers that have no struct in the API; the
+ * program reads their keys with qo_result_value(). */
 static bool
-read_keys(struct wire_reader *reader)
+check_is_map(struct wire_reader *reader)
 {
     (void)wire_read_map(reader);
     return !reader->failed;
@@ -213,7 +214,7 @@ read_body(struct qo_result *result, const struct prepared *request)
     struct wire_reader reader = wire_reader_of(result->body->raw);
     struct wire_page page;
     if (request->named.method.data != NULL && !request->named.has_struct) {
-        return read_keys(&reader);
+        return check_is_map(&reader);
     }
     switch (request->wire.method) {
     case WIRE_HELLO:
@@ -226,7 +227,7 @@ read_body(struct qo_result *result, const struct prepared *request)
         return read_receipt(result, &reader);
     case WIRE_ORDER_AMEND:
         return request->wire.dry_run ? read_order(result) : read_receipt(result, &reader);
-    case WIRE_ORDER_GET: /* The keys of the order and those of the page are in the same map. */
+    case WIRE_ORDER_GET: /* One map has both the order and the fields of struct qo_page. */
         return read_page(result, &page) && read_order(result);
     case WIRE_ORDER_GET_MANY:
     case WIRE_ORDER_LIST:
@@ -283,7 +284,7 @@ read_body(struct qo_result *result, const struct prepared *request)
     case WIRE_BACKUP_READ:
     case WIRE_BACKUP_END:
     case WIRE_BACKUP_LOG:
-        return read_keys(&reader);
+        return check_is_map(&reader);
     case WIRE_FEED_SUBSCRIBE:
     case WIRE_FEED_CREDIT:
     case WIRE_FEED_UNSUBSCRIBE:
@@ -341,7 +342,8 @@ result_of_answer(const struct prepared *request, const char *node, const struct 
     return result;
 }
 
-/* Returns the outcome of one operation of a batch from the last answer to it. */
+/* Returns the outcome of one operation of a batch. `facts` describes the last answer to the
+ * operation. `doubt` is true if an earlier transmission of the request may have been executed. */
 static enum qo_outcome
 item_outcome(struct answer_facts facts, bool doubt)
 {
@@ -363,10 +365,11 @@ item_outcome(struct answer_facts facts, bool doubt)
     return judge_end(true, doubt || judge_doubtful(facts));
 }
 
-/* Replaces the node's error message, such as "nothing was done". That message is about one copy
- * (transmission) of the request, but another copy may have been executed. */
+/* Returns the error `last` with a new message, which says that the outcome is unknown. The node's
+ * own message, such as "nothing was done", would mislead: it is about one copy (transmission) of
+ * the request, but another copy may have been executed. */
 static struct qo_failure *
-say_unknown(struct arena *arena, const struct qo_failure *last)
+reword_as_unknown(struct arena *arena, const struct qo_failure *last)
 {
     char message[QO_ERROR_MESSAGE_MAX + 1];
     struct qo_failure *failure = arena_alloc(arena, sizeof *failure);
@@ -381,21 +384,22 @@ void
 result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copies, bool doubt)
 {
     QO_PRE(result->copies == 0 && result->outcome == QO_OUTCOME_FAILED); /* Not completed yet. */
-    bool open = doubt && outcome != QO_OUTCOME_OK; /* After a success, lost copies do not matter. */
+    /* If the call succeeded, it does not matter whether an earlier copy was executed. */
+    bool open = doubt && outcome != QO_OUTCOME_OK;
     for (size_t i = 0; i < result->items_count; i++) {
         struct qo_item *item = &result->items[i];
         QO_ASSERT((item->receipt == NULL) != (item->failure == NULL));
         item->outcome = item_outcome(result->items_facts[i], open);
         if (item->outcome == QO_OUTCOME_UNKNOWN) {
-            item->failure = say_unknown(&result->arena, item->failure);
+            item->failure = reword_as_unknown(&result->arena, item->failure);
         }
     }
     if (outcome == QO_OUTCOME_UNKNOWN && result->failure != NULL) {
-        result->failure = say_unknown(&result->arena, result->failure);
+        result->failure = reword_as_unknown(&result->arena, result->failure);
     }
     if (outcome != QO_OUTCOME_OK && result->failure == NULL) {
         /* The call is a batch whose deadline passed while it was waiting to repeat some operations.
-         * Its items have the details. */
+         * `result->items` has the outcome of each operation. */
         result->facts.code = QO_CODE_TIMEOUT;
         result->failure = decode_own_failure(
             &result->arena, QO_CODE_TIMEOUT,

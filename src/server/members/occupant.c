@@ -17,7 +17,9 @@ ask_node(uv_work_t *work)
     const struct qo_request request = {.method = QO_METHOD_STATUS, .node = occupant->address};
     struct qo_client *client = qo_client_open(&options);
     if (client == NULL) {
-        return; /* No thread or file descriptor is free. This must not prevent the move. */
+        /* No thread or file descriptor is available. `node_id` stays 0, as if no node listened at
+         * the address, so that this failure does not prevent the member's change of address. */
+        return;
     }
     struct qo_result *result = qo_call(client, &request);
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {

@@ -1,11 +1,13 @@
 /*
- * occupant: finds out which node listens at an address, before a member moves there.
+ * occupant: finds out which node listens at an address, before the address of a member is changed
+ * to that address.
  *
- * The list of members has one address of each node, as text, but a node can have several:
- * 127.0.0.1:7401 and localhost:7401 may lead to the same node. The only way to find out is to ask
- * the node at the address for its id.
+ * The list of members stores one address for each node, as a string, but a node can have several
+ * addresses: 127.0.0.1:7401 and localhost:7401 may lead to the same node. So comparing strings is
+ * not enough: this file asks the node at the address for its id, with a status request.
  *
- * Thread: loop. The question is asked on a thread of libuv's pool, for at most QO_OCCUPANT_MS.
+ * Thread: loop. A thread of libuv's pool sends the request, and waits at most QO_OCCUPANT_MS for
+ * the answer.
  */
 #ifndef SERVER_MEMBERS_OCCUPANT_H
 #define SERVER_MEMBERS_OCCUPANT_H
@@ -27,11 +29,12 @@ struct occupant {
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
 };
 
-/* Returns true if it is known which node listens at the address. Otherwise sends a status request
- * to the address, unless a question is pending; call again later. */
+/* Returns true if it is known which node listens at the address. Otherwise returns false, and the
+ * caller must call again later. In that case, sends a status request to the address unless a
+ * request is already pending. */
 bool occupant_find(struct occupant *occupant, uv_loop_t *loop, const char *address);
 
-/* Discards the result. The next occupant_find() asks again, or waits for the question that is
+/* Discards the result. The next occupant_find() sends a new request, unless one is still
  * pending. */
 void occupant_forget(struct occupant *occupant);
 

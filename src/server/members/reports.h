@@ -1,14 +1,15 @@
 /*
- * reports: exchanges the status of members, so that each of them can show the whole cluster. Every
- * member reports its own status; the leader also reports how it sees the other members.
+ * reports: exchanges the status of members, so that each member can answer a request for the status
+ * of the whole cluster. Every member reports its own status; the leader also reports how it sees
+ * the other members.
  *
  * A member sends a message of the kind PARCEL_REPORT (consensus/parcels.h) to each other member
  * every QO_REPORT_MS, and at once when it begins to abstain from voting
- * (consensus/members/abstention.h). If a regular message is due while the other member is not
- * connected, it is sent as soon as that member connects. The format:
+ * (consensus/members/abstention.h). If a periodic report is due while the other member is not
+ * connected, the report is sent as soon as that member connects. The format:
  *
  *   version:bytes8 disk_free:le64 disk_reserve:le64 fetched:le64 fetching:le64 rate:le64
- *   count:u8, and for each member (0 unless the sender leads):
+ *   count:u8 (0 unless the sender is the leader), and for each of `count` members:
  *     id:le32 role:u8 state:u8 lag:le64                  lag UINT64_MAX: unknown
  *   abstains:u8                                          1: the sender votes for no candidate now
  *
@@ -55,12 +56,12 @@ void reports_tick(struct node *node, int64_t now_us);
 
 /* Returns the id of the leader; 0 if none is known. */
 uint32_t reports_leader(struct node *node, const struct consensus_status *status);
-/* Returns the last report of a member, or the current status of this node. Returns NULL if there is
- * no recent report. */
+/* Returns the last report of the member `id`. If that member is this node, returns its current
+ * status. Returns NULL if there is no recent report. */
 const struct report *reports_of(struct node *node, uint32_t id);
-/* Returns the state of a member. A node knows its own state. The state of another member is the one
- * that the leader sees. If this node does not lead, it takes that state from the leader's last
- * report. */
+/* Returns the role, the state (enum reports_state) and the lag of a member. A node knows its own
+ * state. The state of another member is the one that the leader sees. If this node does not lead,
+ * it takes that state from the leader's last report. */
 struct reports_view reports_view(struct node *node, const struct consensus_status *status,
                                  const struct consensus_member_status *member);
 

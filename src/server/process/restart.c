@@ -24,7 +24,8 @@ restart_process(void)
     QO_PRE(command_line != NULL);
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL); /* execve() keeps the mask of blocked signals. */
-    /* This runs the same program even if its file was replaced by another build. */
+    /* /proc/self/exe is the binary that is running now, even if another build has since been
+     * installed at its path. */
     (void)execve("/proc/self/exe", command_line, environ);
     qo_fatal(FATAL_STORAGE, "cannot restart: %s", strerror(errno));
 }

@@ -3,13 +3,14 @@
  * entries.
  *
  * A job is one read: a function that runs on a reader thread, and a function that the loop calls
- * afterwards. Readers work on chunks of at most QO_READ_CHUNK_MAX jobs. Each chunk uses one view (a
- * snapshot) of the store. The view begins after the jobs of the chunk were submitted, so it
- * contains all entries that were applied before they were submitted.
+ * afterwards. A reader takes up to QO_READ_CHUNK_MAX jobs at a time, and runs them all on one view
+ * (a snapshot) of the store. It creates the view after these jobs were submitted, so each job sees
+ * all entries that were applied before its submission.
  *
- * There are three queues: sessions with up to QO_READS_FEW pending requests, sessions with more,
- * and requests that other nodes forwarded, whose clients are unknown. Readers serve the queues in
- * turn, so a client with thousands of slow reads does not delay the others.
+ * Jobs wait in one of three queues. The first is for sessions (client connections) with up to
+ * QO_READS_FEW pending requests, and the second for sessions with more. The third is for requests
+ * that other nodes forwarded, because this node does not know their clients. Readers serve the
+ * queues in turn, so a client with thousands of slow reads does not delay the others.
  *
  * The queues and the list of finished jobs are under one lock, which is held for a few
  * instructions.
@@ -44,25 +45,28 @@ struct read_job {
     void (*done)(struct node *node, struct read_job *job);
 
     struct request *request; /* The request to answer, or NULL. Not used on the reader. */
-    /* The read may see only the machines of this principal (access/guard.h). If NULL, it may see
-     * all machines. */
+    /* The authenticated client (access/guard.h). The read may see only the machines to which this
+     * client has access. If NULL, it may see all machines. */
     const struct principal *principal;
-    bool may_lack_entries; /* Data that is not found may exist on other nodes. */
-    void *context;         /* Belongs to the function that submitted the job. */
+    /* This is a local read, and the node is still catching up after a restart. So data that is not
+     * found may exist nevertheless. */
+    bool may_lack_entries;
+    void *context; /* For use by the code that submitted the job. */
     struct wire_request wire;
     struct arena arena; /* Holds the strings of `wire`. */
     struct buf message; /* A copy of the client's message. */
     struct buf out;     /* A whole response or notification. */
 
-    /* feed.*: the result of the read. */
+    /* Results of the methods feed.* */
     uint64_t next_seq, high_seq;
     bool lost; /* The events were removed: `out` has the error. */
     uint32_t events_count;
-    /* order.forget: if `failed` is set, `out` is an error. Otherwise it has the ids of a page of
-     * orders, each written with buf_put_bytes8(). */
+    /* For order.forget, which first searches for the orders to erase. If `failed` is set, `out` is
+     * an error. Otherwise `out` has the ids of one page of these orders, each written with
+     * buf_put_bytes8(). */
     bool failed;
     struct bytes cursor; /* The position of the next page, in the arena; BYTES_NONE at the end. */
-    /* machine.put */
+    /* For machine.put, whose definition is compiled on a reader. */
     uint32_t level; /* The cluster's level (include/PROTOCOL.md). */
     bool compiled;
     struct buf warnings; /* Encoded for the answer; empty if there were no warnings. */

@@ -58,8 +58,9 @@ sample_seconds(const struct metrics_sources *r, int64_t value_us)
     append_line(r->out, "quorder_%s %.6f\n", r->name, (double)value_us / 1e6);
 }
 
-/* Writes the lines of a histogram. `label` has the form `name="value"`, or is empty. `unit` is the
- * factor that converts values of the scale to the unit of the metric. */
+/* Writes the lines of a histogram. `label` has the form `name="value"`, or is empty. The sum and
+ * the bounds of the buckets are multiplied by `unit`, such as 1e-6 to convert microseconds to
+ * seconds. */
 static void
 sample_histogram(const struct metrics_sources *r, const char *label,
                  const struct histogram *histogram, const struct histogram_scale *scale,
@@ -142,8 +143,9 @@ sample_request_durations(const struct metrics_sources *r)
     }
 }
 
-/* Writes a line for each row of the tally. The first label is `machine`, and `second` is the name
- * of the second label. Names contain no characters that would need escaping. */
+/* Writes a line for each row of the tally, a table of sums by machine and by event or state. The
+ * first label is `machine`. `second` is the name of the second label: "event" or "state". The
+ * labels' values contain no characters that would need escaping. */
 static void
 sample_tally(const struct metrics_sources *r, const struct tally *tally, const char *second)
 {
@@ -159,8 +161,8 @@ sample_tally(const struct metrics_sources *r, const struct tally *tally, const c
     }
 }
 
-/* Writes how long orders stayed in each state, as a summary without quantiles. The sum divided by
- * the count is the average time. */
+/* Writes how long orders stayed in each state, as a Prometheus summary without quantiles. The sum
+ * divided by the count is the average time. */
 static void
 sample_stays(const struct metrics_sources *r)
 {

@@ -19,8 +19,8 @@
 
 enum { PROTOCOL_VERSION = 1, SIZES_MAX = 32 };
 
-/* Lists the members that can answer clients. Omits spares: these are new members that have no state
- * yet (members/joins.h). */
+/* Lists the members that can answer clients. Omits spares: these are new members that have not
+ * copied the cluster's data yet (members/joins.h). */
 static uint32_t
 list_members(const struct consensus_status *status, struct bytes addresses[QO_MEMBERS_MAX])
 {

@@ -4,9 +4,9 @@
  *
  * Each row has a kind, a name and a capacity. Sending the same file again has no effect. A row is
  * not sent if its resource has this capacity already (`may_inherit` below is the exception). The
- * whole file is read before anything is sent, so that a resource that appears in several rows can
- * be rejected. Many requests are in flight at a time; their results are reported in the order of
- * the file.
+ * whole file is read before anything is sent, because if several rows name the same resource, all
+ * of them are rejected. Many requests are in flight at a time; their results are reported in the
+ * order of the file.
  *
  * Thread: main. Memory: the file, and about 1 KiB for each row.
  */
@@ -59,9 +59,9 @@ struct capacity_row {
     int64_t capacity;
     int64_t expected; /* The capacity that the resource must have now, or -1 for any. */
     bool is_equal;    /* The resource has this capacity already. */
-    /* In the cluster, the resource has the same capacity as `*`, the default of its kind. It may
-     * only inherit this default and have no capacity of its own. To give it one, the row is sent
-     * even if `is_equal` is set. */
+    /* The resource's current capacity equals the default for its kind (the capacity of the name
+     * `*`). So the resource possibly has no capacity of its own, and just inherits the default. To
+     * make sure that it gets its own, the row is sent even if `is_equal` is set. */
     bool may_inherit;
     bool is_sent;
     struct pending pending;
@@ -78,7 +78,8 @@ struct capacity_file {
 
 /* -- Reading --------------------------------------------------------------------------------- */
 
-/* Finds the kind: in its column, in --kind, or in a name such as `stock/mug`. */
+/* Finds the kind of the resource: in the column `kind`, else in the option --kind, else before the
+ * slash in a name such as `stock/mug`. */
 static void
 find_kind(struct capacity_row *row, const char *common_kind)
 {
@@ -291,8 +292,9 @@ send_capacity(struct capacity_file *file, struct capacity_row *row)
     qo_request_free(request);
 }
 
-/* Counts or rejects a row by the result of its request. Returns an exit status other than EXIT_OK
- * after a failure that does not concern the row itself. */
+/* Handles the result of a row's request: counts the row if it changed a capacity, and rejects it if
+ * the cluster refused it. Returns EXIT_OK, unless the request failed for another reason, such as a
+ * timeout. */
 static int
 handle_result(struct capacity_file *file, struct capacity_row *row, const struct qo_result *result)
 {
@@ -334,7 +336,8 @@ finish_row(struct capacity_file *file, struct capacity_row *row)
     return status;
 }
 
-/* Sends all rows that change something. After a failure, only waits for the requests in flight. */
+/* Sends all rows that change something. After a failure, sends no more rows, but still waits for
+ * the requests in flight. */
 static int
 send_capacities(struct capacity_file *file)
 {

@@ -3,11 +3,12 @@
  *
  * Each write is decoded and executed by the same code as on a node, but in a local copy of the
  * cluster's data (mirror.h). So a write sees the effects of earlier writes. The cluster receives
- * only reads. Timeouts do not fire, and access control does not apply. If the copy cannot be made,
- * all further writes count as accepted. forecast_print_gaps() reports each of these cases.
+ * only reads. Timeouts do not fire, and access control does not apply. If the data cannot be
+ * copied, all further writes are predicted to succeed. forecast_print_gaps() warns the user about
+ * each of these three limitations if it applies.
  *
- * A *write* is a list of operations as in order.batch, which succeed or fail together. The caller
- * must have checked that the orders that a write creates do not exist in the cluster.
+ * A *write* is a list of operations as in order.batch, which succeed or fail together. If a write
+ * creates an order, the caller must have checked that the cluster has no order with that id.
  *
  * Thread: main.
  */
@@ -21,20 +22,20 @@
 struct forecast;
 
 /* Suppresses the informational log messages of the local store, unless the user has set
- * QUORDER_LOG. Call it before the client is opened, because the log level must be set before the
- * client's thread starts. */
+ * QUORDER_LOG. Call it before the libquorder client is opened, because the log level must be set
+ * before the client's thread starts. */
 void forecast_limit_log(void);
 
 /* `level` is the feature level of the cluster. The client must be open. */
 struct forecast *forecast_open(struct ctl *ctl, int64_t level);
 void forecast_close(struct forecast *forecast); /* NULL is allowed. */
 
-/* Reads everything that a list of writes needs, with few round trips. This call is optional and
- * only saves time. Returns an exit status. */
+/* Copies all data that a list of writes needs from the cluster in advance, with few round trips.
+ * This call is optional and only saves time. Returns an exit status. */
 int forecast_prepare(struct forecast *forecast, json_t *writes);
 
 struct prediction {
-    int status;        /* Not EXIT_OK if a read got no answer; the error is printed. */
+    int status;        /* EXIT_OK, unless a read got no answer. That error was printed. */
     enum qo_code code; /* QO_CODE_OK if the cluster would accept the write. */
     char message[QO_ERROR_MESSAGE_MAX + 1];
 };

@@ -69,11 +69,12 @@ flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct
     return is_valid && rehearsal_put_machine(run->rehearsal, source, error_out);
 }
 
-/* The result of a step, in the same form as the expected one (struct flow_step). */
+/* The actual result of one step of a flow (a test case, see flow.h). It has the same form as the
+ * expected result in struct flow_step. */
 struct actual {
     bool is_refused;
-    json_t *word; /* NULL if the order does not exist. */
-    json_t *map;
+    json_t *word; /* The order's state, or the error code; NULL if the order does not exist. */
+    json_t *map;  /* The order's attributes, or the details of the error. */
     const struct machine *machine; /* The order's machine; NULL if the step was refused. */
 };
 
@@ -97,9 +98,9 @@ convert_value(const struct machine *machine, const char *name, json_t **value, s
     return true;
 }
 
-/* Converts the values of a map to the types of the machine. With `has_lists` each value is a list,
- * and its items are converted. Leaves an invalid value unchanged, and returns false with the
- * problem. */
+/* Converts each value in a map of attributes to the type that the machine declares for it. If
+ * `has_lists` is set, each value is a list, and its items are converted. If a value is invalid,
+ * leaves it unchanged, appends the problem to `why` and returns false. */
 static bool
 convert_map(const struct machine *machine, json_t *map, bool has_lists, struct buf *why)
 {
@@ -121,7 +122,8 @@ convert_map(const struct machine *machine, json_t *map, bool has_lists, struct b
     return is_valid;
 }
 
-/* Returns the machine that decides a creation or an event, or NULL. */
+/* Returns the machine that `params` names (for a creation), or else the machine of the order that
+ * `params` names (for an event). Returns NULL if that machine or order does not exist. */
 static const struct machine *
 find_machine(struct flow_run *run, json_t *params)
 {
@@ -137,8 +139,8 @@ find_machine(struct flow_run *run, json_t *params)
     return definition != NULL ? definition->machine : NULL;
 }
 
-/* Converts the attributes of a step. An invalid value is a mistake in the flow, unless the flow
- * expects this refusal. */
+/* Converts the attributes of a step to their declared types. Returns false if a value is invalid,
+ * because that is a mistake in the flow, unless the step expects the error `invalid_attribute`. */
 static bool
 convert_attributes(struct flow_run *run, const struct flow_step *step, struct buf *why)
 {
@@ -249,7 +251,8 @@ are_equal(json_t *a, json_t *b)
     return is_mixed ? json_number_value(a) == json_number_value(b) : json_equal(a, b);
 }
 
-/* Appends `SHIPPED {parcel_id: p-7}`, `!! not_unique {held_by: o-1}` or `nil`. */
+/* Appends a result as text: `SHIPPED {parcel_id: p-7}` for an order, `!! not_unique {held_by: o-1}`
+ * for a refusal, or `nil` for an order that does not exist. */
 static void
 put_result(struct buf *out, bool is_refused, json_t *word, json_t *map)
 {
@@ -261,7 +264,8 @@ put_result(struct buf *out, bool is_refused, json_t *word, json_t *map)
     }
 }
 
-/* Compares the result with the step's map. Adds the values that differ to `expected` and `got`. */
+/* Compares each expected value in `step->map` with the actual one. If they differ, adds the first
+ * to `expected` and the second to `got`. */
 static void
 find_differences(const struct flow_step *step, const struct actual *actual, json_t *expected,
                  json_t *got)
@@ -280,8 +284,8 @@ find_differences(const struct flow_step *step, const struct actual *actual, json
     }
 }
 
-/* Checks that the machine declares the names in the step's map. Without this check, a mistyped name
- * would look like an absent attribute. */
+/* Checks that the machine declares every attribute for which the step expects a value. Without this
+ * check, a mistyped name would look like an absent attribute. */
 static bool
 check_names(const struct machine *machine, json_t *map, struct buf *why)
 {

@@ -20,8 +20,9 @@
 struct upload {
     const char *path;
     struct buf source;
-    /* 0 if this program finds errors in the definition. Uploads are sorted by version, so such a
-     * definition is sent first. If the node refuses it too, no other definition is sent. */
+    /* The version that the definition declares, or 0 if quorderctl finds errors in it. Uploads are
+     * sorted by version, so a definition with errors is sent first. If the node refuses it too, no
+     * other definition is sent. */
     uint32_t version;
     struct machine_findings findings;
 };
@@ -43,8 +44,8 @@ read_upload(const char *path, const char *encoding)
     return file;
 }
 
-/* Replaces this program's warnings by the node's, because the node also knows the other
- * machines. */
+/* Replaces the warnings that quorderctl has found by those in the node's answer. The node's are
+ * better, because it also knows the other machines. */
 static void
 replace_warnings(const struct qo_result *result, struct machine_findings *findings)
 {
@@ -82,9 +83,9 @@ upload_definition(struct ctl *ctl, struct upload *file, json_t *rows)
     struct qo_result *result = ctl_call(ctl, &request);
     const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
     replace_warnings(result, findings);
-    /* The node decides whether the definition is valid, because its release may support more than
-     * this program. But a node reports only one error. So if both find errors, this program's list
-     * is printed. */
+    /* The node decides whether the definition is valid, because it may be a newer release than
+     * quorderctl. But a node reports only one error. So if both find errors, quorderctl prints its
+     * own list. */
     bool is_refused = failure != NULL && failure->code == QO_CODE_INVALID_MACHINE;
     if (is_refused ? findings->errors_count > 0 : findings->errors_count == 0) {
         definition_print_findings(file->path, findings);
@@ -263,7 +264,7 @@ run_machine_import(struct ctl *ctl)
     return status;
 }
 
-/* Lets Graphviz draw a graph. Returns the exit status. */
+/* Runs Graphviz to convert a graph to SVG on standard output. Returns the exit status. */
 static int
 draw_svg(struct bytes graph)
 {

@@ -21,7 +21,8 @@ match_make_key(const char *machine, const char *name, const char *value)
 {
     size_t size = strlen(machine) + strlen(name) + strlen(value) + 3;
     char *key = mem_alloc(size);
-    /* The key is unambiguous, because names contain neither `/` nor `=`. */
+    /* The key is unambiguous, because names of machines and attributes contain neither `/` nor
+     * `=`. */
     (void)snprintf(key, size, "%s/%s=%s", machine, name, value);
     return key;
 }
@@ -85,8 +86,8 @@ match_free(struct match *match, struct index *by_id, struct filter *filter)
     mem_free(match);
 }
 
-/* Returns the seq of the order's first event (`place` 0) or last event (`place` 1) that belongs to
- * the match. Returns 0 if the order is unknown. */
+/* A range of an order's events belongs to the match. Returns the seq at which this range begins
+ * (`place` 0) or ends (`place` 1). Returns 0 if the order is not in `match->orders`. */
 static json_int_t
 seq_of(const struct match *match, const char *id, size_t place)
 {
@@ -111,7 +112,7 @@ match_set(struct match *match, struct index *by_id, struct filter *filter, const
     json_add(seqs, json_integer(first_seq));
     json_add(seqs, json_integer(last_seq));
     json_set(match->orders, id, seqs);
-    /* The index does not copy names, so give it the copy of `id` that `orders` owns. */
+    /* The index does not copy its keys, so give it the copy of `id` that `orders` owns. */
     index_add(by_id, json_object_iter_key(json_object_iter_at(match->orders, id)), filter);
 }
 
@@ -132,7 +133,8 @@ match_learn(struct match *match, struct index *by_id, struct filter *filter,
     uint64_t known_seq = match->known_seq > latest_seq ? match->known_seq : latest_seq;
     bool is_past = frame->seq <= known_seq;
     mem_free(value);
-    /* If the event is an old one that a stream reads again, it must not undo later changes. */
+    /* A stream that is behind may pass an old event (`is_past`). Such an event must not undo the
+     * changes that later events have made to the match. */
     if (has_value) {
         json_int_t past_seq = last_seq > (json_int_t)known_seq ? last_seq : (json_int_t)known_seq;
         match_set(match, by_id, filter, frame->id, is_known && first_seq < seq ? first_seq : seq,

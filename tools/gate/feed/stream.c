@@ -1,5 +1,6 @@
-/* See streams_state.h. Writes the events of one stream, from the window or from its own pages.
- * Thread: see streams.h. */
+/* See streams_state.h. Writes the events of one stream (an open HTTP request for the feed). They
+ * come from the window, a buffer of the newest events that all streams share, or from pages of
+ * events that the stream fetches itself with feed.read. Thread: see streams.h. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -85,8 +86,8 @@ put_frame(struct stream *stream, struct room *room, const struct frame *frame)
     put_text(stream, room, frame->text + frame->at_end, frame->size - frame->at_end);
 }
 
-/* Writes a keep-alive message: a comment, and the stream's position as an `id` without an event. A
- * browser sends this position when it reconnects. */
+/* Writes a keep-alive message in the format of server-sent events: a comment line, and an `id` line
+ * with the stream's position but no data. A browser sends this position back when it reconnects. */
 static void
 put_alive(struct stream *stream, struct room *room)
 {
@@ -200,8 +201,10 @@ streams_reclaim_pages(struct streams *streams, int64_t now_us)
     }
 }
 
-/* Writes the events of the stream's own page, or reports to the client that its position is lost.
- * Returns false after any other error. Then the stream must wait, or end if `rejected` is set. */
+/* Writes the events of the page that the stream has fetched. If the fetch failed with
+ * `position_lost`, writes that error to the client instead. Returns false if the fetch failed with
+ * any other error. The stream must then end if `stream->rejected` is set, and otherwise try again
+ * later. */
 static bool
 put_page(struct stream *stream, struct room *room)
 {
@@ -294,8 +297,9 @@ write_stream(struct stream *stream, char *buffer, size_t size)
     if (is_in_window(stream)) {
         return suspend_in(&stream->filter->waiting, stream);
     }
-    /* If the last page reached the end of the feed, pause for up to 1 s. The stream then reads from
-     * the window, which is being opened, or requests another page if it has a token. */
+    /* If the last page reached the end of the feed, pause for up to 1 s. Afterwards the stream
+     * reads from the window, whose subscription put_page() has requested. A stream with an access
+     * token never uses the window, and requests another page instead. */
     return had_page && stream->at_end ? suspend_in(&streams->postponed, stream)
                                       : request_page(stream);
 }

@@ -14,9 +14,9 @@ struct etags {
     uint32_t count;
 };
 
-/* Reads `*` or a list of entity tags. Skips valid tags that are not versions of orders. If
- * `strong`, also skips weak tags. Returns false if the text is malformed or has too many versions.
- */
+/* Parses the value of such a header: `*`, or a list of entity tags such as `"3", "4"`. Skips tags
+ * that are well-formed but are not a version number. If `strong` is set, also skips weak tags
+ * (`W/"3"`). Returns false if the text is malformed or has more than GATE_ETAGS_MAX versions. */
 bool etags_read(const char *text, bool strong, struct etags *etags_out);
 
 bool etags_have(const struct etags *etags, uint64_t version);

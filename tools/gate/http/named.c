@@ -23,9 +23,10 @@ set_param(struct qo_request *request, const char *name, json_t *value)
 }
 
 /* Responds with the result. If-Match can list several versions: after a version conflict, this
- * function repeats the call with the next one. It does the same after `request_id_reused`. That
- * error occurs if a client repeats an HTTP request that succeeded with one of the later versions in
- * its list, because the cluster remembers the request id with that `expect_version`. */
+ * function repeats the call with the next one. It does the same after `request_id_reused`. For
+ * example, a request with `If-Match: "3", "4"` succeeds with version 4, and the client repeats it.
+ * The cluster has stored the request id with `expect_version` 4, so the attempt with 3 gets that
+ * error. */
 static enum MHD_Result
 continue_named(struct exchange *exchange)
 {
@@ -73,8 +74,8 @@ named_call(struct exchange *exchange)
 
 /* -- The next page --------------------------------------------------------------------------- */
 
-/* Appends an argument of the query, unless it is the cursor. params_read_head() has already
- * rejected invalid encodings. */
+/* Appends one `name=value` of the request's query to the URL of the next page, unless it is the
+ * cursor. params_read_head() has already rejected invalid encodings. */
 static enum MHD_Result
 put_argument(void *context, enum MHD_ValueKind kind, const char *key, const char *value)
 {

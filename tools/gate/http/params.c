@@ -41,8 +41,8 @@ parse_number(const char *text)
     return *end != '\0' ? NULL : json_natural(errno == ERANGE ? UINT64_MAX : value);
 }
 
-/* Converts a string from a path or a query to a value of this form. Returns NULL if the string is
- * invalid. */
+/* Converts a string from a path or a query to a JSON value of the type that `form` specifies.
+ * Returns NULL if the string is invalid. */
 static json_t *
 parse_value(enum json_form form, const char *text)
 {
@@ -144,9 +144,10 @@ check_limits(const struct wire_param *param, enum json_form form, json_t *value,
                       (unsigned long long)param->min, (unsigned long long)max);
 }
 
-/* Sets a parameter, and takes ownership of `value`. A NULL `value` means that the caller could not
- * convert the client's input to `form`, and is reported as an error. `source` is the name that
- * error messages use: the parameter, or the header from which the value came. */
+/* Adds a parameter to `given`, the JSON object that collects the request's parameters. Takes
+ * ownership of `value`. A NULL `value` means that the caller could not convert the client's input
+ * to `form`, and is reported as an error. `source` is the name that error messages use: the
+ * parameter, or the header from which the value came. */
 static bool
 set_param(json_t *given, const struct wire_param *param, enum json_form form, json_t *value,
           const char *source, struct param_error *error)
@@ -171,7 +172,8 @@ struct query {
     bool valid;
 };
 
-/* Sets the parameter for one of the {names} in the route's path. `index` counts them from 0. */
+/* Sets the parameter for one placeholder in the route's path, such as `{id}`. `index` counts the
+ * placeholders from 0. */
 static bool
 read_word(struct exchange *exchange, uint32_t index, struct param_error *error)
 {
@@ -188,8 +190,9 @@ read_word(struct exchange *exchange, uint32_t index, struct param_error *error)
     return set_param(exchange->given, param, form, value, param->name, error);
 }
 
-/* Appends a query argument to a parameter that is a list. Names and shards may also be separated by
- * commas. In ids and values of attributes, a comma is part of the value. */
+/* Appends a query argument to a parameter that is a list. For a list of names or of shards, one
+ * argument may contain several items, separated by commas. In other lists (ids, values of
+ * attributes), a comma is part of the item. */
 static bool
 add_to_list(json_t *given, const struct wire_param *param, enum json_form form, char *text,
             struct param_error *error)
@@ -313,7 +316,8 @@ expect_versions(struct exchange *exchange, const struct wire_param *param, const
                      "If-Match", error);
 }
 
-/* Reads `wait=5` and skips other preferences, as RFC 7240 demands. */
+/* Reads the header Prefer. Uses the preference `wait=SECONDS`, and skips all others, as RFC 7240
+ * demands. */
 static bool
 read_prefer(struct exchange *exchange, const struct wire_param *param, const char *text,
             struct param_error *error)
@@ -363,8 +367,8 @@ read_header(struct exchange *exchange, const struct wire_param *param, const cha
 }
 
 /* Reads If-Match for a route without `expect_version`. If the route reads an order, order_answer()
- * compares the versions. On other routes the header is an error, because the client expects a
- * comparison that they do not make. */
+ * compares the versions. All other such routes reject the header, because they would not check the
+ * version as the client expects. */
 static bool
 read_condition(struct exchange *exchange, struct param_error *error)
 {
@@ -399,8 +403,8 @@ read_headers(struct exchange *exchange, struct param_error *error)
 
 /* -- Body ------------------------------------------------------------------------------------ */
 
-/* Converts a member of the body to the value of a parameter. Returns NULL if the member does not
- * have the form of the parameter. */
+/* Converts a value from the JSON body to the value of a parameter. Returns NULL if it does not have
+ * the type that the parameter requires. */
 static json_t *
 convert_member(enum json_form form, bool is_list, json_t *value)
 {

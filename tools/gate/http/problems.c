@@ -88,7 +88,7 @@ details_of(const struct qo_failure *failure, enum qo_outcome outcome)
 }
 
 static const char *
-sentence_of(const struct qo_failure *failure, enum qo_outcome outcome)
+error_message_of(const struct qo_failure *failure, enum qo_outcome outcome)
 {
     return outcome == QO_OUTCOME_UNKNOWN
                ? "The outcome is unknown: repeat the request with the same Idempotency-Key to find "
@@ -112,7 +112,7 @@ problem_of_result(const struct qo_result *result, bool if_match, struct problem 
     }
     json_t *object = json_object();
     json_t *details = details_of(failure, outcome);
-    set_common(object, status, sentence_of(failure, outcome));
+    set_common(object, status, error_message_of(failure, outcome));
     (void)json_object_update(object, details);
     json_decref(details);
     if (outcome == QO_OUTCOME_UNKNOWN && request_id != NULL) {
@@ -155,7 +155,7 @@ problems_results(const struct qo_item *items, size_t count)
             enum qo_code code = unknown ? QO_CODE_UNKNOWN_OUTCOME : item->failure->code;
             json_t *error = json_array();
             json_add(error, json_natural((uint64_t)code));
-            json_add(error, json_text(sentence_of(item->failure, item->outcome)));
+            json_add(error, json_text(error_message_of(item->failure, item->outcome)));
             json_add(error, details_of(item->failure, item->outcome));
             json_set(one, "error", error);
         }

@@ -1,4 +1,5 @@
-/* server: listens, reads requests and calls their routes. Thread: main. */
+/* server: the HTTP server. It reads requests and calls the handler of each request's route. Thread:
+ * main. */
 #ifndef GATE_HTTP_SERVER_H
 #define GATE_HTTP_SERVER_H
 
@@ -6,13 +7,15 @@
 
 struct MHD_Daemon;
 
-/* Listens on gate->listen with `threads` threads. Returns NULL after printing the reason. */
+/* Listens on gate->listen with `threads` threads. On failure, prints the reason and returns
+ * NULL. */
 struct MHD_Daemon *server_start(struct gate *gate, uint32_t threads);
 
 /* Stops accepting connections; open ones continue. */
 void server_stop_listening(struct MHD_Daemon *daemon);
 
-/* Closes all connections. None may be suspended. */
+/* Closes all connections. The caller must first resume every connection that was suspended with
+ * MHD_suspend_connection(). */
 void server_stop(struct MHD_Daemon *daemon);
 
 #endif

@@ -2,11 +2,13 @@
  * records: reads orders from a user's file, which is a table (CSV) or JSON.
  *
  * Each row or object is a record: an id, a state, attributes of one machine, and optionally the
- * times of the order. Columns are found by name; `maps` in the options can assign other names. An
- * invalid record is returned with its problem, so that the caller can report it and continue with
- * the next one. Successive rows of a table with the same id are one order. Rows are not joined in
- * JSON, or in a table with the option `columns_are_fixed`. There, a record is invalid if an earlier
- * valid one has the same id. Resources are read in the same way: their id is their name.
+ * times at which the order was created and entered its state. Columns are found by name; the option
+ * `maps` assigns columns that have other names to attributes. An invalid record is returned with
+ * its problem, so that the caller can report it and continue with the next one. Successive rows of
+ * a table with the same id are joined into one record. This is not done in JSON, or if the option
+ * `columns_are_fixed` is set. In these two cases, a record is invalid if an earlier valid one has
+ * the same id. A file can also list resources instead of orders; then the name of a resource serves
+ * as its id.
  *
  * Thread: main. Memory: one record at a time, which belongs to the caller until record_release().
  */
@@ -38,9 +40,10 @@ struct record_options {
     /* Set by programs that do not have the options --map and --state. Then every column in `maps`
      * is required, other columns are ignored, and messages do not suggest the options. */
     bool columns_are_fixed;
-    bool rows_are_steps; /* Rows with the same id are not joined: each is another step of the order.
-                          */
-    bool rows_are_resources; /* The column of the id is `name`, and equal ids are valid. */
+    /* Rows may repeat an id, for example to list several events for one order. Each row is returned
+     * as a record of its own. */
+    bool rows_are_steps;
+    bool rows_are_resources; /* The id is in the column `name`, and rows may repeat it. */
 };
 
 struct record {
@@ -54,7 +57,9 @@ struct record {
     json_t *lines;                  /* If `rows` is set, maps each row's text to its line. */
     char *problem;                  /* A phrase without a full stop; NULL if the record is valid. */
 
-    struct time_day created_day, entered_day; /* The days of the two times, as written. */
+    /* The calendar dates of `created_us` and `entered_us` as written in the file, ignoring any
+     * offset from UTC. */
+    struct time_day created_day, entered_day;
 };
 void record_release(struct record *record);
 /* Sets the problem of the record, unless it already has one. Returns false. */
@@ -72,12 +77,13 @@ void records_close(struct records *records); /* NULL is allowed. */
 const char *records_machine_name(struct records *records);
 /* Copies the id of the first record; "" if it has none. Call before records_begin(). */
 void records_first_id(const struct records *records, char out[QO_ID_MAX + 1]);
-/* Finds the columns for orders of `machine`, which must outlive the records. Returns EXIT_OK, or
- * another exit status after printing the problem. */
+/* Matches the file's columns with the attributes of `machine`, which must outlive `records`.
+ * Returns EXIT_OK, or another exit status after printing the problem. */
 int records_begin(struct records *records, const struct machine *machine);
 
-/* Reads the next record. Returns false at the end, or if the rest of the file is unreadable. In the
- * second case, records_failure() returns the reason without a full stop, otherwise NULL. */
+/* Reads the next record. Returns false at the end, or if the rest of the file is unreadable.
+ * records_failure() then returns NULL in the first case, and the reason without a full stop in the
+ * second. */
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
 /* Returns the fraction of the file that has been read, from 0 to 1. */
@@ -85,7 +91,7 @@ double records_fraction_read(const struct records *records);
 
 /* These functions build a file of refused records. The first appends its header, and the second
  * appends one record with its problem. The new file has the same format as the input, so the user
- * can correct it in the same program and import it again. */
+ * can correct it with the same editor or spreadsheet, and import it again. */
 void records_put_head(const struct records *records, struct buf *out);
 void records_put_refused(const struct records *records, const struct record *record,
                          struct buf *out);

@@ -1,5 +1,6 @@
 /*
- * results: converts the structures of libquorder to JSON with the keys of the protocol.
+ * results: converts the structures of libquorder to JSON with the same keys as in
+ * include/PROTOCOL.md.
  *
  * Thread: any. Memory: the caller owns each json_t that is returned.
  */
@@ -17,21 +18,22 @@ json_t *json_of_event(const struct qo_event *event);
 json_t *json_of_attributes(const struct qo_attribute *attributes, size_t count);
 json_t *json_of_status(const struct qo_status *status);
 json_t *json_of_machine(const struct qo_machine *machine); /* Without its definition. */
-/* Returns `code`, `message` and the keys that belong to the code. */
+/* Returns `code`, `message` and the details that the protocol defines for this error code. */
 json_t *json_of_failure(const struct qo_failure *failure);
 
 json_t *json_of_value(const struct qo_value *value);
 /* Returns the value of a key in a result, or JSON null if the key is missing. */
 json_t *json_of_key(const struct qo_result *result, const char *key);
-/* Returns the integer of a key in a result, or 0. */
+/* Returns the value of a key in a result as an integer, or 0 if the key is missing. */
 int64_t integer_of_key(const struct qo_result *result, const char *key);
 
 /* Adds an attribute to a request. Returns false if the protocol does not allow the value. After
  * that, every request that uses this `attributes` object fails. */
 bool json_add_attribute(struct qo_attributes *attributes, const char *name, json_t *value);
 /* Adds an attribute with several possible values, such as {"driver_id": ["d-7", "d-3"]}: the order
- * gets the first value whose resources are available. Each value can also be a list of strings, or
- * a map of counts. Returns false if `first_of` does not have this form. */
+ * gets the first value whose resources are available. Instead of a string, each possible value can
+ * be a list of strings, or a map from names to counts. Returns false if `first_of` does not have
+ * this form. */
 bool json_add_first_of(struct qo_attributes *attributes, json_t *first_of);
 
 #endif

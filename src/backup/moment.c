@@ -72,6 +72,12 @@ moment_read(const char *text, int64_t *us_out)
     if (at == NULL || *at != '\0') {
         return false;
     }
-    *us_out = ((int64_t)timegm(&parts) - offset) * SECOND_US + fraction;
+    /* timegm() normalises an invalid time, such as 31 February to 3 March. */
+    struct tm normal = parts;
+    int64_t seconds = (int64_t)timegm(&normal);
+    if (normal.tm_mday != parts.tm_mday || normal.tm_sec != parts.tm_sec) {
+        return false;
+    }
+    *us_out = (seconds - offset) * SECOND_US + fraction;
     return true;
 }

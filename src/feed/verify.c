@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "machine/machine.h"
 #include "walk.h"
 
 /* The fields of an event that must agree with the order's next event. They are copies, which stay
@@ -56,19 +57,30 @@ can_fold(uint64_t version, uint64_t oldest)
     return oldest == 1 || version / QO_SNAPSHOT_EVERY * QO_SNAPSHOT_EVERY >= oldest;
 }
 
+/* Compares the deadline in the record with that of the newest event. If the event of a timeout is
+ * refused, the deadline changes without an event: it is cleared or, if the machine has rules,
+ * postponed (apply/timer.c). */
+static bool
+deadline_agrees(const struct walk *walk)
+{
+    int64_t deadline = walk->record.deadline, original = walk->event.deadline;
+    if (deadline == original || deadline == 0) {
+        return true;
+    }
+    const struct definition *definition = registry_get(store_registry(store_view_store(walk->view)),
+                                                       REGISTRY_PUBLISHED, walk->record.definition);
+    return original != 0 && deadline > original && machine_has_rules(definition->machine);
+}
+
 /* Compares the order's record with its newest event, which must be in `walk->event`. */
 static bool
 record_agrees(struct walk *walk, uint64_t oldest, char why[FEED_WHY_MAX])
 {
     const struct order_record *record = &walk->record;
     const struct event_record *event = &walk->event;
-    /* A record without a deadline is always accepted. Either the order has no timeout, or the
-     * timeout's event was refused, which clears the deadline without writing an event. */
-    bool refused = record->deadline == 0;
     if (record->definition != event->definition || record->state != event->to ||
         record->updated_at != event->at || record->entered_seq != event->entered_seq ||
-        record->entered_at != event->entered_at ||
-        (record->deadline != event->deadline && !refused) ||
+        record->entered_at != event->entered_at || !deadline_agrees(walk) ||
         memcmp(&record->chain, &event->chain, sizeof record->chain) != 0) {
         return report_fault(why, record->version, "the record differs from the newest event");
     }

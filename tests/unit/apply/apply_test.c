@@ -17,6 +17,7 @@
 
 #include "common/assert.h"
 #include "common/level.h"
+#include "feed/feed.h"
 #include "support.h"
 
 /* -- Order of checks ----------------------------------------------------------------------- */
@@ -414,6 +415,32 @@ a_refused_timeout_is_removed(void **state)
     world_close(&world);
 }
 
+static void
+a_refused_timeout_is_postponed_if_the_machine_has_rules(void **state)
+{
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = LEVEL_5};
+    struct world world;
+    char why[FEED_WHY_MAX];
+    uint64_t entered;
+    (void)state;
+    world_open(&world, 0);
+    assert_true(world_outcome(&world, &raise)->changed);
+    world_define(&world, "machine: m\nversion: 1\ninitial: A\n"
+                         "attributes: {n: {type: integer, required: true}}\n"
+                         "states: {A: {timeout: {after: 10s, event: end}}, B: {final: true}}\n"
+                         "events: {end: {from: A, to: B, set: {n: n + 9223372036854775807}}}\n");
+    /* The sum overflows, so the event is refused. */
+    assert_applied(world_create(&world, "o", "m", "n=1", NULL));
+    world.time = deadline_of(&world, "o", &entered);
+    assert_int_equal(fire(&world, entered, world.time), 0);
+    assert_int_equal(deadline_of(&world, "o", &entered), world.time + 60 * SECOND);
+    /* No event has the new deadline, but the order is consistent. */
+    struct store_view *view = store_view_begin(world.store);
+    assert_true(feed_verify_order(view, bytes_text("o"), why));
+    store_view_end(view);
+    world_close(&world);
+}
+
 /* -- Definitions --------------------------------------------------------------------------- */
 
 static void
@@ -733,6 +760,7 @@ main(void)
         cmocka_unit_test(a_timer_fires_only_for_the_entry_that_set_it),
         cmocka_unit_test(staying_keeps_the_timer_and_restart_resets_it),
         cmocka_unit_test(a_refused_timeout_is_removed),
+        cmocka_unit_test(a_refused_timeout_is_postponed_if_the_machine_has_rules),
         cmocka_unit_test(versions_of_a_machine_are_consecutive),
         cmocka_unit_test(a_machine_starts_at_any_version_from_level_5_on),
         cmocka_unit_test(the_size_of_all_definitions_is_limited),

@@ -1,6 +1,6 @@
 qo_unit_test(apply/entry)
 qo_unit_test(apply/cache)
-qo_unit_test(apply/apply LINKS qo_store qo_machine)
+qo_unit_test(apply/apply LINKS qo_store qo_machine qo_feed)
 qo_unit_test(apply/request_ids LINKS qo_store qo_machine)
 qo_unit_test(apply/pages)
 qo_unit_test(apply/access LINKS qo_store qo_machine)

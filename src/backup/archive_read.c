@@ -26,11 +26,11 @@ struct reader {
 };
 
 /* Writes the reason to `why` and returns false. */
-static bool report_damage(struct reader *reader, const char *format, ...)
+static bool report_failure(struct reader *reader, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 static bool
-report_damage(struct reader *reader, const char *format, ...)
+report_failure(struct reader *reader, const char *format, ...)
 {
     char what[ARCHIVE_WHY_MAX / 2];
     va_list arguments;
@@ -54,13 +54,13 @@ read_piece(struct reader *reader, size_t size)
             continue;
         }
         if (more < 0) {
-            return report_damage(reader, "byte %" PRIu64 " cannot be read: %s", reader->at + done,
-                                 strerror(errno));
+            return report_failure(reader, "byte %" PRIu64 " cannot be read: %s", reader->at + done,
+                                  strerror(errno));
         }
         if (more == 0) { /* ARCHIVE_SKIM skips contents, so `at` can be after the end. */
-            return report_damage(reader, "it was cut short: it ends at byte %" PRId64 "%s%s",
-                                 (int64_t)lseek(reader->fd, 0, SEEK_END),
-                                 reader->file.name[0] != '\0' ? ", in " : "", reader->file.name);
+            return report_failure(reader, "it was cut short: it ends at byte %" PRId64 "%s%s",
+                                  (int64_t)lseek(reader->fd, 0, SEEK_END),
+                                  reader->file.name[0] != '\0' ? ", in " : "", reader->file.name);
         }
         done += (size_t)more;
     }
@@ -88,8 +88,8 @@ read_zeros(struct reader *reader, size_t size)
     uint64_t from = reader->at;
     return read_piece(reader, size) &&
            (is_zero(buf_bytes(&reader->piece), &place) ||
-            report_damage(reader, "byte %" PRIu64 " is damaged (after %s)", from + place,
-                          reader->file.name));
+            report_failure(reader, "byte %" PRIu64 " is damaged (after %s)", from + place,
+                           reader->file.name));
 }
 
 /* -- Files ------------------------------------------------------------------------------------- */
@@ -99,7 +99,8 @@ read_zeros(struct reader *reader, size_t size)
 static bool
 check_sink(struct reader *reader, bool done)
 {
-    return done || report_damage(reader, "cannot write %s: %s", reader->file.name, strerror(errno));
+    return done ||
+           report_failure(reader, "cannot write %s: %s", reader->file.name, strerror(errno));
 }
 
 static bool
@@ -156,21 +157,22 @@ compare_files(struct reader *reader, const struct manifest *manifest)
         at += TAR_BLOCK;
         if (i >= reader->found.size / sizeof *found || strcmp(found[i].name, files[i].name) != 0 ||
             found[i].size != files[i].size) {
-            return report_damage(reader, "%s is missing at byte %" PRIu64, files[i].name, at);
+            return report_failure(reader, "%s is missing at byte %" PRIu64, files[i].name, at);
         }
         if (reader->pass == ARCHIVE_READ &&
             memcmp(&found[i].checksum, &files[i].checksum, sizeof found[i].checksum) != 0) {
-            return report_damage(
+            return report_failure(
                 reader, "%s is damaged: bytes %" PRIu64 " to %" PRIu64 " do not match its checksum",
                 files[i].name, at, at + files[i].size - 1);
         }
         at += files[i].size + tar_padding(files[i].size);
     }
     if (count != reader->found.size / sizeof *found) {
-        return report_damage(reader, "%s is not in its manifest", found[count].name);
+        return report_failure(reader, "%s is not in its manifest", found[count].name);
     }
     return reader->file.seconds == manifest->at / SECOND_US ||
-           report_damage(reader, "the header of its manifest, at byte %" PRIu64 ", is damaged", at);
+           report_failure(reader, "the header of its manifest, at byte %" PRIu64 ", is damaged",
+                          at);
 }
 
 static bool
@@ -179,7 +181,7 @@ read_manifest(struct reader *reader, struct manifest *manifest_out)
     const char *why;
     uint64_t at = reader->at;
     if (reader->file.size > MANIFEST_BYTES_MAX) {
-        return report_damage(reader, "its manifest, at byte %" PRIu64 ", is too large", at);
+        return report_failure(reader, "its manifest, at byte %" PRIu64 ", is too large", at);
     }
     if (!read_piece(reader, (size_t)reader->file.size)) {
         return false;
@@ -191,12 +193,12 @@ read_manifest(struct reader *reader, struct manifest *manifest_out)
     }
     uint8_t more;
     if (pread(reader->fd, &more, 1, (off_t)reader->at) != 0) {
-        return report_damage(reader, "other data follows its end, starting at byte %" PRIu64,
-                             reader->at);
+        return report_failure(reader, "other data follows its end, starting at byte %" PRIu64,
+                              reader->at);
     }
     if (!manifest_read(buf_bytes(&reader->text), manifest_out, &why)) {
-        return report_damage(reader, "its manifest, at byte %" PRIu64 ", cannot be used: %s", at,
-                             why);
+        return report_failure(reader, "its manifest, at byte %" PRIu64 ", cannot be used: %s", at,
+                              why);
     }
     if (!compare_files(reader, manifest_out)) {
         manifest_free(manifest_out);
@@ -218,10 +220,10 @@ read_all(struct reader *reader, struct manifest *manifest_out)
         }
         if (!tar_read_head(reader->piece.data, &next) ||
             (seconds >= 0 && next.seconds != seconds)) {
-            return report_damage(reader,
-                                 at == 0 ? "it is not a backup, or damaged at its beginning"
-                                         : "it is damaged between byte %" PRIu64 " and %" PRIu64,
-                                 at, at + TAR_BLOCK - 1);
+            return report_failure(reader,
+                                  at == 0 ? "it is not a backup, or damaged at its beginning"
+                                          : "it is damaged between byte %" PRIu64 " and %" PRIu64,
+                                  at, at + TAR_BLOCK - 1);
         }
         seconds = next.seconds;
         reader->file = next;
@@ -242,7 +244,7 @@ archive_read(const char *path, enum archive_pass pass, const struct archive_sink
     QO_PRE(sink == NULL || pass == ARCHIVE_READ);
     reader.fd = open(path, O_RDONLY | O_CLOEXEC);
     if (reader.fd < 0) {
-        return report_damage(&reader, "it cannot be opened: %s", strerror(errno));
+        return report_failure(&reader, "it cannot be opened: %s", strerror(errno));
     }
     bool right = read_all(&reader, manifest_out);
     (void)close(reader.fd);

@@ -67,7 +67,7 @@ send_offer(struct sender *sender)
 }
 
 static void
-send_first_listing(void *owner)
+offer_checkpoint(void *owner)
 {
     struct sender *sender = owner;
     const struct outgoing *outgoing = &sender->outgoing;
@@ -219,7 +219,7 @@ sender_open(struct sender *sender, struct consensus *consensus, struct store *st
         .directory = STORE_FOR_MEMBER,
         .idle_ms = IDLE_MS,
         .owner = sender,
-        .made = send_first_listing,
+        .made = offer_checkpoint,
         .piece_read = send_piece,
         .expired = receiver_stopped,
     };

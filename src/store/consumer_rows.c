@@ -37,7 +37,7 @@ store_view_get_consumer_row(struct store_view *view, const struct consumer_key *
 struct consumer_rows {
     struct rocks_walk *walk;
     size_t prefix_size; /* The length of the prefix that is cut off each returned key. */
-    bool stands;        /* The iterator `walk` is at a row. */
+    bool at_row;        /* The iterator `walk` is at a row. */
     bool given;         /* The caller already has this row. */
 };
 
@@ -52,7 +52,7 @@ store_consumer_rows_begin(struct store *store, struct store_view *view,
         .family = FAMILY_INDEX, .snapshot = view == NULL ? NULL : view->snapshot, .end = &end};
     rows->walk = rocks_walk(store->rocks, &range);
     rows->prefix_size = all.size;
-    rows->stands = rocks_seek(rows->walk, &first);
+    rows->at_row = rocks_seek(rows->walk, &first);
     return rows;
 }
 
@@ -62,10 +62,10 @@ store_consumer_rows_next(struct consumer_rows *rows, struct bytes *key_out, stru
     /* The previous call did not advance the iterator, because the row that it returned had to stay
      * valid until now. */
     if (rows->given) {
-        rows->stands = rocks_next(rows->walk);
+        rows->at_row = rocks_next(rows->walk);
     }
-    rows->given = rows->stands;
-    if (!rows->stands) {
+    rows->given = rows->at_row;
+    if (!rows->at_row) {
         return false;
     }
     struct rocks_row row = rocks_row(rows->walk);

@@ -221,7 +221,7 @@ store_view_get_forgotten(struct store_view *view, struct bytes id,
 
 struct store_forgets {
     struct rocks_walk *rows;
-    bool stands; /* The iterator `rows` is at a row. */
+    bool at_row; /* The iterator `rows` is at a row. */
     bool given;  /* The caller already has the id of this row. */
 };
 
@@ -234,8 +234,8 @@ store_forgets_begin(struct store_view *view, enum store_forget_kind kind, struct
     const struct rocks_range range = {
         .family = FAMILY_INDEX, .snapshot = view->snapshot, .end = &end};
     forgets->rows = rocks_walk(view->store->rocks, &range);
-    forgets->stands = rocks_seek(forgets->rows, &first);
-    forgets->given = forgets->stands && after.data != NULL &&
+    forgets->at_row = rocks_seek(forgets->rows, &first);
+    forgets->given = forgets->at_row && after.data != NULL &&
                      bytes_equal(rocks_row(forgets->rows).key, bytes_make(first.bytes, first.size));
     return forgets;
 }
@@ -245,14 +245,14 @@ store_forgets_next(struct store_forgets *forgets, struct bytes *id_out)
 {
     /* The previous call did not advance the iterator, so that the id it returned stayed valid. */
     if (forgets->given) {
-        forgets->stands = rocks_next(forgets->rows);
+        forgets->at_row = rocks_next(forgets->rows);
     }
-    forgets->given = forgets->stands;
-    if (forgets->stands) {
+    forgets->given = forgets->at_row;
+    if (forgets->at_row) {
         struct bytes key = rocks_row(forgets->rows).key;
         *id_out = bytes_make(key.data + KEY_FORGET_ID, key.size - KEY_FORGET_ID);
     }
-    return forgets->stands;
+    return forgets->at_row;
 }
 
 void

@@ -215,7 +215,7 @@ delete_spilled(struct store *store, struct bytes id, uint32_t shard)
     struct key end = key_behind_prefix(&first, first.size - 8);
     const struct rocks_range range = {.family = FAMILY_INDEX, .end = &end};
     struct rocks_walk *rows = rocks_walk(store->rocks, &range);
-    for (bool stands = rocks_seek(rows, &first); stands; stands = rocks_next(rows)) {
+    for (bool at_row = rocks_seek(rows, &first); at_row; at_row = rocks_next(rows)) {
         struct bytes found = rocks_row(rows).key;
         if (found.size == first.size) {
             struct key key = {.size = (uint32_t)found.size};

@@ -118,8 +118,8 @@ enum meta_key {
     META_KEEP = 'K',
     META_CENSUS = 'N', /* The seq up to which orders are counted by state (census.h). */
     META_MEMBERS = 'R',
-    META_TAKEN_OVER = 'T', /* The seq of the last imported order. */
-    META_REMOVED = 'U',    /* The time of the oldest removal whose data may still be in files. */
+    META_LAST_IMPORTED = 'T', /* The seq of the last imported order. */
+    META_REMOVED = 'U',       /* The time of the oldest removal whose data may still be in files. */
 };
 struct key key_meta(enum meta_key kind);
 

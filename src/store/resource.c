@@ -112,7 +112,7 @@ store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes nam
 
 struct store_resources {
     struct rocks_walk *rows;
-    bool stands; /* The iterator `rows` is at a row. */
+    bool at_row; /* The iterator `rows` is at a row. */
     bool given;  /* store_resources_next() has returned this row. */
 };
 
@@ -125,10 +125,10 @@ store_resources_begin(struct store_view *view, uint16_t kind, struct bytes after
     const struct rocks_range range = {
         .family = FAMILY_INDEX, .snapshot = view->snapshot, .end = &end};
     resources->rows = rocks_walk(view->store->rocks, &range);
-    resources->stands = rocks_seek(resources->rows, &first);
-    if (resources->stands &&
+    resources->at_row = rocks_seek(resources->rows, &first);
+    if (resources->at_row &&
         bytes_equal(rocks_row(resources->rows).key, bytes_make(first.bytes, first.size))) {
-        resources->stands = rocks_next(resources->rows);
+        resources->at_row = rocks_next(resources->rows);
     }
     return resources;
 }
@@ -139,10 +139,10 @@ store_resources_next(struct store_resources *resources, struct bytes *name_out,
 {
     /* The previous call did not advance the iterator, so that its results stayed valid. */
     if (resources->given) {
-        resources->stands = rocks_next(resources->rows);
+        resources->at_row = rocks_next(resources->rows);
     }
-    resources->given = resources->stands;
-    if (!resources->stands) {
+    resources->given = resources->at_row;
+    if (!resources->at_row) {
         return false;
     }
     struct rocks_row row = rocks_row(resources->rows);

@@ -97,13 +97,13 @@ struct store_view {
 };
 
 /* Reads the record of an order to which a row refers. Returns false if the order has been removed.
- * If no order was ever removed, a missing record is a fatal error. `stands` is inserted into that
- * error message to say where the order was referenced, for example "is in a list". `record_out`
- * points into `bytes`. */
-bool view_find_order(struct store_view *view, struct bytes id, const char *stands,
+ * If no order was ever removed, a missing record is a fatal error. `referenced` is inserted into
+ * that error message to say where the order was referenced, for example "is in a list".
+ * `record_out` points into `bytes`. */
+bool view_find_order(struct store_view *view, struct bytes id, const char *referenced,
                      struct buf *bytes, struct order_record *record_out);
 /* Like view_find_order(), but a missing order is always a fatal error. */
-void view_read_order(struct store_view *view, struct bytes id, const char *stands,
+void view_read_order(struct store_view *view, struct bytes id, const char *referenced,
                      struct buf *bytes, struct order_record *record_out);
 /* Does the same as store_events_next(), and decodes the event. */
 bool view_next_event(struct store_events *events, struct event_record *event_out);

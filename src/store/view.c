@@ -55,7 +55,7 @@ store_view_get_order(struct store_view *view, struct bytes id, struct buf *out)
 }
 
 bool
-view_find_order(struct store_view *view, struct bytes id, const char *stands, struct buf *bytes,
+view_find_order(struct store_view *view, struct bytes id, const char *referenced, struct buf *bytes,
                 struct order_record *record)
 {
     buf_clear(bytes);
@@ -63,17 +63,18 @@ view_find_order(struct store_view *view, struct bytes id, const char *stands, st
     if (found ? !order_record_decode(buf_bytes(bytes), record)
               : !atomic_load(&view->store->removes)) {
         qo_fatal(FATAL_CORRUPT, "store: order '%.*s' %s, but is missing or does not decode",
-                 BYTES_FORMAT(id), stands);
+                 BYTES_FORMAT(id), referenced);
     }
     return found;
 }
 
 void
-view_read_order(struct store_view *view, struct bytes id, const char *stands, struct buf *bytes,
+view_read_order(struct store_view *view, struct bytes id, const char *referenced, struct buf *bytes,
                 struct order_record *record)
 {
-    if (!view_find_order(view, id, stands, bytes, record)) {
-        qo_fatal(FATAL_CORRUPT, "store: order '%.*s' %s, but is missing", BYTES_FORMAT(id), stands);
+    if (!view_find_order(view, id, referenced, bytes, record)) {
+        qo_fatal(FATAL_CORRUPT, "store: order '%.*s' %s, but is missing", BYTES_FORMAT(id),
+                 referenced);
     }
 }
 
@@ -113,11 +114,11 @@ struct store_events {
 };
 
 /* Opens the run (a row with several events, see lists/runs.h) at the current position of
- * `events->runs`. `stands` is false if the position is after the last run. */
+ * `events->runs`. `at_row` is false if the position is after the last run. */
 static void
-run_load(struct store_events *events, bool stands)
+run_load(struct store_events *events, bool at_row)
 {
-    events->ended = !stands;
+    events->ended = !at_row;
     if (events->ended) {
         return;
     }

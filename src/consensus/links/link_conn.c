@@ -250,11 +250,11 @@ stream_written(void *context)
 /* -- Opening and closing ----------------------------------------------------------------------- */
 
 void
-conn_piece_closed(struct conn *conn)
+conn_unref(struct conn *conn)
 {
-    QO_ASSERT(conn->pieces > 0);
-    conn->pieces--;
-    if (conn->pieces == 0) {
+    QO_ASSERT(conn->references > 0);
+    conn->references--;
+    if (conn->references == 0) {
         struct links *links = conn->links;
         QO_ASSERT(conn->state == CONN_CLOSED);
         if (conn->former_member != 0 && !links->closing) {
@@ -262,20 +262,20 @@ conn_piece_closed(struct conn *conn)
         }
         buf_free(&conn->in);
         mem_free(conn);
-        links_piece_closed(links);
+        links_unref(links);
     }
 }
 
 static void
 stream_closed(void *context)
 {
-    conn_piece_closed(context);
+    conn_unref(context);
 }
 
 static void
 deadline_closed(uv_handle_t *handle)
 {
-    conn_piece_closed(handle->data);
+    conn_unref(handle->data);
 }
 
 static void
@@ -338,8 +338,8 @@ new_conn(struct links *links)
         conn->next->previous = conn;
     }
     links->conns = conn;
-    links->pieces++;
-    conn->pieces = 1;
+    links->references++;
+    conn->references = 1;
     (void)uv_timer_init(links->loop, &conn->deadline);
     conn->deadline.data = conn;
     conn_limit(conn, links->opening_ms);
@@ -365,7 +365,7 @@ conn_accept(struct links *links, int fd, struct tls_stream *tls)
     conn->number = ++links->numbers;
     links->openings++;
     conn->stream = link_stream_accept(&options, fd, tls);
-    conn->pieces += conn->stream != NULL;
+    conn->references += conn->stream != NULL;
     if (conn->stream == NULL) {
         conn_close(conn);
         return NULL;
@@ -404,7 +404,7 @@ conn_dial_next(struct conn *conn)
             note_failure(conn, status);
         }
     }
-    conn->pieces += conn->stream != NULL;
+    conn->references += conn->stream != NULL;
     return conn->stream != NULL;
 }
 

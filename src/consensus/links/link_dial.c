@@ -38,7 +38,7 @@ lookup_done(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
     if (open && !conn_dial_next(conn)) {
         links_ended(conn, status != 0 ? status : UV_EADDRNOTAVAIL);
     }
-    conn_piece_closed(conn);
+    conn_unref(conn);
 }
 
 int
@@ -67,6 +67,6 @@ link_look_up(struct conn *conn)
     conn->lookup.data = conn;
     int status = uv_getaddrinfo(conn->links->loop, &conn->lookup, lookup_done, parts.host,
                                 parts.port, &hints);
-    conn->pieces += status == 0;
+    conn->references += status == 0;
     return status;
 }

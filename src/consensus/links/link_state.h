@@ -67,9 +67,9 @@ struct conn {
      * is kept until the result of the dial is known. */
     bool ended;
     bool writing; /* A write from the queue is in progress. */
-    /* A reference count: libuv handles that are not closed yet, and pending DNS lookups. The memory
-     * is freed when it reaches 0. */
-    uint32_t pieces;
+    /* Counts libuv handles that are not closed yet, and pending DNS lookups. The memory is freed
+     * when it reaches 0. */
+    uint32_t references;
     uv_timer_t deadline;
     uv_getaddrinfo_t lookup;
     struct link_addresses addresses;
@@ -140,8 +140,8 @@ struct links {
     struct peer own; /* This member, for link_own.c. */
     struct conn *conns;
     uint32_t openings; /* Accepted connections that are not links yet. */
-    /* A reference count of handles and connections. links_close() is done when it reaches 0. */
-    uint32_t pieces;
+    /* Counts handles and connections. links_close() is done when it reaches 0. */
+    uint32_t references;
     uv_idle_t completing;        /* Active while `completed` is not empty. */
     struct link_items completed; /* Sends whose callbacks run in the next loop iteration. */
     struct log_limit stranger_lines;
@@ -164,7 +164,7 @@ void links_opened(struct conn *conn);
 /* Closes a connection that has failed or was closed by the other side, and dials again if
  * necessary. `status` is a negative errno or UV_EOF. */
 void links_ended(struct conn *conn, int status);
-void links_piece_closed(struct links *links);
+void links_unref(struct links *links);
 /* Dials a peer. No other dial to this peer may be in progress. */
 void links_dial(struct peer *peer);
 
@@ -183,7 +183,7 @@ void conn_flush(struct conn *conn);
 void conn_limit(struct conn *conn, uint64_t ms);
 /* Closes the connection. Unlike links_ended(), does not dial again. */
 void conn_close(struct conn *conn);
-void conn_piece_closed(struct conn *conn);
+void conn_unref(struct conn *conn);
 
 /* -- link_opening.c ---------------------------------------------------------------------------- */
 

@@ -256,7 +256,7 @@ remove_peer(struct peer *peer)
 {
     struct conn *next;
     if (peer->link != NULL) {
-        peer->link->former_member = peer->id; /* conn_piece_closed() reports the lost link. */
+        peer->link->former_member = peer->id; /* conn_unref() reports the lost link. */
     }
     peer->id = 0;
     (void)uv_timer_stop(&peer->retry);
@@ -401,7 +401,7 @@ init_peer(struct links *links, struct peer *peer)
     peer->links = links;
     (void)uv_timer_init(links->loop, &peer->retry);
     peer->retry.data = peer;
-    links->pieces++;
+    links->references++;
 }
 
 static void
@@ -446,16 +446,16 @@ links_open(const struct links_options *options)
     init_peer(links, &links->own);
     (void)uv_idle_init(links->loop, &links->completing);
     links->completing.data = links;
-    links->pieces++;
+    links->references++;
     return links;
 }
 
 void
-links_piece_closed(struct links *links)
+links_unref(struct links *links)
 {
-    QO_ASSERT(links->pieces > 0);
-    links->pieces--;
-    if (links->pieces == 0) {
+    QO_ASSERT(links->references > 0);
+    links->references--;
+    if (links->references == 0) {
         void (*closed)(void *context) = links->closed;
         void *context = links->closed_context;
         while (links->completed.first != NULL) {
@@ -473,13 +473,13 @@ static void
 retry_closed(uv_handle_t *handle)
 {
     const struct peer *peer = handle->data;
-    links_piece_closed(peer->links);
+    links_unref(peer->links);
 }
 
 static void
 completing_closed(uv_handle_t *handle)
 {
-    links_piece_closed(handle->data);
+    links_unref(handle->data);
 }
 
 void

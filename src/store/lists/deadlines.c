@@ -242,8 +242,8 @@ store_scan_deadlines(struct store *store, struct deadline_place from, int64_t to
     struct store_view now = {.store = store};
     const struct rocks_range range = {.family = FAMILY_INDEX, .end = &bound};
     struct rocks_walk *rows = rocks_walk(store->rocks, &range);
-    bool stands = rocks_seek(rows, &first);
-    while (count < max && stands) {
+    bool at_row = rocks_seek(rows, &first);
+    while (count < max && at_row) {
         struct due_item item;
         struct rocks_row row = rocks_row(rows);
         struct deadline_place place = place_of_key(row.key);
@@ -259,9 +259,9 @@ store_scan_deadlines(struct store *store, struct deadline_place from, int64_t to
                     place.deadline, arena_copy(arena, item.id), item.shard, item.entered_version};
             }
         }
-        stands = rocks_next(rows);
+        at_row = rocks_next(rows);
     }
-    if (!stands && count < max) {
+    if (!at_row && count < max) {
         *next_out = place_after(to);
     }
     rocks_walk_end(rows);
@@ -280,7 +280,7 @@ deadlines_sweep(struct store_view *view, struct batch *batch, int64_t *from, uin
     struct buf scratch = {0};
     uint64_t removed = 0;
     *from = 0; /* If this call reaches the end, the next one starts from the beginning. */
-    for (bool stands = rocks_seek(rows, &first); stands; stands = rocks_next(rows)) {
+    for (bool at_row = rocks_seek(rows, &first); at_row; at_row = rocks_next(rows)) {
         struct rocks_row row = rocks_row(rows);
         struct cursor run = run_open(row.value);
         struct due_item item;

@@ -34,7 +34,7 @@ struct store_matches {
     uint8_t id[QO_ID_MAX];
     struct bytes name; /* Name of the attribute. */
     struct buf record;
-    bool descending, stands;
+    bool descending, at_row;
     struct late_places late; /* Rows that are not written yet. */
     uint32_t late_taken;
     struct arena arena; /* Memory of `late`. */
@@ -107,12 +107,12 @@ store_matches_begin(struct store_view *view, const struct store_indexed *from, b
                                           : matches->first;
     if (descending) {
         at = key_before(&at);
-        matches->stands = rocks_seek_back(matches->rows, &at);
+        matches->at_row = rocks_seek_back(matches->rows, &at);
     } else {
-        matches->stands = rocks_seek(matches->rows, &at);
-        if (matches->stands && from->id.data != NULL &&
+        matches->at_row = rocks_seek(matches->rows, &at);
+        if (matches->at_row && from->id.data != NULL &&
             bytes_equal(rocks_row(matches->rows).key, bytes_make(at.bytes, at.size))) {
-            matches->stands = rocks_next(matches->rows);
+            matches->at_row = rocks_next(matches->rows);
         }
     }
     matches->late = late_find(view, &first, matches->name, &matches->arena);
@@ -125,15 +125,15 @@ static bool
 read_row_place(struct store_matches *matches, struct late_place *place_out)
 {
     size_t prefix = matches->first.size - 8;
-    struct bytes key = matches->stands ? rocks_row(matches->rows).key : BYTES_NONE;
-    matches->stands = matches->stands && key.size > prefix + 8 &&
+    struct bytes key = matches->at_row ? rocks_row(matches->rows).key : BYTES_NONE;
+    matches->at_row = matches->at_row && key.size > prefix + 8 &&
                       memcmp(key.data, matches->first.bytes, prefix) == 0;
-    if (matches->stands) {
+    if (matches->at_row) {
         place_out->created_at = (int64_t)get_be64(key.data + prefix);
         place_out->id = bytes_make(key.data + prefix + 8, key.size - prefix - 8);
         QO_ASSERT(place_out->id.size <= QO_ID_MAX);
     }
-    return matches->stands;
+    return matches->at_row;
 }
 
 static void
@@ -144,9 +144,9 @@ move_to_next_row(struct store_matches *matches)
         struct key at = {.size = (uint32_t)key.size};
         memcpy(at.bytes, key.data, key.size);
         at = key_before(&at);
-        matches->stands = rocks_seek_back(matches->rows, &at);
+        matches->at_row = rocks_seek_back(matches->rows, &at);
     } else {
-        matches->stands = rocks_next(matches->rows);
+        matches->at_row = rocks_next(matches->rows);
     }
 }
 
@@ -156,11 +156,11 @@ next_match_row(struct store_matches *matches)
 {
     struct late_place written;
     const struct late_place *late = next_late(matches);
-    bool stands = read_row_place(matches, &written);
-    if (!stands && late == NULL) {
+    bool at_row = read_row_place(matches, &written);
+    if (!at_row && late == NULL) {
         return false;
     }
-    int order = !stands ? 1 : late == NULL ? -1 : compare_match_places(matches, &written, late);
+    int order = !at_row ? 1 : late == NULL ? -1 : compare_match_places(matches, &written, late);
     const struct late_place *next = order <= 0 ? &written : late;
     QO_ASSERT(next->id.size <= sizeof matches->id);
     memcpy(matches->id, next->id.data, next->id.size);
@@ -199,7 +199,7 @@ bool
 store_matches_place(const struct store_matches *matches, struct store_indexed *place_out)
 {
     *place_out = matches->of;
-    return matches->stands || next_late(matches) != NULL;
+    return matches->at_row || next_late(matches) != NULL;
 }
 
 void

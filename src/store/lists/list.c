@@ -60,12 +60,12 @@ list_row_alive(struct store_view *view, const struct list_key *row, struct bytes
            definition->state_numbers[record.state] == row->state;
 }
 
-/* Opens the run at the current position of `cursor->runs`. `stands` is false if the last move of
+/* Opens the run at the current position of `cursor->runs`. `at_row` is false if the last move of
  * that iterator found no run; then the cursor ends. */
 static void
-cursor_open_run(struct list_cursor *cursor, bool stands)
+cursor_open_run(struct list_cursor *cursor, bool at_row)
 {
-    cursor->ended = !stands;
+    cursor->ended = !at_row;
     if (cursor->ended) {
         return;
     }
@@ -307,7 +307,7 @@ store_get_listed(struct store *store, uint16_t machine, uint16_t state, uint64_t
 void
 store_put_imported(struct store *store, uint64_t seq)
 {
-    struct key key = key_meta(META_TAKEN_OVER);
+    struct key key = key_meta(META_LAST_IMPORTED);
     uint8_t value[8];
     put_le64(value, seq);
     row_put_value(store, FAMILY_META, &key, bytes_make(value, sizeof value));
@@ -316,6 +316,6 @@ store_put_imported(struct store *store, uint64_t seq)
 uint64_t
 store_view_last_imported(struct store_view *view)
 {
-    struct key key = key_meta(META_TAKEN_OVER);
+    struct key key = key_meta(META_LAST_IMPORTED);
     return row_get_number(view->store->rocks, view->snapshot, &key);
 }

@@ -378,8 +378,8 @@ sweep_rows(struct sweep_run *run, struct key *at, const struct key *bound, uint6
         .passing = true, /* These old rows must not evict newer ones from RocksDB's cache. */
     };
     struct rocks_walk *runs = rocks_walk(store->rocks, &range);
-    bool stands = rocks_seek(runs, at);
-    while (stands) {
+    bool at_row = rocks_seek(runs, at);
+    while (at_row) {
         struct list_key first;
         struct rocks_row row = rocks_row(runs);
         if (!key_list_decode(row.key, &first)) {
@@ -393,14 +393,14 @@ sweep_rows(struct sweep_run *run, struct key *at, const struct key *bound, uint6
             struct key next = key_list(first.machine, first.state, 0);
             /* The first row of the next state. */
             next = key_behind_prefix(&next, KEY_LIST_SIZE - 8);
-            stands = rocks_seek(runs, &next);
+            at_row = rocks_seek(runs, &next);
         } else {
             sweep_row_run(run, &first, row.value);
-            stands = rocks_next(runs);
+            at_row = rocks_next(runs);
         }
     }
     rocks_walk_end(runs);
-    return !stands;
+    return !at_row;
 }
 
 /* Reads the rows of the block at `sweeper->next`, and deletes the stale ones. */

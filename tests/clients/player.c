@@ -218,8 +218,8 @@ prepare(struct question *question)
 static const struct by_name {
     const char *what, *method;
     enum qo_effect effect;
-    /* The keys of the result that are copied to the answer. If the first is a list, its pages are
-     * joined. */
+    /* The keys of the result that are copied to the answer. If the first key holds a list, the
+     * lists of all pages are concatenated. */
     const char *told[6];
 } by_names[] = {
     {"amend",

@@ -44,7 +44,7 @@ exec "$@"
 
 
 def enter_namespace(what="--net"):
-    """Starts this program again in a new network namespace, or mount namespace (`--mount`).
+    """Starts this program again in a new network namespace or, with `--mount`, a new mount namespace.
     A program must call this function first. In the new namespace, the call does nothing."""
     if os.environ.get("QO_OWN_PLACE") != "yes":
         os.environ["QO_OWN_PLACE"] = "yes"

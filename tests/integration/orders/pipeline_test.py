@@ -12,7 +12,7 @@ import quorder
 from quorder import scale
 
 ROUNDS = scale(2, 8, 100)
-ORDERS, STEPS = 8, 100  # The product is below the limit of unanswered requests on a connection.
+ORDERS, STEPS = 8, 100  # ORDERS * STEPS is below a connection's limit of unanswered requests.
 
 
 class Pipeline(quorder.Test):

@@ -56,8 +56,8 @@ class Birth(quorder.Test):
 
     def test_join_without_room_for_all_files(self):
         """`join` adds the member to the cluster before it writes the directory. If writing fails, it removes
-        the member and its files. Otherwise the next `join` would start a member that the cluster does
-        not know."""
+        the member again, and deletes the files. If the files remained, the next `join` would start a member
+        that the cluster does not know."""
         page = os.sysconf("SC_PAGESIZE")
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={2 * page}", "tmpfs", self.data], check=True)
         self.addCleanup(subprocess.run, ["umount", "-l", self.data], check=False)

@@ -377,7 +377,7 @@ class Orders(Files):
                      "order 'r-4' appears in lines 9 and 11; move these rows together"):
             self.assertIn(part, err)
 
-    def test_numbers_mean_what_their_table_means(self):
+    def test_numbers_are_read_in_the_format_of_their_file(self):
         maps = ("-m", "shop", "--map", "Total=total")
         table = "id;state;customer;Total\n{0}-1;NEW;a;19,99\n{0}-2;NEW;a;20\n{0}-3;NEW;a;1.035,00\n"
         sums, err = self.load(1, table.format("eur"), *maps)
@@ -520,7 +520,7 @@ class Orders(Files):
         _, err = self.load(1, "id,state,customer\nship-0,NEW,a\n", "-m", "shop")
         self.assertIn("use `quorderctl order send`", err)
 
-    def test_history_is_not_work(self):
+    def test_import_of_ended_orders_has_no_effects(self):
         """Importing ended orders spends no stock, charges no card and creates no other orders."""
         for machine in HISTORY.split("---\n"):
             self.ctl(0, "machine", "put", "-", text=machine.encode())

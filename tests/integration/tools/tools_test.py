@@ -321,7 +321,7 @@ class Tools(quorder.Test):
         self.assertIn("cannot write the output", done.stderr)
 
     def test_feed_is_complete_after_a_restart(self):
-        """The command runs while the nodes are still executing their logs."""
+        """`feed tail` runs while the nodes are still executing their logs."""
         subprocess.run([BENCH, "-e", ",".join(self.cluster.addresses()), "-c", "16", "-n", "16",
                         "--orders", quorder.scale("2000", "20000", "20000"), "-s",
                         quorder.scale("1", "3", "3"), "--warmup", "0"], capture_output=True,

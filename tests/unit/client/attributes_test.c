@@ -1,6 +1,6 @@
 /*
- * Goal: attributes are encoded as a canonical list, in whatever order they were added. Invalid ones
- * are reported by name in the result of the call.
+ * Goal: attributes get the same encoding (the list of common/attributes.h), in whatever order they
+ * were added. Invalid ones are reported by name in the result of the call.
  *
  * Method: decodes the lists, and makes calls with invalid ones.
  */

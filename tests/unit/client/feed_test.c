@@ -379,7 +379,8 @@ retries_after_a_temporary_error(void **state)
     qo_feed_close(feed);
 }
 
-/* The node still responds and sends heartbeats, but receives no events. */
+/* The node is cut off from its cluster. It still answers the client and sends it heartbeats, but
+ * gets no new events. */
 static void
 leaves_a_node_that_is_cut_off(void **state)
 {

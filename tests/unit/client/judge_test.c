@@ -73,7 +73,7 @@ judges_every_code(void **state)
     }
 }
 
-/* Without a request id, an earlier copy may be the reason of a refusal. */
+/* If a write has no request id, it may be refused because an earlier copy of it had an effect. */
 static void
 refusal_after_doubt_proves_nothing_without_a_request_id(void **state)
 {

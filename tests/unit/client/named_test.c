@@ -1,5 +1,5 @@
 /*
- * Goal: any method can be called by its name, with any parameters, as safely as those of enum
+ * Goal: any method can be called by its name, with any parameters, as safely as the methods in enum
  * qo_method, and any key of an answer can be read.
  * Method: nodes whose answers the test writes (peer.h), including methods that do not exist yet.
  */
@@ -143,8 +143,9 @@ put_capacity(void)
     return request;
 }
 
-/* The first copy has set the capacity, so the node refuses the second one. This refusal does not
- * prove that the call had no effect. */
+/* The first copy of the request has set a resource's capacity, but its answer is lost. The node
+ * refuses the second copy, because `expect_capacity` no longer matches. This refusal does not prove
+ * that the call had no effect. */
 static void
 refusal_after_a_lost_copy_is_unknown_without_a_request_id(void **state)
 {

@@ -47,7 +47,7 @@ struct node_peer {
     uint16_t port;
     char address[32];
     bool deaf;  /* The kernel accepts connections, but the node neither reads nor answers. */
-    bool alone; /* Its hello names no leader. */
+    bool alone; /* Its answer to hello names no leader. */
     const char *cluster_id;
 };
 
@@ -105,7 +105,7 @@ const struct qo_result *result_of_call(const struct test_call *call);
 /* Like result_of_call(), but fails the test unless the call has this outcome. */
 const struct qo_result *assert_ends(const struct test_call *call, enum qo_outcome outcome);
 
-/* Returns the next request, except hello, in order of arrival. */
+/* Returns the next request in order of arrival, skipping hello requests. */
 struct arrival *peer_next(void);
 /* Like peer_next(), but fails the test unless the request is a transition with this request id. */
 struct arrival *peer_next_of(const char *request_id);
@@ -114,7 +114,8 @@ void peer_lose(const struct arrival *arrival);
 /* Waits until the client has closed the request's connection. */
 bool peer_sees_end(const struct arrival *arrival);
 
-/* Returns an empty buffer for an answer; peer_result() adds the head of a result. */
+/* Both return the buffer for an answer. After peer_buf() it is empty; after peer_result() it has
+ * the start of a successful response, to which the test appends the result. */
 struct buf *peer_buf(void);
 struct buf *peer_result(const struct arrival *arrival);
 /* Sends the contents of that buffer. */

@@ -430,8 +430,8 @@ static void
 does_not_continue_on_a_disk_that_has_lost_something(void **state)
 {
     enum { NOTHING, REMOVED, FLIPPED };
-    /* REBUILDS takes the place of an exit status if the node keeps running. Its vote is readable
-     * then, so it can fetch another member's state. */
+    /* In `exit_status`, REBUILDS means that the node must keep running. In these cases its stored
+     * vote is still readable, so the node can fetch another member's state. */
     enum { REBUILDS = 0 };
     enum { IN_THE_MIDDLE = 3 * 4096 }; /* Later blocks of the log show that this one was stored. */
     static const struct {
@@ -459,8 +459,8 @@ does_not_continue_on_a_disk_that_has_lost_something(void **state)
     };
     struct cluster *cluster = *state;
     start_all(cluster);
-    /* One at a time, so that each entry is a write with its own blocks, and the log has a middle.
-     * Several entries may fit into one write. */
+    /* Entries are proposed one at a time, because several could otherwise share one write. So each
+     * entry has its own blocks, and the log continues after the block IN_THE_MIDDLE. */
     struct node *node = &cluster->nodes[wait_for_leader(cluster)->id % MEMBERS];
     for (uint64_t count = 1; count <= 20; count++) {
         propose(wait_for_leader(cluster), 1, 100);

@@ -127,8 +127,9 @@ report_member_3(struct consensus *consensus)
     roster_settle(consensus);
 }
 
-/* Member 2 reports member 3, and may then be removed. Then only member 3 can send the missing
- * entries, and this node accepts them only from a member that it knows. */
+/* Member 2 reports that member 3 exists, which this node's log does not show yet. If member 2 is
+ * removed afterwards, only member 3 can send the missing entries. This node accepts entries only
+ * from members that it knows, so it must remember the report. */
 static void
 remembers_reported_members(void **state)
 {
@@ -148,7 +149,8 @@ remembers_reported_members(void **state)
     assert_string_equal(consensus.roster.list[0].address, "m3:1");
     free_node(&consensus);
 
-    /* `quorderd recover` creates a cluster with another origin. Old reports are invalid there. */
+    /* `quorderd recover` gives the cluster a new origin, the number that identifies it. Reports
+     * from the old cluster are then ignored. */
     start_node(&consensus, directory, 8);
     assert_int_equal(consensus.roster.count, 2);
     free_node(&consensus);

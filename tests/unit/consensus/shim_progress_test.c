@@ -202,11 +202,11 @@ reports_members_that_need_a_rebuild(void **state)
     }
 }
 
-/* The leader's log starts with entry 101. Member 2 rejects an entry and names the end of its log.
- * libraft would try the next entries from there, so the shim replaces the end in the answer by an
- * earlier index. */
+/* The leader's log starts with entry 101. Member 2 rejects an index that its own log has, so the
+ * logs differ there. libraft would search for the last common entry by going back one entry per
+ * heartbeat. To go back faster, the shim lowers `last_log_index` in the member's answer. */
 static void
-steps_back_as_far_as_it_can_compare(void **state)
+steps_back_many_entries_after_a_rejection(void **state)
 {
     static const struct {
         const char *name;
@@ -246,7 +246,7 @@ main(void)
         cmocka_unit_test_setup(probes_from_the_end_after_a_failed_send, set_up),
         cmocka_unit_test_setup(continues_where_a_member_says_that_its_log_ends, set_up),
         cmocka_unit_test_setup(reports_members_that_need_a_rebuild, set_up),
-        cmocka_unit_test_setup(steps_back_as_far_as_it_can_compare, set_up),
+        cmocka_unit_test_setup(steps_back_many_entries_after_a_rejection, set_up),
     };
     return cmocka_run_group_tests_name("consensus/shim_progress", tests, NULL, NULL);
 }

@@ -343,8 +343,8 @@ thread_main(void *argument)
     }
 }
 
-/* The loop announces that it will wait, and then looks for results. The thread must wake the loop
- * for all results that were not there yet. */
+/* The loop asks the thread to wake it for new results, collects the results that are ready, and
+ * then waits. The thread must wake the loop for every result that the loop has not collected. */
 static void
 no_result_is_missed_when_the_loop_starts_to_wait(void **state)
 {

@@ -242,8 +242,9 @@ a_client_creates_a_backup(void **state)
     assert_int_equal(test.released, 5);
 }
 
-/* The engine's view already includes an entry that is not in the store yet. So the first checkpoint
- * is too old, and the client disappears while it waits for the next one. */
+/* The engine already reports the requested entry as executed, but the store does not have it yet.
+ * So the first checkpoint is too old. The client disappears while it waits for the next
+ * checkpoint. */
 static void
 a_client_disappears_after_a_checkpoint_that_is_too_old(void **state)
 {

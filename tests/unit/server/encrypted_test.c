@@ -232,8 +232,8 @@ serves_many_clients_a_few_at_a_time(void **state)
         run_iteration();
         uint32_t held = node.sessions->handshakes.held, now_open = count_open();
         held_most = held > held_most ? held : held_most;
-        /* An iteration completes at most QO_TLS_STEPS_MAX handshakes that were held back, and as
-         * many new ones. */
+        /* An iteration completes at most QO_TLS_STEPS_MAX handshakes that earlier iterations have
+         * postponed, and at most as many others. */
         assert_true(now_open <= open + 2 * QO_TLS_STEPS_MAX);
         open = now_open;
     }

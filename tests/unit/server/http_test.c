@@ -53,7 +53,8 @@ echo_path(struct node *node, struct bytes path, struct http_response *response)
     }
 }
 
-/* Checks the whole response. Its head has the length of the body even if the body is not `sent`. */
+/* Checks the whole response. Its header must give the length of `body`, even if `sent` is false and
+ * the body is omitted. */
 static void
 assert_response(const char *request, const char *status, const char *type, const char *body,
                 bool sent)

@@ -260,8 +260,8 @@ check_listed_back(struct store *store, uint16_t state)
     store_view_end(view);
 }
 
-/* Checks that the list of both states has every order once, and begins with the one that moved
- * last. */
+/* Lists the orders of both states together, newest first. Checks their number and their
+ * sequence. */
 static void
 check_merged_back(struct store *store, const struct definition *definition)
 {

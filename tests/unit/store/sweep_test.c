@@ -19,7 +19,7 @@
 
 enum { ORDERS = 300, STATES = 3, PER_ENTRY = 128 };
 
-/* Orders of the first definition, each in one state. */
+/* A store and its model: the current state of each order. All orders use the first definition. */
 struct lists {
     struct store *store;
     uint64_t prng;
@@ -155,10 +155,11 @@ check_lists(struct lists *lists)
     store_view_end(view);
 }
 
-/* Lists the orders in all states, page by page. Without sweeping, every seq has a row, so a page
- * ends after QO_LIST_LOOK_MAX rows, and the next one continues from there. */
+/* Lists the orders in all states, page by page. A page ends after the store has examined
+ * QO_LIST_LOOK_MAX rows. Nothing has been swept, so every seq has a row, and each page advances the
+ * position by that many seqs. */
 static void
-check_looks(struct lists *lists)
+check_pages(struct lists *lists)
 {
     struct store_view *view = store_view_begin(lists->store);
     struct bytes id, bytes;
@@ -261,7 +262,7 @@ finds_stale_rows_from_before_a_restart(void **state)
 
     lists_open(&lists, directory);
     assert_int_equal(lists.applied.seq, old_to);
-    check_looks(&lists);
+    check_pages(&lists);
     assert_int_equal(rows_on_disk(&lists, old_to).stale_old,
                      old_to - rows_on_disk(&lists, old_to).live);
     assert_int_equal(sweep_all(lists.store, 700), old_to - rows_on_disk(&lists, old_to).live);
@@ -353,7 +354,7 @@ end_orders(struct lists *lists, uint64_t last)
     }
 }
 
-/* Removes the orders from `from` to `first`, exclusive, as apply/keep.c does. */
+/* Removes the orders with the numbers `from` to `first` - 1, as apply/keep.c does. */
 static void
 remove_orders(struct lists *lists, uint64_t from, uint64_t first)
 {

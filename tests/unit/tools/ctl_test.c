@@ -231,7 +231,8 @@ members_have_their_own_positions(void **state)
     json_decref(answers);
 }
 
-/* Node 1 is cut off and the leader has not answered, so its follower has the newest view. */
+/* Node 1 is cut off, and the leader has not answered. So the leader's follower has the newest view
+ * of the cluster. */
 static void
 an_answer_with_a_leader_is_newer(void **state)
 {

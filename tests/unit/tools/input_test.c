@@ -97,7 +97,8 @@ ambiguous_and_invalid_files_are_rejected(void **state)
         {BYTES("\xc5\xeb\xe5\xed\xe7"), NULL, "windows-1253  'Ελενη'"},
         {BYTES("M\x81ller"), NULL, "CP850         'Müller'"},
         {BYTES("M\x9fller"), NULL, "MACINTOSH     'Müller'"},
-        /* The word ends at `[`, which is the second byte of a character. */
+        /* The message quotes the word only up to the byte `[`, although in CP932 that byte is the
+         * second half of a character. */
         {BYTES("\x83J\x83\x62\x83v\x81[\x83q"), NULL, "CP932         'カップ'"},
         /* The first word is also valid UTF-8. */
         {BYTES("\xc2\xb7 \xb1\xb1\xbe\xa9 \xc9\xcf\xba\xa3"), NULL, "GB18030       '北京'"},

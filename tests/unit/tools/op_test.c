@@ -1,6 +1,6 @@
 /*
  * Goal: quorder-bench detects every answer that differs from the expected one.
- * Method: a correct receipt, the answer to a transition, and copies with one error each. The
+ * Method: a correct receipt (the answer to a transition), and copies with one error each. The
  * requests are read with the decoder of the server.
  */
 #include <string.h>

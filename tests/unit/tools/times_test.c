@@ -1,6 +1,6 @@
 /*
  * Goal: the time formats of people, spreadsheets and programs are read correctly, and ambiguous
- * ones are rejected with a correction.
+ * ones are rejected with a suggested correction.
  *
  * Method: strings with their expected microseconds, or with a part of the message; random times
  * are formatted and read back.

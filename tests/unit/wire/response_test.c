@@ -37,8 +37,8 @@ receipt_again(struct wire_reader *reader, struct buf *out)
     return right;
 }
 
-/* wire_read_order() and wire_read_event() return attributes as a map. The functions that write them
- * need a canonical list. */
+/* Converts attributes from a map, which wire_read_order() and wire_read_event() return, to the list
+ * format of common/attributes.h, which the functions that write orders and events need. */
 static void
 make_list(struct bytes *attributes)
 {

@@ -150,8 +150,8 @@ accepts_since_from_level_4_on(void **state)
     }
 }
 
-/* The errors are those of a release that does not know the methods and parameters. In addition,
- * they have the reason `level`. */
+/* Below level 4, a node returns the same errors as an older release that does not know these
+ * methods and parameters. But it adds the reason `level`. */
 static void
 rejects_new_methods_and_parameters_below_level_4(void **state)
 {
@@ -278,8 +278,8 @@ only_named_resources_have_held_by(void **state)
     buf_free(&buf);
 }
 
-/* A version conflict about an order has a version and a state. One about a resource has only a
- * capacity. */
+/* The error `version_conflict` contains a version and a state if it is about an order. If it is
+ * about a resource, it contains only the capacity. */
 static void
 a_conflict_has_the_keys_of_its_kind(void **state)
 {

@@ -54,7 +54,7 @@ recognises_other_directories(void **state)
     }
 }
 
-/* Every flipped bit and every other length must be detected. */
+/* A flipped bit in the file, or a wrong file size, must be detected. */
 static void
 does_not_start_with_a_damaged_file(void **state)
 {
@@ -86,7 +86,8 @@ does_not_start_with_a_damaged_file(void **state)
     assert_int_equal(incarnations.count, QO_MEMBERS_MAX);
 }
 
-/* Removed ids are never used again, and new members need their slots. */
+/* The ids of removed members are never used again, so the file can drop them. This makes room for
+ * new members. */
 static void
 drops_removed_members(void **state)
 {

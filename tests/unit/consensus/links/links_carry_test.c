@@ -400,8 +400,9 @@ a_member_that_does_not_read_occupies_limited_memory(void **state)
     assert_true(world_close(&other));
 }
 
-/* Votes, and the second copies of heartbeats (links.h), overtake all entries in the queue of the
- * link. Only the entries that are already in the buffers of the kernels arrive earlier. */
+/* Votes overtake all entries in the queue of the link. While entries wait, each heartbeat is sent
+ * twice (links.h), and one of the copies overtakes them too. Only the entries that are already in
+ * the kernels' buffers arrive earlier. */
 static void
 votes_and_heartbeats_overtake_bulk_data(void **state)
 {

@@ -84,7 +84,7 @@ let_in(int door, uint16_t port)
 
 /* If the other end of the path is closed, closes the end `from` as soon as data arrives from it. */
 static void
-answer_for_nobody(struct path *path, int from)
+close_half_open_path(struct path *path, int from)
 {
     uint8_t byte;
     if (path->ends[from] >= 0 && path->ends[1 - from] < 0 &&
@@ -139,8 +139,8 @@ pump(void)
         carry(path, 0);
         carry(path, 1);
         if (!wild) {
-            answer_for_nobody(path, 0);
-            answer_for_nobody(path, 1);
+            close_half_open_path(path, 0);
+            close_half_open_path(path, 1);
         }
         if (!wild || seed_below(&seed, 60) != 0) {
             continue;

@@ -243,8 +243,8 @@ sim_step_lane(struct sim_disk *sim, unsigned lane)
         return false;
     }
     if (crashes(sim)) {
-        /* The crash interrupts the first operation of each lane, including this one. sim_restart()
-         * tears them. */
+        /* The crash interrupts the first operation in each lane (queue of operations, see
+         * log_disk.h), including this one. sim_restart() leaves these operations partly done. */
         return true;
     }
     struct log_io *io = sim->queues[lane][0];

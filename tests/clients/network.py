@@ -10,7 +10,7 @@ import os
 import socket
 import threading
 
-# A connection from a member has `peer.` within this many first bytes. One from a client does not.
+# The first FIRST_BYTES bytes of a connection contain `peer.` only if a member has opened it, not a client.
 FIRST_BYTES = 16
 SEEN_MAX = 1 << 20  # Bytes of each direction that wait_held() and wait_told() can search.
 

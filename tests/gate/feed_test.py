@@ -198,8 +198,8 @@ class Feed(gate.GateTest):
         begin = self.read_some("/feed?machine=none", 1)[0]
         stream = gate.Stream(self.gate, "?machine=none")
         self.assertTrue(stream.opened.wait(60))
-        # The stream receives the position of this event only after a while, because the node that
-        # serves the feed may lag.
+        # The filter excludes these events, so the stream receives only the id of the last one. That can
+        # take a while, because the node that serves the feed may lag.
         last = self.make(910000, 5)
         self.assertTrue(begin.startswith(":"), begin)
         eventually(lambda: stream.last_id == f"{self.epoch}-{last}", what="an id without an event")

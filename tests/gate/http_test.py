@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """
-Goal: the gateway works with probes, proxies, caches and service managers as HTTP demands.
+Goal: the gateway follows the rules of HTTP, so it works with health probes, proxies, caches and service
+managers.
 Method: send raw requests over sockets where Python's HTTP client would hide the details. The gateway uses a
 real node, which some tests suspend to keep requests pending.
 """
@@ -196,7 +197,7 @@ class Http(gate.GateTest):
         self.create("listed")
         path = "/orders/listed/events/"
         for event, tags, key, version in (("go", '"3", W/"9", "1"', "a", 2), ("back", '"1", "2"', "b", 3),
-                                          ("go", '"3", W/"9", "1"', "a", 2)):  # A repeat.
+                                          ("go", '"3", W/"9", "1"', "a", 2)):  # Repeats the first request.
             answer = self.gate.ask("POST", path + event, If_Match=tags, Idempotency_Key=key)
             self.assertEqual((answer.status, answer.json["version"]), (200, version), answer)
         for tags in ('"1", "2"', 'W/"3"'):

@@ -103,7 +103,7 @@ class Many(gate.GateTest):
             answer = self.gate.ask("POST", "/orders", {"id": f"beside-{n}", "machine": "bench"})
             self.assertEqual(answer.status, 201, answer)
         taken = set()
-        for begin in range(0, WORKERS, 400):  # Every worker gets one order, also the last one.
+        for begin in range(0, WORKERS, 400):  # Creates one order for each worker.
             numbers = range(begin, begin + 400)
             self.batch({"op": "create", "id": f"work-{n}", "machine": "bench"} for n in numbers)
             self.batch({"op": "transition", "id": f"work-{n}", "event": "go"} for n in numbers)

@@ -46,7 +46,8 @@ resources: {table: table_id}
 states: {EATING: {holds: [table]}, PAID: {final: true}}
 events: {pay: {from: EATING, to: PAID}}
 """
-# Strings that a spreadsheet would evaluate or change. One already has the apostrophe that prevents this.
+# Strings that a spreadsheet would evaluate or change. A leading apostrophe prevents this, and one of the
+# strings already has it.
 FORMULAS = ["=1+1", "+49 30 1234", "-5", "@SUM(A1)", "\uff1d1+1", "'=1+1", "a\"b,c", "two\nlines", " x"]
 
 

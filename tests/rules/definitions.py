@@ -209,8 +209,8 @@ class Maker:
         return words
 
     def less(self, draft: Draft, start: str) -> list[str]:
-        """Returns the states other than `start` that hold no kind of resource that `start` does not
-        hold."""
+        """Returns the other states whose kinds of resources (`holds`) are a subset of those of
+        `start`."""
         held = set(draft.states[start].get("holds", []))
         return [name for name, words in draft.states.items()
                 if name != start and held.issuperset(words.get("holds", []))]

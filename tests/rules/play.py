@@ -31,7 +31,7 @@ class Scene:
 
 @dataclass
 class Difference:
-    place: int  # The index of the line, or -1 if no single line causes the difference.
+    place: int  # The index of the step, or -1 if no single step causes the difference.
     what: str
     expected: object
     got: object

@@ -54,8 +54,8 @@ class Run:
         scene = Scene(sources, [])
         try:
             self.fill(scene, world, sender, random)
-        # Timeouts cause each other without end. The scene then ends before the command that started
-        # them.
+        # Restless means that timeouts cause each other without end. The scene (the generated test case)
+        # then ends before the command that started them.
         except Restless:
             self.counts["scenes with endless timeouts"] += 1
         self.count(world)

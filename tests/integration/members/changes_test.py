@@ -96,8 +96,8 @@ class ChangingCluster(namespaces.NamespaceCluster):
 
     def is_rebuilding(self, n):
         """Returns whether node n is still fetching the state of another member, and will restart
-        with it. A node that is killed during a requested rebuild keeps its own state, and ends the
-        rebuild with the log event `counts_again` instead of `reborn`."""
+        with that state. A node that is killed during a requested rebuild keeps its own state, and
+        ends the rebuild with the log event `counts_again` instead of `reborn`."""
         text = self.log_text(n)
         return text.rfind(" rebuild ") > max(text.rfind(" reborn "), text.rfind(" counts_again "))
 

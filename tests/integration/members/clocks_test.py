@@ -14,8 +14,8 @@ AHEAD_S = 10
 
 class Clocks(quorder.Test):
     def found(self, n):
-        """Returns (member, off_ms) of each `clock_off` event in the log of node n that compares
-        three clocks."""
+        """Returns (member, off_ms) of each `clock_off` event in the log of node n. Skips events
+        for which the node had compared fewer than three clocks."""
         log = self.cluster.log(n).read_text(errors="replace")
         return re.findall(r" clock_off node=\d .*member=(\d) off_ms=(-?\d+) clocks=3", log)
 

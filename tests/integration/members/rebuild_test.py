@@ -26,7 +26,7 @@ class MissingEntries(Short):
         return int(found[-1]) if found else 0
 
     def states(self):
-        """Returns the set of states that the members have, as the leader sees them."""
+        """Returns the set of values that the leader reports in the field `state` of the members."""
         return {member["state"] for member in self.cluster.members().values()}
 
     def test_rebuilds_itself(self):

@@ -182,7 +182,7 @@ class Takes(quorder.Test):
             params = {"wait_ms": 60000, "timeout_ms": 1000}
             in_zone = self.send_take(one, match={"zone": 7}, **params)
             anywhere = [self.send_take(connection, **params) for connection in (other, one)]
-            # This is longer than `timeout_ms`. The node must not start counting that timeout before
+            # The pause exceeds `timeout_ms`. The node must not start counting that timeout before
             # `wait_ms` has ended.
             quorder.pause(1.5)
             self.create("b-1", "b-2", zone=1)
@@ -254,7 +254,7 @@ class Takes(quorder.Test):
             for name in "new-1", "new-2", "new-3", "new-4", "new-5":
                 one.call("machine.put", source=JOB.replace("machine: job", f"machine: {name}"))
                 ids = self.send_take(other, machine=name, wait_ms=60000)
-                quorder.pause(0.1)  # The leader needs time to find no order. The test cannot observe this.
+                quorder.pause(0.1)  # Lets the leader find the queue empty, which the test cannot observe.
                 one.call("order.create", id=name, machine=name)
                 self.assertEqual(ids(), [name])
 
@@ -263,7 +263,7 @@ class Takes(quorder.Test):
             one.call("order.create", id="p-1", machine="parcel",
                      attributes={"items": {"mug": 1}, "after": 0})
             ids = self.send_take(other, wait_ms=60000, **PACK)
-            # This is longer than the node waits before it tries a refused `order.take` again.
+            # The pause is longer than the delay after which the node tries a refused `order.take` again.
             quorder.pause(1.5)
             one.call("resource.put", kind="stock", name="mug", capacity=1)
             self.assertEqual(ids(), ["p-1"])

@@ -620,8 +620,8 @@ class Follows(WithBackups):
         self.check_lost_file(seq)
 
     def check_full_disk(self):
-        """The disk has room for the backed-up state, but not for the larger state that results from
-        executing the backed-up log."""
+        """Checks that a restore reports a full disk. The disk has room for the backed-up state, but not
+        for the larger state that results from executing the backed-up log."""
         disk = SmallDisk(self.cluster.directory / "small")
         self.addCleanup(disk.end)
         disk.leave(4 << 20)

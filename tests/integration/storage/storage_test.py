@@ -93,7 +93,7 @@ class FailingDisk(Storage):
 
     def restart_for_sync(self, n):
         """Restarts node n, and checks that it exits because syncs fail. Writes of the log use O_DSYNC,
-        so explicit syncs happen only at a start and with new files."""
+        so the log calls sync only when the node starts and when it creates a file."""
         self.cluster.kill(n)
         done = self.cluster.run("restart", str(n), check=False)
         self.assertNotEqual(done.returncode, 0, done.stdout)

@@ -26,7 +26,8 @@ ignore_event(const struct qo_event *event, void *context)
     return true;
 }
 
-/* Sends a request that the test does not answer, so it returns when the client is being closed. */
+/* An event handler that blocks until the client is being closed. To block, it sends a request that
+ * the test never answers. */
 static bool
 wait_for_closing(const struct qo_event *event, void *client)
 {

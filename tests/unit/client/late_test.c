@@ -23,8 +23,8 @@ enum { COPY_MS = 3000 }; /* Long enough for a second copy on a slow machine. */
 enum doubt { LOST, UNKNOWN_OUTCOME, INTERNAL_UNKNOWN };
 
 /* The effect of the first copy is unknown, and the second copy is refused. The client must send a
- * third copy, but not before the first copy's time is over. If `applied` is true, the first copy is
- * executed between the other two. */
+ * third copy, but not before the timeout of the first copy has expired. If `applied` is true, the
+ * first copy is executed after the second and before the third. */
 static void
 refuse_after_doubt(enum doubt doubt, bool applied)
 {

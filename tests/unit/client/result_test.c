@@ -443,8 +443,8 @@ reads_choices_and_effects(void **state)
     qo_attributes_free(attributes);
 }
 
-/* From cluster level 5 on, `first_of` can offer several maps of counts. The result has the one that
- * was chosen. */
+/* From cluster level 5 on, `first_of` can offer several alternative values for an attribute of type
+ * `counts`. The result has the value that was chosen. */
 static void
 offers_and_reads_counts(void **state)
 {

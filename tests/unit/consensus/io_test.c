@@ -172,7 +172,7 @@ loads_entries_of_any_length(void **state)
     }
 }
 
-/* After a failed write raft_uv continues to write, and libraft to lead. */
+/* After a failed write, raft_uv continues to write, and the node remains the leader. */
 static void
 ends_the_process_at_a_failed_write(void **state)
 {
@@ -192,7 +192,8 @@ ends_the_process_at_a_failed_write(void **state)
     assert_string_equal(letters(), "");
 }
 
-/* raft_uv loses the truncation, and so loads the entries a to i followed by X and Y. */
+/* The test appends the entries a to i, removes g to i while a snapshot is being stored, and appends
+ * X and Y. raft_uv loses this truncation, so it would load a to i followed by X and Y. */
 static void
 keeps_a_truncation_during_a_snapshot(void **state)
 {
@@ -211,8 +212,9 @@ keeps_a_truncation_during_a_snapshot(void **state)
     assert_true(node->start == 1 && node->count == 9);
 }
 
-/* After a crash at any time the log has the old tail, or a part of the new one that includes all
- * entries reported as stored; never both. */
+/* The last entries of the log are replaced, and the node crashes at any moment. The log must then
+ * have either the old entries or new ones, never both. The new ones must include all that were
+ * reported as stored. */
 static void
 loads_one_tail_after_a_crash_at_a_truncation(void **state)
 {

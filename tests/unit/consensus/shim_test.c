@@ -28,7 +28,7 @@ sends_without_a_callback(void **state)
 }
 
 /* The leader's process ended while this member was writing its entries. So libraft no longer knows
- * the leader, and answers a member with the id 0. */
+ * the leader, and addresses its answer to the member id 0, which does not exist. */
 static void
 drops_the_answer_to_a_forgotten_leader(void **state)
 {
@@ -93,7 +93,7 @@ never_truncates_committed_entries(void **state)
     assert_int_equal(status_of_child(truncate_committed), FATAL_RAFT);
 }
 
-/* -- Rule stored_candidacy --------------------------------------------------------------------- */
+/* -- No candidacy while entries are being written (shim_rules.stored_candidacy) ---------------- */
 
 static void
 does_not_become_a_candidate_while_it_writes(void **state)
@@ -148,7 +148,7 @@ names_the_last_stored_entry_as_a_candidate(void **state)
     assert_true(request->last_log_index == 9 && request->last_log_term == 3);
 }
 
-/* -- Rule watch -------------------------------------------------------------------------------- */
+/* -- A disk that hangs ends the process (shim_rules.watch) ------------------------------------- */
 
 static void
 wait_for_disk_too_long(void)

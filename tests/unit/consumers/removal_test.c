@@ -121,9 +121,9 @@ older_events_of_other_machines_remain(void **state)
     world_close(&world);
 }
 
-/* In a command, `from_seq` 1 means the first position after all removed events. But if a consumer's
- * position in a shard (a part of all orders) is 1, that must mean event 1, even after later events
- * were removed. */
+/* In a command, `from_seq` 1 means the first position after all removed events. But a consumer also
+ * stores a position for each shard (a part of all orders). A stored 1 must mean event 1 itself,
+ * even if later events of other orders were removed. */
 static void
 a_shard_at_position_1_still_gets_event_1(void **state)
 {

@@ -137,9 +137,9 @@ same_meaning_gives_same_form(void **state)
 static void
 form_has_a_fixed_checksum(void **state)
 {
-    /* Computed by another program, from the description in definition.h. If a later version of
-     * the compiler wrote other bytes, every definition of every cluster would seem to have
-     * changed. Such a version needs a new COMPILED_FORMAT. */
+    /* Another program computed this checksum from the description in definition.h. If a later
+     * version of the compiler wrote other bytes, every definition of every cluster would seem to
+     * have changed. Such a version needs a new COMPILED_FORMAT. */
     static const char checksum[] =
         "2f6a5fa72bf018cdde874e5cca97547cfe94827e383526e66d679c2857b83301";
     struct machine *machine = open_text("plain", plain);
@@ -299,7 +299,7 @@ opens_what_was_compiled(void **state)
         char *text = read_text(files[i]);
         struct buf compiled = {0}, again = {0};
         struct machine_error error;
-        buf_append(&compiled, "before", 6); /* machine_compile() must append after this. */
+        buf_append(&compiled, "before", 6); /* machine_compile() must keep these bytes. */
         assert_int_equal(machine_compile(bytes_text(text), &compiled, &error), QO_OK);
         struct bytes form = bytes_make(compiled.data + 6, compiled.size - 6);
         struct machine *machine = machine_open(form);

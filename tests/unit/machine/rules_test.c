@@ -1,6 +1,7 @@
 /*
  * Goal: the compiler accepts valid conditions, resources and effects (changes that an event makes
- * to other orders), and rejects all others. No timeout of an accepted definition can be refused.
+ * to other orders), and rejects all others. It also rejects a definition in which the event of a
+ * timeout could be refused.
  * Method: for each rule of the language, definitions that follow it, and ones that break it, with
  * `^` before the place of the error.
  */
@@ -98,7 +99,7 @@ attributes_may_have_bounds_and_be_searchable(void **state)
                    6, 27, "another attribute, which has type integer and `required: true`");
 }
 
-/* -- Entries --------------------------------------------------------------------------------- */
+/* -- Entries: the alternative rules of an event ---------------------------------------------- */
 
 static void
 entries_of_an_event_apply_in_order(void **state)

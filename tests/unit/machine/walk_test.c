@@ -1,6 +1,6 @@
 /*
- * Goal: the machines of cluster/machines accept the intended events in each state, and no others,
- * and lead to the intended states.
+ * Goal: the machines in cluster/machines accept exactly the intended events in each state, and each
+ * event leads to the intended state.
  *
  * Method: a table for each machine, written by hand and not taken from the compiled form. Every
  * pair of state and event is tried; a pair that is not in the table must be refused.

@@ -164,7 +164,8 @@ reads_are_limited(void **state)
     test_host_run(&test.host);
 }
 
-/* Counts the pieces that may be read in 10 ticks after a pause. */
+/* Counts the pieces that the rate limit allows in 10 ticks, if no piece was read for a long time
+ * before them. */
 static void
 the_rate_is_kept_over_several_ticks(void **state)
 {

@@ -269,7 +269,7 @@ static void
 the_next_process_keeps_complete_files(void **state)
 {
     (void)state;
-    /* Otherwise pieces that are sent again, and further rounds, would count in `piece_bytes`. */
+    /* With an unreliable network, data that is sent again would also count in `piece_bytes`. */
     test.reliable = true;
     rebuild_begin(test.rebuilds[RECEIVER], test.world->applied.index);
     run_rebuild();

@@ -1,5 +1,5 @@
-/* Goal: the set contains exactly the message ids of the pending requests. common/probing_test.c
- * tests collisions. */
+/* Goal: the hash set of message ids contains exactly the ids of the pending requests.
+ * common/probing_test.c tests collisions. */
 #include "support/test.h"
 
 #include <stdbool.h>

@@ -117,7 +117,7 @@ run_iteration(uv_run_mode mode)
         uv_timer_stop(&test.overdue);                                                              \
     } while (0)
 
-/* Runs everything that has already arrived. */
+/* Runs the loop without waiting, so that it handles the input that has already arrived. */
 static void
 run_arrived(void)
 {
@@ -278,7 +278,7 @@ cuts_the_stream_into_requests(void **state)
     for (uint32_t msgid = 1; msgid <= 3; msgid++) {
         append_ping(&buf, msgid);
     }
-    size_t part = buf.size - 5; /* The third is incomplete. */
+    size_t part = buf.size - 5; /* Omits the end of the third ping. */
     send_bytes(fd, buf.data, part);
     run_until(test.received_count == 2);
     run_arrived();
@@ -496,7 +496,7 @@ replaces_the_oldest_spare_connection(void **state)
     assert_closed(fds[0]);
     run_until(sessions_count(&test.node) == QO_CONNECTIONS_SPARE);
     sessions_expire(&test.node, (int64_t)QO_CONNECTION_SPARE_MS * 1000 + 1);
-    assert_closed(fds[1]); /* The oldest one left, and the only one that has exceeded its time. */
+    assert_closed(fds[1]); /* Only the oldest remaining connection has timed out. */
     run_arrived();
     assert_int_equal(sessions_count(&test.node), QO_CONNECTIONS_SPARE - 1);
     for (uint32_t i = 2; i <= QO_CONNECTIONS_SPARE; i++) {

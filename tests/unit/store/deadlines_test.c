@@ -1,8 +1,10 @@
 /*
- * Goal: a row lists the orders that have got the same deadline. It is deleted when the last of them
- * leaves its state, never before. Scans find all orders whose deadline has passed.
- * Method: single orders that get and leave deadlines. The store counts the orders of each deadline;
- * some tests lose a counter, or use all counters that the store has. Then scans over many orders.
+ * Goal: a row in the store lists orders that have the same deadline. The row is deleted when the
+ * last of these orders leaves its state, never before. Scans find all orders whose deadline has
+ * passed.
+ * Method: individual orders enter and leave states with deadlines. The store counts the orders of
+ * each deadline. Some tests make it lose a counter, or use up all of its counters. The last tests
+ * scan many orders.
  */
 #include "support/test.h"
 
@@ -12,7 +14,7 @@
 
 enum {
     DEADLINE = 1000,
-    FAR_AWAY = 1000000, /* Later than the end of every scan, so these orders need no record. */
+    FAR_AWAY = 1000000, /* No scan reaches this deadline, so orders with it need no record. */
 };
 
 struct fixture {

@@ -1,8 +1,8 @@
 /*
- * Goal: orders that several threads read are the same as those that one thread reads, and threads
- *     are only woken for reads that take long.
- * Method: a store with random entries, compared with a model in memory (world.h). The calls have so
- *     many orders that they need all fetchers, even on a fast machine.
+ * Goal: the fetchers, threads that read orders in parallel, return the same orders as a single
+ *     thread does. They are woken only for reads that take long.
+ * Method: a store with random entries, compared with a model in memory (world.h). Each call asks
+ *     for so many orders that it needs all fetchers, even on a fast machine.
  */
 #include "support/test.h"
 

@@ -2,9 +2,9 @@
  * Goal: finding the next order in a state takes no longer if many other orders have left this
  * state.
  * Method: a state has a list with a row for each order that has entered it. The row of an order
- * that has left stays until a background job deletes it. The test creates so many of these rows
- * that a list may not read the records of all their orders (QO_LIST_LOOK_MAX). A list that tried
- * would end without a result.
+ * that has left stays until a background job deletes it. One list request may read at most
+ * QO_LIST_LOOK_MAX records of orders, and the test creates more stale rows than that. So a request
+ * that read the record for each stale row would end without a result.
  */
 #include "support/test.h"
 
@@ -147,7 +147,8 @@ an_event_that_uses_a_slot_again_hides_no_row(void **state)
     left_put(&left, 5 + LEFT_SLOTS, 7 + LEFT_SLOTS);
     assert_true(left_before(&left, 5 + LEFT_SLOTS, 7 + LEFT_SLOTS));
     assert_false(left_before(&left, 5, 9 + LEFT_SLOTS));
-    /* An order that leaves its state after LEFT_SLOTS events or more is not remembered. */
+    /* If an order stays in its state for LEFT_SLOTS events or more, the table does not record that
+     * it has left. */
     left_put(&left, 6, 6 + LEFT_SLOTS);
     assert_false(left_before(&left, 6, 7 + LEFT_SLOTS));
     left_close(&left);

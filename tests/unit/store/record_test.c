@@ -214,7 +214,7 @@ decodes_an_event_as_encoded(void **state)
         assert_same(decoded.held, input.event.held);
         event_record_encode(&decoded, &second);
         assert_true(bytes_equal(buf_bytes(&first), buf_bytes(&second)));
-        /* An event is only decoded with its own seq. */
+        /* Decoding must fail if the caller passes the seq of another event. */
         assert_false(event_record_decode(input.event.seq + 1, buf_bytes(&first), &decoded));
     }
     buf_free(&first);

@@ -173,7 +173,7 @@ a_checkpoint_is_a_complete_store(void **state)
         store_checkpoint(store, &points[i]); /* Again, without a new entry. */
         world_check_applied(world, &points[i]);
     }
-    /* The last two checkpoints remain, and no incomplete one. */
+    /* Only the last two checkpoints remain. No incomplete checkpoint is left. */
     uint32_t found = 0;
     snprintf(path, sizeof path, "%s/checkpoints", directory);
     DIR *checkpoints = opendir(path);

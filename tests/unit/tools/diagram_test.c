@@ -182,7 +182,7 @@ add_lines(struct buf *out, uint32_t count, const char *before, const char *after
     }
 }
 
-/* Frees the diagram. */
+/* Checks that the import rejects the diagram as too large, and then frees the diagram. */
 static void
 assert_too_large(struct buf *diagram)
 {

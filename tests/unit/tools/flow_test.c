@@ -30,8 +30,9 @@ consecutive_lines_are_one_flow(void **state)
     assert_false(flow_next(&reader, &line));
 }
 
-/* Compares the fields of a step, written as `method params !! word map`, with `expected`. Fields
- * that the step does not have are omitted. */
+/* Compares the fields of a step, written as `method params !! word map`, with `expected`. `!!`
+ * marks a step that must be refused. `word` is the expected error code or state, and `map` has the
+ * expected details of the error or attributes. Fields that the step does not have are omitted. */
 static void
 assert_step(const char *text, enum flow_kind kind, const char *expected)
 {

@@ -109,7 +109,8 @@ pictures_of_shipped_machines_are_readable(void **state)
     assert_true(count > 0);
 }
 
-/* Orders may start in a cycle that the initial state does not lead to. */
+/* An order need not be created in the initial state. So a machine may have a cycle of states that
+ * cannot be reached from the initial state. */
 static void
 a_cycle_apart_from_the_initial_state_has_arrows(void **state)
 {

@@ -13,7 +13,7 @@ static void
 counts_are_read_in_both_forms(void **state)
 {
     static const struct {
-        const char *text, *json; /* NULL if the counts are invalid. */
+        const char *text, *json; /* `json` is NULL if `text` is invalid. */
     } cases[] = {
         {"mug=2", "{\"mug\":2}"},
         {"mug=2,tea=1", "{\"mug\":2,\"tea\":1}"},
@@ -51,7 +51,7 @@ static void
 notes_describe_the_effects_of_rules(void **state)
 {
     static const struct {
-        const char *event, *notes; /* May be NULL. */
+        const char *event, *notes; /* `notes` is NULL if the event must get no notes. */
     } cases[] = {
         {"{\"seq\": 1}", NULL},
         {"{\"cause\": {\"id\": \"m-1\", \"seq\": 41}}", "caused by m-1 (seq 41)"},

@@ -28,7 +28,7 @@
 enum { NOTATION_DEPTH_MAX = 32 };
 
 struct notation_frame {
-    size_t head;  /* Offset of the count. */
+    size_t head;  /* Offset at which the number of elements is written. */
     size_t start; /* Offset of the last element or key. */
     uint32_t count, objects;
     bool map;

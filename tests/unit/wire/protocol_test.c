@@ -1,8 +1,8 @@
 /*
  * Goal: the examples in include/PROTOCOL.md are exactly what nodes send and accept.
- * Method: each hex block of the page has an entry with its name in this test. A request must decode
- * to the same as its notation (notation.h). A response is encoded from a struct, and the bytes are
- * compared.
+ * Method: each hex block of that page has a row with the same name in the table `examples`. For a
+ * request, the row has the message as text (notation.h), and both must decode to the same request.
+ * For a response, the row has a function that encodes it, and the bytes must equal the hex block.
  */
 #include "support/test.h"
 

@@ -114,8 +114,8 @@ refusals_name_the_cause(void **state)
     member_stop(&one);
 }
 
-/* Only members of the same cluster have the same `origin`. If clusters that began with different
- * members were linked, two majorities could form. */
+/* `origin` identifies the creation of a cluster, and members link only if their origins are equal.
+ * If clusters that began with different members were linked, two majorities could form. */
 static void
 needs_the_same_origin(void **state)
 {
@@ -325,7 +325,7 @@ closes_connections_without_an_opening(void **state)
     memcpy(bad, hello_prefix, HELLO_PREFIX_BYTES);
     bad[HELLO_PREFIX_BYTES] = HELLO_BYTES;
     hello_write(&hello, bad + HELLO_PREFIX_BYTES + 1);
-    bad[sizeof bad - 1] = 'x'; /* Here the cluster id must be padded with zeros. */
+    bad[sizeof bad - 1] = 'x'; /* Invalid, because the padding of the cluster id must be zero. */
     for (int i = 0; i < 12; i++) {
         struct raw raw;
         for (size_t n = 0; n < sizeof noise; n++) {

@@ -108,9 +108,9 @@ free_requests(void)
 
 /* -- Content ----------------------------------------------------------------------------------- */
 
-/* Writes the content number `id` into `data`. Some contents include a forged record, as a client
- * could send it. The forged record starts where the second block of the write may start. It is
- * invalid only because its checksum was calculated without the log's secret seed. */
+/* Fills `data` with pseudo-random bytes that `id` determines. For some ids, the bytes include a
+ * forged record, as a client could send it. If the real record begins a block, the forged one
+ * begins the next block. It is invalid only because its checksum lacks the log's secret seed. */
 static void
 fill(uint64_t id, uint8_t *data, uint32_t size)
 {

@@ -79,7 +79,7 @@ class OpenApi(gate.GateTest):
             schema = next(s for s in schema["oneOf"] if (value is None) == (s.get("type") == "null"))
             return self.fits(value, schema, place)
         if place.endswith(".chosen") and isinstance(value, dict):
-            # `chosen` can be a map of counts, but the schema only has its older type, string.
+            # `chosen` can be a map of counts, but the schema declares only the type string.
             return None
         types = schema.get("type", [])
         types = [types] if isinstance(types, str) else types

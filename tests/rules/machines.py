@@ -48,8 +48,8 @@ class State:
 class Effect:
     order: Optional[str]   # The attribute that has the id of the target order.
     event: Optional[str]
-    # The machine of the order to create. The attribute named by `order` has the new id, or receives
-    # it.
+    # The machine of the order to create. The id of the new order is read from the attribute named by `order`,
+    # or is generated and stored there.
     create: Optional[str]
     optional: bool
     brings: dict[str, Node]

@@ -174,7 +174,7 @@ class World:
 
     def add(self, machine: Machine) -> None:
         """Adds a definition. The first definition that uses a kind of resource decides whether that kind has
-        counts."""
+        the type `counts`."""
         self.machines.setdefault(machine.name, []).append(machine)
         for kind in machine.resources:
             self.kinds.setdefault(kind, machine.kind_type(kind) == "counts")
@@ -621,7 +621,7 @@ def find_entry(entries: list[Entry], scope: Scope, order: Optional[Order],
             if scope.holds(entry.when):
                 return entry
         except Unfit as unfit:
-            if scope.actor != "timer":  # For a timeout, the condition is false.
+            if scope.actor != "timer":  # For a timeout, an error makes the condition false.
                 # Quorder names only one of these attributes.
                 raise Refused("invalid_attribute", attribute=named(entry.when),
                               why=unfit.why) from unfit

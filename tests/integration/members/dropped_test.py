@@ -19,7 +19,7 @@ from quorder import scale
 UNKNOWN_ORDER = 200
 UNAVAILABLE, UNKNOWN_OUTCOME = 301, 302
 ELECTION_MS = 2500
-# Longer than the test, so the requests never reach their own timeout.
+# The timeout of the requests. It is longer than the test, so it never expires.
 LONG_MS = 60000
 
 

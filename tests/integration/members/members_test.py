@@ -85,8 +85,8 @@ class CreatedAgain(quorder.Test):
     machines = (quorder.TOGGLE,)
 
     def init(self, n, shards):
-        """Creates the directory of a member again while the others run, which operators must not
-        do."""
+        """Creates the directory of a member again while the other members run. Operators must never do
+        this."""
         shutil.rmtree(self.cluster.data(n))
         status = self.cluster.call(self.cluster.leader(self.cluster.others(n)), "cluster.status")
         members = [word for m in status["members"]

@@ -3,7 +3,7 @@
 Goal: the members reject a node that does not know the cluster's secret. Such a node does not receive
 entries and does not vote. With the right secret, the node is accepted again.
 Method: in a cluster with a secret, restart one node with a wrong secret, without one, and with the right
-one. Do this while the other members have a majority, and while they would need the node for one.
+one. Do this while the other members have a majority, and while they would need the node for a majority.
 """
 
 import os

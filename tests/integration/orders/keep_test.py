@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
-Goal: ended orders and events are removed for every reader when the period in `keep` of their machine is
-over, and not before. `keep.hold` delays the removal. A feed that needs removed events gets an error. All
-members have the same state.
+Goal: a machine sets with `keep` how long its ended orders and its events are kept. They disappear for every
+reader when that period is over, and not before. `keep.hold` delays the removal. A feed that needs removed
+events gets an error. All members have the same state.
 Method: use a machine that keeps its data for a few seconds, and one that keeps it forever. The members of
 the cluster are killed during the test.
 """

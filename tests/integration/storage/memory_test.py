@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: a member that is unresponsive or down costs the leader a limited amount of memory.
+Goal: the leader uses only a limited amount of extra memory while a member is unresponsive or down.
 Method: run quorder-bench at full speed on nodes with small limits, and measure the leader's resident
 memory three times: with all members, with one stopped by SIGSTOP (its socket stays open but is not
 read), and with one killed. Prints the figures.

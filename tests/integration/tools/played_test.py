@@ -104,9 +104,9 @@ class Played(quorder.Test):
 
     def ahead(self):
         """Returns by how much the log's time is ahead of the clocks. The log's time is the time that
-        the leader puts into entries. It advances slowly even while all clocks stand still. So deadlines
-        can be later than in the flow, by at most `late`, the sum of the values that this function has
-        returned."""
+        the leader puts into entries. It advances slowly even while all clocks stand still. So deadlines can
+        be later than in the flow. wait() adds up the results of this function in `self.late`, which is the
+        upper limit of that delay."""
         return max(0, self.log_time() - self.clock.now)
 
     def log_time(self):

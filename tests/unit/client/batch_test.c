@@ -126,7 +126,7 @@ reports_operations_without_effect(void **state)
         if (has_less == 1) {
             answer_batch(peer_next(), (const enum qo_error[]){QO_OVERLOADED, QO_OVERLOADED});
         }
-        peer_failure(peer_next(), /* The requested pause exceeds the rest of the call. */
+        peer_failure(peer_next(), /* `retry_after_ms` would end after the call's deadline. */
                      (struct wire_failure){.error = QO_OVERLOADED,
                                            .has_retry_after_ms = true,
                                            .retry_after_ms = 5000,

@@ -257,7 +257,7 @@ refusal_is_final_at_once_without_doubt(void **state)
     assert_null(qo_result_receipt(result));
 }
 
-/* An error that does not exist yet. */
+/* An answer with an error that the client does not know, as from a later release. */
 #define NEW_ERROR(number)                                                                          \
     "[1, $, [" #number ", 'Something new.', {'code': 'new', 'applied': false}], nil]"
 
@@ -435,8 +435,8 @@ limits_the_calls_of_a_connection(void **state)
     while (world.arrived < QO_CLIENT_CONNECTION_CALLS_MAX) {
         world_turn(10);
     }
-    /* An invalid call makes the client's loop run once more. Even then, no further call arrives at
-     * the node. */
+    /* The connection has reached its limit of calls. An invalid call makes the client's loop run
+     * once more. Even then, no further call must arrive at the node. */
     const struct qo_request refused = {.method = QO_METHOD_BATCH};
     (void)result_of_call(start_call(&refused));
     world_turn(0);

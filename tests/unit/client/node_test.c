@@ -181,7 +181,8 @@ restore_standard_error(const struct logged *logged)
     (void)close(logged->log[1]);
 }
 
-/* The call itself waits, because its node may start soon. */
+/* The client logs the outage at once, but the call keeps waiting, because the node may start
+ * soon. */
 static void
 logs_at_once_that_no_node_responds(void **state)
 {

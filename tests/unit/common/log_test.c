@@ -91,7 +91,7 @@ adds_priorities_for_the_journal_only(void **state)
     (void)state;
     assert_int_equal(pipe(ends), 0);
     assert_true(dup2(ends[1], STDERR_FILENO) >= 0);
-    assert_int_equal(setenv("JOURNAL_STREAM", "1:2", 1), 0); /* Another stream than this one. */
+    assert_int_equal(setenv("JOURNAL_STREAM", "1:2", 1), 0); /* Does not match standard error. */
     log_find_journal();
     log_line(LOG_INFO, "line", "%s", "");
     assert_true(read(ends[0], text, sizeof text) > 0);

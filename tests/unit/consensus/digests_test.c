@@ -1,8 +1,9 @@
 /*
  * Goal: members compare digests, the hashes of their states after the same entry. If a member's
  *     digests differ from those of a majority, its process exits. No other member exits.
- * Method: members that only have digests. The test delivers their notes, which are messages between
- *     members. A digest depends on the entry and on `wrong`.
+ * Method: simulated members that consist only of a struct digests. The test delivers their notes,
+ * which are messages between members. The test computes a digest from the entry's index and the
+ * member's field `wrong`.
  */
 #include "support/test.h"
 

@@ -122,8 +122,8 @@ stands_soon_if_all_have_a_backlog(void **state)
     assert_int_equal(raft_state(world_raft(world, lowest)), RAFT_LEADER);
 }
 
-/* The election timer of the member with the lowest id expires first. But this member has
- * `stands_last` set, so it should lead only if no other member does. */
+/* The election timer of the member with the lowest id expires first. But this member is marked as
+ * unfit to lead (`stands_last` in raft/shim.h), so it should lead only if no other member does. */
 static void
 lets_others_lead_if_one_of_them_can(void **state)
 {
@@ -182,9 +182,9 @@ changes_nothing_if_the_leader_is_alive(void **state)
     assert_int_equal(world_raft(world, lowest)->follower_state.current_leader.id, leader + 1);
 }
 
-/* The test repeats the scenario, with the hint at each millisecond during which the followers write
- * entries of the leader. A follower that stores an entry between the hint and the election knows no
- * leader, so it acknowledges the entry to no member. */
+/* The leader is killed while the followers write its last entry. Each repetition kills it, and
+ * gives the hint, one millisecond later. A follower that stores an entry between the hint and the
+ * election knows no leader, so it acknowledges the entry to no member. */
 static void
 forgets_a_leader_while_its_entries_are_written(void **state)
 {

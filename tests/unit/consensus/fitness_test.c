@@ -1,6 +1,6 @@
 /*
  * Goal: all members know which of them should not lead, because of a slow or nearly full disk.
- * This result does not change with each append.
+ * This verdict is stable: it does not flip with every slow or fast append.
  *
  * Method: members that consist only of a struct fitness. Their notes, which are short messages,
  * reach the others at once. The test sets the duration of their appends to the log.

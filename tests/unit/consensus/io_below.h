@@ -72,8 +72,8 @@ void end_process(void);
 /* Ends the node with a crash, which tears writes in progress, and starts it again. */
 void restart(void);
 
-/* Appends `n` entries of `bytes`. The first one is filled with the letter `first`, the next ones
- * with the letters that follow. */
+/* Appends `n` entries of `bytes` bytes each. The first one is filled with the letter `first`, the
+ * next ones with the letters that follow. */
 void append(unsigned request, unsigned n, raft_term term, char first, size_t bytes);
 /* Stores a snapshot. Sets node->put when it is stored. */
 void put(raft_index index, raft_term term, unsigned trailing);

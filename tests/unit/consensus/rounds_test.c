@@ -251,7 +251,7 @@ answers_to_all_copies_of_a_question_count(void **state)
     struct reader *reader = begin_read(1);
     deliver(1, 2);
     deliver(2, 1);
-    world.notes_count = 0; /* The other three are lost. */
+    world.notes_count = 0; /* The notes to the other three voters are lost. */
     rounds_tick(&world.members[1].rounds);
     assert_int_equal(world.notes_count, 3); /* Member 2 is not asked again. */
     assert_false(reader->done);
@@ -460,7 +460,7 @@ rejects_readers_above_the_limit(void **state)
         assert_true(rounds_read(rounds, read_ended, &reader));
     }
     assert_false(rounds_read(rounds, read_ended, &reader));
-    rounds_begin(rounds); /* This round serves all waiting readers, so new ones may wait. */
+    rounds_begin(rounds); /* All waiting readers join this round, which makes room for more. */
     assert_true(rounds_read(rounds, read_ended, &reader));
 }
 

@@ -49,9 +49,10 @@ wait_for_leader_except(unsigned but)
 }
 
 /*
- * Member 0 leads, is cut off, and stores x, y and z alone. When member 0 is back, the new leader
- * sends it an empty heartbeat, and receives a write b before the answer. The leader takes the
- * answer as proof that member 0 has b, acknowledges b, and dies. But member 0 has x, y and z.
+ * Member 0 leads, is cut off, and is the only member that stores the entries x, y and z. When
+ * member 0 is back, the new leader sends it an empty heartbeat. Before the answer arrives, a client
+ * proposes entry b. The leader takes the answer as proof that member 0 has b, acknowledges b, and
+ * dies. But member 0 has x, y and z.
  */
 static bool
 counts_a_tail_that_was_never_compared(const struct shim_rules *rules)
@@ -85,9 +86,9 @@ counts_a_tail_that_was_never_compared(const struct shim_rules *rules)
 }
 
 /*
- * Member 4 writes x of leader 0 to its slow disk. When the write ends, member 4 already follows
- * member 1, and sends the acknowledgement to it. Member 1 counts it for its own write b, which has
- * the same index as x.
+ * Member 4 writes entry x of leader 0 to its slow disk. When the write ends, member 4 already
+ * follows member 1, and sends the acknowledgement to it. Member 1 counts the acknowledgement for
+ * its own entry b, which has the same index as x.
  */
 static bool
 counts_an_ack_for_another_leaders_entry(const struct shim_rules *rules)
@@ -133,9 +134,9 @@ counts_an_ack_for_another_leaders_entry(const struct shim_rules *rules)
 }
 
 /*
- * Figure 8 of the Raft paper: only member 1 has x of term 2, and only member 0 has y of a later
- * term. Member 1 leads again, copies x to member 2, counts two copies and applies x. Then member 1
- * dies. Member 0 leads, because its last entry has a higher term, and overwrites x.
+ * Figure 8 of the Raft paper: only member 1 has entry x of term 2, and only member 0 has entry y of
+ * a later term. Member 1 leads again, copies x to member 2, counts two copies and applies x. Then
+ * member 1 dies. Member 0 leads, because its last entry has a higher term, and overwrites x.
  */
 static bool
 commits_an_entry_of_an_old_term_by_counting(const struct shim_rules *rules)

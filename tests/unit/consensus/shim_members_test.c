@@ -36,8 +36,9 @@ change_entry(unsigned count, unsigned voters)
     return entry;
 }
 
-/* Loads the log of member 1, which has two configurations: entry 1 with three voters, and entry 3
- * with the first `voters` of them. Entry 3 is possibly not committed. */
+/* Loads the log of member 1, which has two configurations: entry 1 with three voters, and entry 3,
+ * in which only the first `voters` members vote. The member does not know whether entry 3 is
+ * committed. */
 static void
 load_log(unsigned voters)
 {
@@ -76,7 +77,7 @@ treats_a_loaded_configuration_as_uncommitted(void **state)
 }
 
 /* The configuration of entry 4 is committed. But after a restart, libraft applies that of entry 3
- * again. */
+ * again. The shim must keep the newer one. */
 static void
 never_returns_to_an_older_configuration(void **state)
 {
@@ -89,8 +90,8 @@ never_returns_to_an_older_configuration(void **state)
     assert_int_equal(configuration_voters(&fake->shim.committed), 3);
 }
 
-/* A leader of this term sends another entry 3, of term 4. In the leader's log, entry 2 has the term
- * `before`. */
+/* The leader of term `term` sends a different entry 3, which has term 4. In the leader's log, entry
+ * 2 has the term `before`. */
 static void
 receive_other_entry(raft_term term, raft_term before)
 {

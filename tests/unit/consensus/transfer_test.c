@@ -2,7 +2,8 @@
  * Goal: a transfer of the leadership soon ends with the requested leader, or the old one continues
  * to lead, and the outcome is reported correctly. The shim, a layer around libraft, works around
  * faults of libraft with its rules for transfers (raft/shim.h).
- * Method: a cluster in simulated time. If a rule is off, its fault must appear.
+ * Method: a cluster in simulated time. If the test turns a rule off, the fault that the rule
+ * prevents must appear.
  */
 #include "support/test.h"
 

@@ -325,7 +325,7 @@ receive_entries(raft_id from, raft_term term, raft_index prev, raft_index commit
     finish_sends();
 }
 
-/* The terms in the logs of the two leaders, from index COMMON + 1 on. */
+/* The terms in the logs of the two leaders, X and Y, from index COMMON + 1 on. */
 static const raft_term log_of_x[] = {2, 2, 4, 4};
 static const raft_term log_of_y[] = {3};
 
@@ -379,9 +379,9 @@ lead_term_2(void)
 /* -- Tests ------------------------------------------------------------------------------------- */
 
 /*
- * `begin` starts to write entries 6 and 7 of term 2. Before the disk has them, leader Y, which does
- * not have these entries, sends its own entry 6. Then leader X, which has both, sends them again,
- * and entry 8.
+ * The function `begin` makes the member start to write entries 6 and 7 of term 2. Before the disk
+ * has them, leader Y, which does not have these entries, sends its own entry 6. Then leader X,
+ * which has both, sends them again, and entry 8.
  */
 static void
 alternate_leaders(void (*begin)(void))
@@ -493,7 +493,8 @@ accepts_the_rest_of_the_message_as_a_heartbeat(void **state)
     assert_int_equal(member->raft.last_stored, 6);
 }
 
-/* Entries 6 and 7 are stored, 8 is not. Y has the same 6 and another 7; both are committed. */
+/* The member has stored entries 6 and 7 of leader X, but not yet entry 8. Leader Y has the same
+ * entry 6 and a different entry 7, and has committed both. */
 static void
 removes_only_entries_that_differ(void **state)
 {

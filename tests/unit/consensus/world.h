@@ -38,8 +38,8 @@ struct world {
 struct world *world_make(unsigned count, const struct shim_rules *rules, uint64_t *chance);
 
 /* A fault of libraft. `appears` runs a scenario with the given rules, and returns whether the fault
- * occurred. `alone` has the rules that work around the fault. `off` has only the rules that the
- * scenario needs in any case. */
+ * occurred. `alone` and `off` are sets of the shim's rules. `alone` has the rules that work around
+ * the fault. `off` has only the rules that the scenario needs in any case. */
 struct world_fault {
     const char *name;
     bool (*appears)(const struct shim_rules *rules);

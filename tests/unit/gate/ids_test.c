@@ -1,6 +1,6 @@
 /*
- * Goal: the gateway gives an id to a new order without one. If the request has an Idempotency-Key,
- * every gateway gives the same id. Otherwise, the ids sort by time.
+ * Goal: the gateway generates the id of a new order if the request has none. If the request has an
+ * Idempotency-Key, every gateway generates the same id. Otherwise, the ids sort by time.
  * Method: an id that was computed with Python's hashlib and uuid; two consecutive ids.
  */
 #include "support/test.h"

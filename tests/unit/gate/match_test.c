@@ -20,7 +20,7 @@ make_frame(uint64_t seq, const char *id, const char *driver)
         memcpy(raw + 1, driver, size);
     }
     /* libquorder expects the encoded event in memory in front of the attributes (results/body.h).
-     * Zeros are an event without further keys. */
+     * If that memory is all zeros, it reads as an event without further keys. */
     struct {
         uint8_t no_keys[64];
         struct qo_attribute attribute;

@@ -1,8 +1,9 @@
 /*
- * Goal: the gateway limits the calls that wait at the nodes (`wait_ms`). When a call has ended,
- * another one can use its client of libquorder.
- * Method: as many calls as possible. Their only endpoint is a socket of this test that accepts no
- * connections.
+ * Goal: the gateway limits the number of calls that wait at the nodes (requests with `wait_ms`).
+ * These calls share several clients of libquorder. When a call has ended, a new one can take its
+ * place.
+ * Method: reserve as many calls as the limit allows. The clients' only endpoint is a socket of this
+ * test that accepts no connections.
  */
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /*
- * Goal: the gateway keeps the latest events in memory (feed/window.h), within limits of their
- *     number and their bytes.
- * Method: more events than the limit of their number, and more than the limit of their bytes.
+ * Goal: the gateway keeps the latest events in memory (feed/window.h), up to a maximum number of
+ * events and a maximum total size.
+ * Method: add events until each of the two limits is exceeded.
  */
 #include "support/test.h"
 

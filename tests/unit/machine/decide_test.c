@@ -45,7 +45,7 @@ static const char rules[] =
 
 static struct machine *machine;
 
-/* The last decision, and its lists. */
+/* The last decision, and the lists of attributes that it has read and written. */
 static struct {
     struct buf held, brought, out;
     struct machine_step step;
@@ -112,7 +112,7 @@ expect_list(const char *name, const char *what, struct bytes list, const char *w
 {
     struct buf expected = {0};
     put_list(&expected, want);
-    /* An empty list may have no data, or two zero bytes. */
+    /* An empty list has two valid encodings: no bytes at all, or two zero bytes. */
     if (!bytes_equal(list, buf_bytes(&expected)) &&
         !(list.size == 0 && attributes_count(buf_bytes(&expected)) == 0)) {
         fail_msg("%s: %s is not as expected", name, what);

@@ -1,6 +1,7 @@
 /*
- * Goal: any text is either rejected with a place and a reason that a client can be shown, or
- *       compiles to a form that opens, stays the same when compiled again, and can decide events.
+ * Goal: the compiler either rejects a text, with a position and a reason that can be shown to a
+ * client, or compiles it. If it compiles, machine_open() accepts the result, the machine can decide
+ * events, and a second compilation gives the same bytes.
  * Method: the definitions in cluster/machines with a few characters, words or lines changed.
  */
 #include "support/test.h"
@@ -30,8 +31,8 @@ expect_showable(const struct machine_error *error)
     }
 }
 
-/* Tries every event in every state, without attributes. The event must be an invalid transition
- * exactly where machine_allowed() does not list it. */
+/* Tries every event in every state, without attributes. The event must be refused as an invalid
+ * transition if, and only if, machine_allowed() does not list it. */
 static void
 expect_decidable(const struct machine *machine)
 {
@@ -61,7 +62,7 @@ expect_decidable(const struct machine *machine)
     arena_free(&arena);
 }
 
-/* Returns whether the text is a definition. */
+/* Checks the goal above for one text. Returns whether the text is a valid definition. */
 static bool
 expect_rejected_or_usable(struct bytes text)
 {

@@ -197,8 +197,8 @@ run_works(void)
 
 /* Answers the receiver's requests. The listing of files is sent at once. Pieces of the file are
  * sent as soon as `open` requests for them are pending, but only the first `most` pieces; all other
- * answers are lost. The comparison of files takes longer than PIECE_MS, after which the receiver
- * repeats a request. */
+ * answers are lost. While the receiver compares files, the clock advances by more than PIECE_MS,
+ * the time after which the receiver repeats an unanswered request. */
 static void
 run_transfer(struct receiver *receiver, unsigned open, unsigned most)
 {

@@ -1,6 +1,6 @@
 /*
  * Goal: the log lines of a node show who requested each administrative change, and its result.
- * Other requests are only logged at level `debug`.
+ * Other requests are logged only at level `debug`.
  * Method: read the log lines from standard error. The requests have a member as their origin
  * instead of a session, so that the test needs no connections.
  */

@@ -1,7 +1,8 @@
 /*
  * Goal: a new member gets its role, voter or standby, only some time after it has joined. If it
  * restarts before that, it still knows which role it should get.
- * Method: the file with the role, written, missing and damaged; a directory that does not exist.
+ * Method: the role is stored in a file. The test covers a valid, a missing and a damaged file, and
+ * a directory that does not exist.
  */
 #include "support/test.h"
 

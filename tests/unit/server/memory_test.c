@@ -1,6 +1,6 @@
 /*
- * Goal: the default size of the cache follows the memory that the process may use.
- * Method: the limits of this machine, and those of the process.
+ * Goal: the default size of the cache depends on how much memory the process may use.
+ * Method: compare the process's limit with the physical memory, and the cache size with that limit.
  */
 #include "support/test.h"
 

@@ -125,7 +125,7 @@ world_newest(const struct world_order *order)
     return &order->history[order->versions - 1];
 }
 
-/* Computes the order's record after its newest version from the history. */
+/* Computes the order's current record from its history. */
 static inline void
 world_make_record(struct world_order *order, struct sha256 chain)
 {
@@ -270,7 +270,7 @@ world_command(struct world *world, struct world_order *order, uint64_t *prng, ui
     }
 }
 
-/* Adds the next definition. At most one in an entry, before its commands. */
+/* Adds the next definition. An entry may add at most one, and must do so before its commands. */
 static inline void
 world_define(struct world *world)
 {
@@ -291,8 +291,8 @@ world_define(struct world *world)
     buf_free(&compiled);
 }
 
-/* Returns the definition of a new order. If the newest definition has no orders yet, it is used, so
- * that every definition gets some. Otherwise returns `chance`. */
+/* Chooses the definition for a new order. Returns the newest definition if it has no orders yet, so
+ * that every definition gets some. Otherwise returns `chance`, the caller's random choice. */
 static inline uint16_t
 world_choose(const struct world *world, uint16_t chance)
 {

@@ -1,6 +1,6 @@
 /*
- * Goal: `1.250` is 1.25 in one table and 1250 in another. A number is read as the other cells of
- * its table show it, or not changed if they do not show it.
+ * Goal: `1.250` is 1.25 in one table and 1250 in another. The other cells of the table decide which
+ * character is the decimal mark. If they do not decide it, the number is left unchanged.
  * Method: the same cells in tables of different styles.
  */
 #include "support/test.h"

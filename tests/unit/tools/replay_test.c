@@ -1,8 +1,8 @@
 /*
- * Goal: quorder-replay reads a table with an order in each row. Invalid rows are kept with their
- * problem. The steps of an order are its creation and its events. They follow from the times and
- * the status in the row, and the steps of all rows are sorted by time. Generated rows have the
- * distribution of real ones.
+ * Goal: quorder-replay reads a table with an order in each row. Invalid rows are kept, with the
+ * reason why they are invalid. The steps of an order are its creation and its events. They follow
+ * from the times and the status in the row, and the steps of all rows are sorted by time. Generated
+ * rows have the distribution of real ones.
  * Method: a file of valid and invalid rows; tables of rows and steps; counts over many rows.
  */
 #include "support/test.h"
@@ -167,8 +167,8 @@ static void
 times_and_status_imply_steps(void **state)
 {
     (void)state;
-    /* `minutes`: the times purchased, approved, carrier and delivered; -1 if a time is missing.
-     * `steps`: `!` marks a step that follows from the status and has no time. */
+    /* `minutes`: the times of purchase, approval, shipping and delivery; -1 if a time is missing.
+     * In `steps`, `!` marks a step that follows from the status and has no time. */
     static const struct {
         const char *status;
         int minutes[4];

@@ -1,5 +1,5 @@
-/* decoding: decodes requests that are written in the notation of notation.h, as a node does whose
- * cluster has a given level (common/level.h). */
+/* decoding: decodes requests in the same way as a node, for a given feature level of the cluster
+ * (common/level.h). The requests are written in the notation of notation.h. */
 #ifndef WIRE_DECODING_H
 #define WIRE_DECODING_H
 

@@ -1,6 +1,6 @@
 /*
  * Goal: a message is accepted if, and only if, the protocol allows it. The error for any other
- * message names the wrong field and, if there is one, the limit.
+ * message names the invalid field and, if there is one, the limit.
  * Method: the tables have a message for each rule of include/PROTOCOL.md about messages, and for
  * each limit one message just under and one just over it. Other tests check the decoded fields.
  * Requests of all methods are decoded and encoded again, which must not change them.

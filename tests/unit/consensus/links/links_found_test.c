@@ -155,10 +155,10 @@ reports_gone_only_for_ended_processes(void **state)
     member_stop(&a);
 }
 
-/* Addresses that a test inserts before the addresses to which a host name resolves. `kinds` has one
- * letter for each inserted address. U: this host cannot reach it (connecting to a broadcast address
- * fails with ENETUNREACH). R: it refuses connections. E: another error (EINVAL for a link-local
- * address without an interface). */
+/* A host name resolves to a list of addresses. This struct describes further addresses that a test
+ * inserts at the front of that list. `kinds` has one letter for each inserted address. U: this host
+ * cannot reach it (connecting to a broadcast address fails with ENETUNREACH). R: it refuses
+ * connections. E: another error (EINVAL for a link-local address without an interface). */
 struct in_front {
     const struct member *member;
     const char *kinds;

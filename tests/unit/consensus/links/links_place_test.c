@@ -1,7 +1,7 @@
 /*
  * Goal: of all processes that claim to be a member, only the one at that member's address gets a
- * link. Any other process is refused, and receives the reason. It ends only if the reason comes
- * from a member that knows the secret. A removed member is notified.
+ * link. Any other process is refused, and receives the reason. The refused process exits only if
+ * the reason comes from a member that knows the cluster's secret. A removed member is notified.
  *
  * Method: members that are connected by sockets of this machine. Two of the members have the same
  * id. Where a test needs a member that breaks the protocol, it sends the bytes itself.
@@ -77,8 +77,8 @@ life_of_link(const struct member *member, uint32_t other)
 }
 
 /* Starts a copy of member 1, and in the second round a copy of member 2. Of two members, the one
- * with the lower id decides which connection becomes their link (links.h). This is the copy in the
- * first round only. */
+ * with the lower id decides which connection becomes their link (links.h). So the copy decides in
+ * the first round, but not in the second. */
 static void
 a_copy_is_refused_without_disturbing_others(void **state)
 {
@@ -278,8 +278,8 @@ knows_of_its_address(void *context)
     return own->dial == NULL && (own->answering == member->links->process || own->tries >= 2);
 }
 
-/* Member 1 gets a list of members. Its own address in this list is correct, then that of member 2,
- * and then one at which no process listens. */
+/* Member 1 gets a list of members, in three rounds. As the address of member 1, the list has first
+ * the correct one, then that of member 2, and then one at which no process listens. */
 static void
 checks_its_own_address(void **state)
 {

@@ -37,8 +37,8 @@ struct member {
     uv_poll_t incoming;
     struct seen seen[SEEN_MAX];
     uint32_t seen_count, notes_count, gone_count, gone_member;
-    /* The member that refused this one as a copy of another process, or as a removed member. 0 if
-     * no member did. */
+    /* The id of the member that refused a link because this member is a copy of another process
+     * (`copied_by`), or was removed (`removed_by`). 0 if no member did. */
     uint32_t copied_by, removed_by;
     uint8_t note_kind;
     uint8_t note[QO_LINK_NOTE_BYTES_MAX];

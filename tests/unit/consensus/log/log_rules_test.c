@@ -161,7 +161,7 @@ a_failed_write_ends_the_node_before_any_callback(void **state)
         failures[i]();
         settle();
         assert_int_equal(world.stopped, FATAL_STORAGE);
-        append(&small_entry); /* After `stop`, the log does nothing. */
+        append(&small_entry); /* The log has stopped, so it ignores this append. */
         settle();
         assert_int_equal(world.told + world.published, 0);
         (void)end(state);

@@ -4,7 +4,7 @@
  * The results of finished operations survive a crash. Operations in progress are torn: each block
  * of a write (512 bytes or 4 KiB) may be old, new or in the place of another block of the same
  * write; a file that is being created is missing, short or complete; a file that is being removed
- * exists or not. The caller's seed decides. Thread: any, one at a time.
+ * exists or not. These choices are random, from the caller's seed. Thread: any, one at a time.
  */
 #ifndef CONSENSUS_LOG_SIM_H
 #define CONSENSUS_LOG_SIM_H
@@ -49,8 +49,8 @@ void sim_init(struct sim_disk *sim, uint64_t *prng);
 void sim_free(struct sim_disk *sim);
 /* Copies the disk without the operations in progress. */
 void sim_clone(struct sim_disk *copy, const struct sim_disk *sim, uint64_t *prng);
-/* Does the next submitted operation of a random lane (log_disk.h). Returns false if none is
- * submitted, or if the disk has crashed. */
+/* Executes the next submitted operation of a random lane, which is one of the disk's queues
+ * (log_disk.h). Returns false if none is submitted, or if the disk has crashed. */
 bool sim_step(struct sim_disk *sim);
 /* Does the next submitted operation of this lane. */
 bool sim_step_lane(struct sim_disk *sim, unsigned lane);

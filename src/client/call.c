@@ -37,8 +37,8 @@ call_free(struct call *call)
     mem_free(call);
 }
 
-/* A call is in one of three states: it is in the queue, it has a copy in flight, or it *rests*,
- * which means that it waits until `not_before_us`. */
+/* Checks the invariants of a call. A call is in one of three states: it is in the queue of calls to
+ * send, it has a copy in flight, or it *rests*, which means that it waits until `not_before_us`. */
 static bool
 is_valid(const struct call *call)
 {
@@ -115,8 +115,8 @@ queue_call(struct call *call)
     list_append(&call->calls->queue, &call->place);
 }
 
-/* Lets the call rest until `at_us`, when it sends another copy. If `at_us` is not before the call's
- * deadline, ends the call now. */
+/* Lets the call rest until `at_us`, when it sends another copy. If `at_us` is at or after the
+ * call's deadline, ends the call now. */
 static void
 rest_until(struct call *call, int64_t at_us)
 {
@@ -172,9 +172,9 @@ call_begin(struct calls *calls, struct call *call)
 
 /* -- Answers ----------------------------------------------------------------------------------- */
 
-/* Records that the effect of the last copy is unknown. A node may execute the copy until the copy's
- * timeout has passed. The timeout starts when a node reads the copy, which may have happened just
- * now, so it is counted from now. */
+/* Records that the effect of the last copy is unknown. A node may still execute the copy until the
+ * copy's timeout has passed. The timeout starts when the node reads the copy. This may have
+ * happened only just now, so the client counts the timeout from now. */
 static void
 doubt_copy(struct call *call)
 {
@@ -199,7 +199,7 @@ keep_result(struct call *call, struct qo_result *result)
     call->result = has_less ? call->result : result;
 }
 
-/* Whether the last answer contained a receipt for this operation of a batch. */
+/* Returns whether the previous answer reported success for this operation of a batch. */
 static bool
 was_done(const struct call *call, size_t index)
 {
@@ -228,7 +228,7 @@ judge_result(struct call *call, const struct qo_result *result)
         if (facts.code == QO_CODE_OK) {
             call->done_in_part = true;
         } else if (was_done(call, i)) {
-            call->doubt = true; /* An earlier answer had a receipt for this operation. */
+            call->doubt = true; /* An earlier answer reported success for this operation. */
         }
     }
     if (doubtful) {
@@ -239,7 +239,7 @@ judge_result(struct call *call, const struct qo_result *result)
 }
 
 static bool
-accuses_leader(enum qo_code code)
+suggests_other_leader(enum qo_code code)
 {
     return code == QO_CODE_NOT_LEADER || code == QO_CODE_UNAVAILABLE ||
            code == QO_CODE_UNKNOWN_OUTCOME || code == QO_CODE_TIMEOUT;
@@ -309,7 +309,7 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
     if (result->facts.code == QO_CODE_POSITION_LOST && !cluster_knows_epoch(call->calls->cluster)) {
         verdict = VERDICT_AGAIN;
     }
-    if (accuses_leader(result->facts.code)) {
+    if (suggests_other_leader(result->facts.code)) {
         cluster_suspect(node);
     }
     if (verdict == VERDICT_REDIRECTED) {
@@ -321,7 +321,9 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
     return NULL;
 }
 
-/* Only a copy that was sent completely can have an effect: nodes ignore incomplete requests. */
+/* Called when a copy will get no answer, because its connection has ended. `sent` is true if the
+ * copy was sent completely. Only then can it have an effect, because nodes ignore incomplete
+ * requests. */
 static void
 lose_copy(void *context, struct node *node, bool sent, enum qo_code code)
 {
@@ -400,7 +402,8 @@ abandon_copy(struct call *call)
     }
     call->copies += node_abandon(call->node, call->msgid);
     call->node = NULL;
-    /* Even a partly sent copy is in doubt, because its remaining bytes may still be sent. */
+    /* The effect is unknown even if only a part of the copy was sent, because its remaining bytes
+     * may still be sent. */
     doubt_copy(call);
 }
 

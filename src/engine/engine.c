@@ -58,9 +58,9 @@ engine_write_nothing(struct engine *engine)
     }
 }
 
-/* Passes changed addresses, and the last id that was given to a member, to `consensus`. Raft's
- * configuration does not contain these values, but `consensus` needs them to connect to members and
- * to assign ids to new ones. */
+/* Passes to `consensus` the new addresses of members that have moved, and the last id that was
+ * given to a member. Raft's configuration does not contain these values, but `consensus` needs them
+ * to connect to members and to assign ids to new ones. */
 static void
 set_members(struct engine *engine, const struct store_members *members)
 {
@@ -193,7 +193,7 @@ enum { FIRST_EPOCH = 1 }; /* The epoch of a store before its first entry. */
 static void propose_level(struct engine *engine);
 
 /* Called when the command of propose_level() was executed or has failed. After a failure, proposes
- * the command again. If this node has stopped leading, the next leader does that. */
+ * the command again. If this node has stopped leading, the next leader proposes it instead. */
 static void
 level_executed(struct engine *engine, bool executed)
 {
@@ -204,10 +204,10 @@ level_executed(struct engine *engine, bool executed)
     }
 }
 
-/* Returns `ends_epoch` for the first command of a new or restored cluster. The command starts a new
- * epoch only if the cluster is still in the epoch `ends_epoch`. All members of a restored cluster
- * return the same epoch, so a new one starts only once, even if several of them propose the
- * command. */
+/* Returns the field `ends_epoch` of the first command of a new or restored cluster. The command
+ * starts a new epoch (PROTOCOL.md) only if the cluster is still in the epoch `ends_epoch`. This
+ * function returns the same value on all members of a restored cluster, so a new epoch starts only
+ * once, even if several of them propose the command. */
 static uint32_t
 ended_epoch(const struct consensus_identity *identity)
 {
@@ -216,9 +216,10 @@ ended_epoch(const struct consensus_identity *identity)
                                   : (uint32_t)identity->epoch;
 }
 
-/* Returns the newest level that all members of a new cluster support. Ignores members that have not
- * reported their level yet. The first release of Quorder never reports a level, but ignoring these
- * members is still safe, because members with that release do not connect to a new cluster. */
+/* Returns the newest level (common/level.h) that all members of a new cluster support. Ignores
+ * members that have not reported their level yet. A member that runs the first release of Quorder
+ * never reports a level. Ignoring it is safe too, because that release does not connect to a new
+ * cluster. */
 static uint8_t
 first_level(const struct engine *engine)
 {
@@ -367,8 +368,10 @@ entry_executed(void *context, const struct executed *executed)
     writes_executed(engine, executed);
 }
 
-/* If the loop has executed an entry itself, the answers are sent before the results are written to
- * the store. Reads that arrive in between run at the end of the turn, after that write. */
+/* Processes the results of executed entries. If the loop, rather than the state thread, has
+ * executed an entry, the answers are sent before the results are written to the store. A read that
+ * arrives in between still sees these results, because it starts only in engine_turn(), after that
+ * write. */
 static void
 take_executed(struct engine *engine)
 {
@@ -413,8 +416,8 @@ engine_before_wait(struct engine *engine, bool others_wait)
 void
 engine_wait_begins(struct engine *engine)
 {
-    /* In a cluster with one member, this call provides the read points for waiting reads
-     * (reads.h). */
+    /* In a cluster with one member, consensus_resume() also provides the read points that
+     * linearizable reads are waiting for (reads.h). */
     consensus_resume(engine->consensus);
     executor_stay_awake(engine->executor);
     if (reads_may_begin(engine)) {
@@ -422,8 +425,9 @@ engine_wait_begins(struct engine *engine)
     }
 }
 
-/* Logs a warning if the time in the leader's entries is ahead of the members' clocks. This time
- * then runs slower than real time (leader_clock.h), so time-outs fire late. */
+/* Logs a warning if the time in the leader's entries is ahead of the members' clocks. Until the
+ * clocks have caught up, the leader's time runs slower than real time (leader_clock.h), so
+ * time-outs fire late. */
 static void
 report_time_ahead(struct engine *engine)
 {

@@ -15,7 +15,8 @@ count_outcome(struct engine *engine, const struct outcome *outcome)
     if (definition == NULL) {
         return;
     }
-    /* Neither an unknown event nor a creation has a number, but only a creation has no state. */
+    /* `event` is RECORD_NONE both for an event that the machine does not define and for a creation.
+     * `of_state` tells them apart, because an order has no state before its creation. */
     bool unknown = event == RECORD_NONE && outcome->error == QO_INVALID_TRANSITION &&
                    outcome->of_state != RECORD_NONE;
     struct bytes name = unknown ? bytes_text("(other)") : definition_event_name(definition, event);
@@ -79,7 +80,8 @@ engine_orders(struct engine *engine)
         for (uint16_t state = 0; state < machine_state_count(definition->machine); state++) {
             uint16_t number = definition->state_numbers[state];
             if (number >= last) {
-                /* The states below `last` were counted with an earlier version of the machine. */
+                /* A state has the same number in all versions of its machine. States with numbers
+                 * below `last` were already counted with an earlier version. */
                 tally_add(engine->orders, definition,
                           machine_state_name(definition->machine, state), NULL,
                           store_state_count(engine->store, definition->machine_number, number));

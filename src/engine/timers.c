@@ -8,16 +8,16 @@
 struct timers {
     int64_t next_us;          /* When the next scan starts. */
     uint64_t reign;           /* Counts the changes of leadership. */
-    uint64_t inherited_index; /* The last entry of earlier leaders. */
+    uint64_t inherited_index; /* Index of the last entry that earlier leaders have proposed. */
     /* Where the next scan starts. Reset when the leadership changes. */
     struct deadline_place place;
 
     /* `busy` is true during a scan, and until the timers that it has found are executed. The fields
      * below are valid during this time. */
     bool busy;
-    uint64_t busy_reign;
-    struct deadline_place from, next;
-    int64_t until; /* Deadlines up to this time are due. */
+    uint64_t busy_reign;              /* The value of `reign` when the scan started. */
+    struct deadline_place from, next; /* Where the scan starts, and where it has stopped. */
+    int64_t until;                    /* Deadlines up to this time are due. */
     int64_t floor; /* No entry that is executed after the start of the scan has an earlier time. */
     struct host_work work;
     struct arena arena; /* Memory of `rows`. */
@@ -82,8 +82,9 @@ run_scan(struct host_work *work)
 }
 
 /* Sets where the next scan starts. This is normally the end of the last scan, since all timers up
- * to there have been executed. But it is never after `floor`, because an entry that was not
- * executed at the time of the scan may set a deadline from `floor` on (timers.h). */
+ * to there have been executed. But the start is never later than `floor`: an entry that had not
+ * been executed at the time of the scan may set a deadline as early as `floor`, and later scans
+ * must find it (timers.h). */
 static void
 advance_place(struct timers *timers)
 {

@@ -54,8 +54,9 @@ list_old_members(struct node *node, char *out, size_t size)
     return count;
 }
 
-/* If a member does not support the newest level yet, rejects the request and returns true. Every
- * node can check this, even if its leader still runs the previous release. */
+/* If a member does not support the newest level yet, rejects the request and returns true. The node
+ * that receives the request makes this check, so it works even if the leader still runs the
+ * previous release. */
 static bool
 reject_early_upgrade(struct node *node, struct request *request)
 {
@@ -163,8 +164,8 @@ answer_as_leader(struct node *node, struct request *request, struct bytes messag
     }
 }
 
-/* Forwards a request to the leader. Adds the client's identity if it has one and, for
- * member.change, the client's address and name. */
+/* Forwards a request to the leader. If the client has authenticated, adds its identity. For
+ * member.change, also adds the client's address and name. */
 static void
 forward_to_leader(struct node *node, struct request *request, struct bytes message,
                   const struct wire_request *wire)
@@ -238,18 +239,18 @@ answer_subscriber(struct node *node, struct request *request, const struct wire_
     request_release(node, request);
 }
 
-/* Prepares an order.take or checks a cluster.upgrade before the leader is asked. Returns true if
- * this node has rejected the request. */
+/* Prepares an order.take or checks a cluster.upgrade before the request is passed to the leader.
+ * Returns true if this node has rejected the request. */
 static bool
-answered_here(struct node *node, struct request *request, struct bytes message,
-              const struct wire_request *wire)
+rejected_before_leader(struct node *node, struct request *request, struct bytes message,
+                       const struct wire_request *wire)
 {
     return wire->method == WIRE_ORDER_TAKE ? !takes_prepare(node, request, message, wire)
                                            : reject_early_upgrade(node, request);
 }
 
-/* Answers the methods that every node answers itself, except those that start_read() handles.
- * Returns false if the request has another method. */
+/* Answers a request whose method never needs the leader, such as ping. Returns false for other
+ * methods, and for local reads, which start_read() handles. */
 static bool
 answer_by_itself(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -277,8 +278,8 @@ answer_by_itself(struct node *node, struct request *request, const struct wire_r
     return true;
 }
 
-/* Passes a request to the part that answers it. For most methods, the class (wire/methods.h)
- * decides which node answers. */
+/* Passes a request to its handler. For most methods, the method's class (wire/methods.h) decides
+ * whether this node or the leader answers. */
 static void
 route(struct node *node, struct request *request, struct bytes message,
       const struct wire_request *wire)
@@ -298,7 +299,7 @@ route(struct node *node, struct request *request, struct bytes message,
         return;
     }
     bool prepared = wire->method == WIRE_ORDER_TAKE || wire->method == WIRE_CLUSTER_UPGRADE;
-    if (prepared && answered_here(node, request, message, wire)) {
+    if (prepared && rejected_before_leader(node, request, message, wire)) {
         return;
     }
     if (wire->method == WIRE_CONSUMER_TAKE) {
@@ -366,9 +367,9 @@ method_dispatch_forwarded(struct node *node, struct request *request, int64_t de
         route(node, request, message, &wire);
         return;
     }
-    /* The message is invalid, or is neither a write nor a linearizable read. Members never forward
-     * such a message. So either it is valid only at a higher cluster level than this node has seen,
-     * or the sender is not a member. */
+    /* The message is invalid, or is neither a write nor a linearizable read. A member forwards only
+     * writes and linearizable reads that it has found valid. So either the message is valid only at
+     * a higher cluster level than this node has seen, or the sender is not a member. */
     const struct wire_failure failure = {.error = QO_BAD_REQUEST, .field = bytes_text("method")};
     request->msgid = decoded ? wire.msgid : refusal.msgid;
     request_fail(node, request, decoded ? &failure : &refusal.failure);

@@ -11,7 +11,8 @@
 #include "common/nearest.h"
 #include "common/source.h"
 
-/* getopt_long() returns KEY_BASE plus the key for long options, and the letter for short ones. */
+/* For a long option, getopt_long() returns KEY_BASE plus the `key` of its struct option_spec. For a
+ * short option, it returns the letter. */
 enum { KEY_BASE = 256 };
 
 /* getopt_long() returns this value for `--token`, which no tool accepts. Without an entry for it,

@@ -1,5 +1,5 @@
 /*
- * cluster: the status of all members, merged from their answers.
+ * cluster: asks all members for their status, and merges the answers.
  *
  * When an HTTP request needs the status, a separate thread asks every member. All requests in the
  * next half second get the same result. Once a second, the thread also reads the sequence number of

@@ -8,9 +8,10 @@
 #include "tools/json.h"
 #include "tools/results.h"
 
-/* Responds with all states of the definition, even those without orders, and with states of older
- * versions that still have orders. call_count() has stored the states of the definition in
- * `exchange->kept`, each with a count of 0. */
+/* Responds with the number of orders in each state. The response lists all states of the
+ * definition, even those without orders, and the states of older versions that still have orders.
+ * call_count() has stored the states of the definition in `exchange->kept`, each with a count of
+ * 0. */
 enum MHD_Result
 counts_answer(struct exchange *exchange)
 {
@@ -29,7 +30,7 @@ counts_answer(struct exchange *exchange)
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }
 
-/* Continues counts_call() after the machine was read. */
+/* Continues counts_call() once the machine's definition has arrived from the cluster. */
 static enum MHD_Result
 call_count(struct exchange *exchange)
 {

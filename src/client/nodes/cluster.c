@@ -151,8 +151,8 @@ cluster_log_recovery(struct node *node)
     cluster->logged_outage = false;
 }
 
-/* Logs once when calls are waiting because no node names a leader, and once when a node names a
- * leader again. */
+/* Logs one line when calls have been waiting for a while because no node knows a leader, and
+ * another when a node reports a leader again. */
 static void
 log_leaderless(struct cluster *cluster, struct bytes leader)
 {
@@ -207,8 +207,9 @@ cluster_is_cut_off(const struct node *node)
            cluster->now_us - node->alone_since_us > (int64_t)QO_CLIENT_ALONE_MS * 1000;
 }
 
-/* Adds the addresses of the members if a configured endpoint does not respond, because its node may
- * have left the cluster. As long as all endpoints respond, no other address is needed. */
+/* If a configured endpoint does not respond, its node may have left the cluster. In that case, adds
+ * the members' addresses in `list` to the nodes that the client knows. As long as all endpoints
+ * respond, no other address is needed. */
 static void
 learn_members(struct cluster *cluster, struct bytes list)
 {

@@ -2,15 +2,15 @@
  * secure: TLS for the connections to nodes.
  *
  * The certificate and key files are read for each connection, so that a new certificate needs no
- * restart. The certificate of a node must contain the host that the client connects to, or
- * `server_name`. A node whose certificate is rejected counts as unreachable, and the error has the
- * reason.
+ * restart. The certificate of a node must contain `server_name` if that option is set, and
+ * otherwise the host that the client connects to. A node whose certificate is rejected counts as
+ * unreachable, and the error message explains why it was rejected.
  *
- * The buffer `out` of struct node always holds plaintext. With TLS, the data is encrypted into
- * `sealed` once the socket has accepted the previous content of `sealed`. If the connection is
- * lost, all requests that have been encrypted count as sent. The socket may have accepted only a
- * part of `sealed`, but the node executes every request that is complete in this part, and the
- * client does not track which ones these are.
+ * The buffer `out` of struct node always holds plaintext. With TLS, its content is encrypted into
+ * the buffer `sealed` once the socket has accepted the previous content of `sealed`. If the
+ * connection is lost, all requests that have been encrypted count as sent. The socket may have
+ * accepted only a part of `sealed`, but the node executes every request that is complete in this
+ * part, and the client does not track which ones these are.
  *
  * Thread: the program's for secure_choose(), the I/O thread for all other functions.
  */
@@ -36,12 +36,12 @@ struct secure {
  * is set, or if another option is set without `ca_file`. */
 bool secure_choose(const struct qo_options *options, struct secure *out);
 
-/* Starts the handshake of a connection, if it uses TLS. Returns NULL, or why that is impossible.
- * The reason is valid until this thread calls the function again. */
+/* Starts the handshake of a connection, if it uses TLS. Returns NULL on success, and otherwise the
+ * reason for the failure. The reason is valid until this thread calls the function again. */
 const char *secure_begin(struct node *node);
 
-/* Decrypts received bytes into the node's buffer `in`. Returns NULL, or why the connection must be
- * closed. The reason is valid until secure_end(). */
+/* Decrypts received bytes into the node's buffer `in`. Returns NULL on success, and otherwise the
+ * reason why the connection must be closed. The reason is valid until secure_end(). */
 const char *secure_receive(struct node *node, struct bytes received);
 
 /* Encrypts `out` into `sealed`, if the handshake is complete and `sealed` is empty. */

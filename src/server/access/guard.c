@@ -10,8 +10,9 @@
 #include "render/render.h"
 #include "store/principals.h"
 
-/* Returns the principal of the identity, or NULL if it is no longer valid. The caller releases it
- * with principal_release(). */
+/* Returns the principal of the identity. Returns NULL if the principal was removed, or no longer
+ * has the token with which the client authenticated. The caller releases the result with
+ * principal_release(). */
 static const struct principal *
 find_principal(struct node *node, const struct identity *identity)
 {
@@ -65,8 +66,8 @@ uses_all_machines(enum wire_method method)
 
 /* Checks whether the identity may call the method. `impersonates` means that the request names an
  * `actor` other than the principal itself. `principal_out` gets the principal that was checked, or
- * NULL; the caller releases it. A second lookup could have another result, because the state thread
- * changes principals at any time. */
+ * NULL; the caller releases it. The caller must use this principal rather than look it up again,
+ * because the state thread may change principals at any time. */
 static struct denial
 check_principal(struct node *node, const struct identity *identity, enum wire_method method,
                 bool impersonates, const struct principal **principal_out)
@@ -101,7 +102,8 @@ check_identity(struct node *node, const struct identity *identity, enum wire_met
     return denial;
 }
 
-/* Checks a read, and limits its job to the machines of the principal. */
+/* Checks whether a read is allowed, and limits its job to the machines that the principal may
+ * access. */
 static struct denial
 check_read(struct node *node, const struct identity *identity, enum wire_method method,
            struct read_job *job)
@@ -192,8 +194,8 @@ guard_admits_take(struct node *node, struct request *request, const struct take 
 
 /* -- Commands ---------------------------------------------------------------------------------- */
 
-/* Returns whether executing the command also writes its audit record. For other commands, records.h
- * writes one before the response. */
+/* Returns whether executing the command also writes its audit record. For other commands, a
+ * separate log entry writes the record before the response is sent (records.h). */
 static bool
 is_recorded_by_log(const struct command *command)
 {

@@ -12,9 +12,9 @@ struct restore_options {
     struct restore_until until;
     bool drop_tokens;      /* Removes the tokens of all principals. */
     const char *directory; /* The new node directory. */
-    /* The identity of the new member, as consensus_init_directory() expects it. An empty
-     * `cluster_id` selects the backup's cluster id. `shards` must be 0 or equal to the backup's
-     * number of shards. */
+    /* The identity of the new member, as consensus_init_directory() expects it. If its `cluster_id`
+     * is empty, the backup's cluster id is used. Its `shards`, the number of parts of the feed,
+     * must be 0 or the same as in the backup. */
     struct consensus_identity identity;
 };
 

@@ -1,12 +1,14 @@
 /*
  * secret: the secret that the members of a cluster share, read from a file.
  *
- * The file must be a regular one that only its owner (and root) may read or write. If root owns the
- * file and the node runs as another user, the group of the file may read it too, provided that this
- * group is root's, or that the node's process is a member of it. The secret is the content of the
- * file, without the newline that editors add at the end.
+ * The file must be a regular file that only its owner (and root) may read or write. There is one
+ * exception, for Kubernetes and systemd: if root owns the file and the node runs as another user,
+ * the file may also be readable by its group. This group must be root's group or one of the groups
+ * of the node's process. The secret is the content of the file, without the newline that editors
+ * add at the end.
  *
- * Thread: main, before anything runs; blocks on disk. The proofs of a join: any.
+ * Thread: main, before the node starts; reading the file blocks on disk. secret_prove_join() and
+ * secret_check_join() may run on any thread.
  */
 #ifndef SERVER_PROCESS_SECRET_H
 #define SERVER_PROCESS_SECRET_H
@@ -37,8 +39,9 @@ bool secret_read(const char *path, struct secret *secret_out, char *why_out);
  * secret is being replaced. If the file is empty, members without a secret are accepted. */
 bool secret_read_old(const char *path, struct secret *secret_out, char *why_out);
 
-/* Writes a proof that the node that wants to join at `address` knows the secret: an HMAC in
- * hexadecimal, or an empty string if there is no secret. */
+/* Writes to `out` the proof with which a node that wants to join the cluster shows that it knows
+ * the secret. The proof is an HMAC of the node's `address` in hexadecimal, or an empty string if
+ * there is no secret. */
 enum { SECRET_PROOF_BYTES = 65 };
 void secret_prove_join(struct bytes secret, struct bytes address, char out[SECRET_PROOF_BYTES]);
 /* Returns whether `proof` is the result of secret_prove_join(). Compares in constant time. */

@@ -1,12 +1,13 @@
 /*
- * feeds: feed.read, feed.subscribe, feed.credit and feed.unsubscribe.
+ * feeds: handles the methods feed.read, feed.subscribe, feed.credit and feed.unsubscribe.
  *
  * Reader threads read events up to this node's watermark, the last event that reads on this node
  * can see (feed/feed.h). A feed.read that finds nothing waits for the watermark to move, for up to
- * `wait_ms`. A subscription sends events while the client reads them and the subscription has
- * credit: the number of further events that the client has allowed. After a client has received a
- * `next_seq`, no new events with a lower seq appear. Each node answers for itself; these requests
- * are not forwarded.
+ * `wait_ms`. A subscription sends events as long as the client reads from its connection and the
+ * subscription has credit. The *credit* is the number of further events that the client has allowed
+ * the node to send. Responses contain `next_seq`, the position at which the client continues; no
+ * new event ever appears before this position. Each node answers for itself; these requests are not
+ * forwarded.
  *
  * Limits: QO_SUBSCRIPTIONS_MAX subscriptions per session, QO_READS_BYTES_MAX bytes for the filters
  * of all subscriptions. Waiting reads count as pending requests.
@@ -46,12 +47,12 @@ struct feeds_status {
 };
 struct feeds_status feeds_status(const struct node *node);
 
-/* Returns whether there are subscriptions, which may need feeds_progress() when the watermark has
- * moved. */
+/* Returns whether any subscription exists. If so, feeds_progress() may have events to send when the
+ * watermark has moved. */
 bool feeds_wait(const struct node *node);
 /* Sends new events. Called when the watermark has moved. */
 void feeds_progress(struct node *node);
-/* Sends events that could not be sent before, and heartbeats. Called on every tick. */
+/* Sends heartbeats, and the events that could not be sent earlier. Called on every tick. */
 void feeds_expire(struct node *node, int64_t now_us);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * read_matching: finds the orders of a machine that have all attributes of the request's `match`,
- * sorted by their time of creation.
+ * read_matching: finds the orders of a machine that have all the attribute values in the request's
+ * parameter `match`, sorted by their time of creation.
  *
  * One of the attributes selects the candidates: the orders that have the requested value of this
  * attribute. Then each candidate's record is compared with the whole `match`. A unique attribute
@@ -31,8 +31,8 @@ struct matching {
     bool complete;  /* False while the index is still being filled and may miss orders. */
 };
 
-/* Starts after the position `from`, whose id is borrowed until matching_end(). Returns false and
- * makes the response an error if an attribute cannot be used. */
+/* Starts after the position `from`, whose id is borrowed until matching_end(). If an attribute in
+ * `match` cannot be used for the search, writes an error response and returns false. */
 bool matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,
                     const struct matching_place *from);
 /* Returns the next order, valid until the next call. Returns false at the end, or after

@@ -4,7 +4,7 @@
 #include "common/assert.h"
 #include "common/limits.h"
 
-/* Checks the invariants of the list, which hold between two calls. */
+/* Checks the invariants of the queue's linked list of takers. */
 static void
 check_queue(const struct take_queue *queue)
 {
@@ -49,7 +49,8 @@ taker_new(struct take_queue *queue, struct bytes message, int64_t until_us, uint
     return taker;
 }
 
-/* Names have at most QO_NAME_MAX bytes, so one byte is enough for the size of the first name. */
+/* Stores the size of `machine`, followed by both names. One byte is enough for the size, because
+ * names have at most QO_NAME_MAX bytes. */
 void
 taker_set_names(struct taker *taker, struct bytes machine, struct bytes state)
 {

@@ -20,7 +20,7 @@ struct resource_sums;
 
 struct resource_sum {
     int64_t held;
-    int64_t free;       /* Free units of the resources that have a row (store/resource.h). */
+    int64_t free;       /* Free units. Omits unused resources with the default capacity. */
     uint64_t exhausted; /* The number of resources without a free unit. */
 };
 
@@ -33,7 +33,8 @@ void resource_sums_count(struct resource_sums *sums, struct store *store);
 /* Call this after resource_sums_count(). If a pass is complete, its sums become the result. */
 void resource_sums_publish(struct resource_sums *sums);
 
-/* Returns the result of the last complete pass, an array indexed by the number of the kind. */
+/* Returns the result of the last complete pass, an array with one element for each kind of
+ * resource, indexed by the kind's number (store/registry.h). */
 const struct resource_sum *resource_sums_get(const struct resource_sums *sums,
                                              uint32_t *kinds_count_out);
 

@@ -29,7 +29,8 @@ has_counts(const struct records *records, const char *name)
            machine_attribute_type(records->machine, (uint16_t)attribute) == MACHINE_COUNTS;
 }
 
-/* Joins a value that may be missing in one of the rows. Returns false if the values differ. */
+/* Merges the values of one field from two rows into `*value`; 0 means that a row has no value.
+ * Returns false if both rows have a value and the values differ. */
 static bool
 join_number(int64_t *value, int64_t more)
 {
@@ -38,9 +39,9 @@ join_number(int64_t *value, int64_t more)
     return agrees;
 }
 
-/* Adds a row to `record->lines`. Returns 0, or the line of an equal earlier row of the order. Looks
- * the row up by its text, because comparing all pairs of rows is too slow: an order with thousands
- * of rows would need millions of comparisons. */
+/* Adds a row to `record->lines`. If the order already has an identical row, returns the line number
+ * of that row, and otherwise 0. Looks the row up by its text, because comparing all pairs of rows
+ * is too slow: an order with thousands of rows would need millions of comparisons. */
 static unsigned long long
 add_line(struct record *record, const json_t *source, uint64_t line)
 {

@@ -26,8 +26,8 @@ record_release(struct record *record)
     *record = (struct record){.line = 0};
 }
 
-/* Removes incomplete characters, which remain where vsnprintf() has cut a message: the file of
- * refused records must be UTF-8. */
+/* Removes the incomplete UTF-8 sequences that remain where a message was truncated. The messages
+ * are written to the file of refused records (--refused), which must be valid UTF-8. */
 static void
 drop_cut_characters(char *text)
 {
@@ -135,8 +135,8 @@ set_state(const struct records *records, struct record *record, struct bytes tex
     record->state = state;
 }
 
-/* Sets one of the order's times. `why` is the problem if the time was unreadable, and NULL
- * otherwise. */
+/* Sets the order's `created_at` or `entered_at`, as `content` selects. If the time could not be
+ * parsed, `why` is the reason; otherwise it is NULL. */
 static void
 set_time(struct record *record, int32_t content, int64_t us, const char *why)
 {
@@ -318,7 +318,7 @@ reject_repeated(struct records *records, struct record *record)
 }
 
 /* Rejects an order whose rows are not next to each other. Rejects an id that differs from another
- * one only in its zeros, because both probably mean the same order. */
+ * one only in its zeros, such as 007 and 7, because both probably mean the same order. */
 static void
 reject_doubtful_id(const struct records *records, struct record *record)
 {
@@ -341,8 +341,8 @@ reject_doubtful_id(const struct records *records, struct record *record)
     }
 }
 
-/* Returns whether the row contains units or totals instead of an order. If so, prints that the row
- * is ignored. */
+/* Returns whether the row contains units of measurement or totals instead of an order. If so,
+ * prints that the row is ignored. */
 static bool
 skips_row(const struct records *records, const struct csv_row *row)
 {
@@ -443,7 +443,8 @@ records_fraction_read(const struct records *records)
 
 /* -- Opening --------------------------------------------------------------------------------- */
 
-/* Copies the string that the first record has under `name`, or "". */
+/* Copies to `out` the string that the first record has in the column or key `name`, or "" if there
+ * is none. */
 static void
 read_first(const struct records *records, const char *name, char *out, size_t out_size)
 {

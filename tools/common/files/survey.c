@@ -34,8 +34,9 @@ survey_is_number(const struct machine *machine, int32_t content)
     return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
 }
 
-/* Stores the first cell with decimals in a column of whole numbers. The decimal mark of the table
- * is not known yet, so there is a result for each of the two marks. */
+/* Remembers the first cell that has decimals although its column is for whole numbers. It is not
+ * known yet whether the table uses decimal points or decimal commas, so a result is kept for each
+ * case. */
 static void
 observe_decimals(struct survey *survey, uint32_t column, struct bytes cell, uint64_t line,
                  struct buf *buf)
@@ -188,7 +189,8 @@ survey_has_added_decimal(struct bytes text)
 }
 
 /* Writes "COLUMN/FORM", where FORM is the normalised cell (survey_form()). Returns false if the
- * cell is not a number, because only numbers can differ and still have the same form. */
+ * cell is not a number, because only numbers can be written differently and still have the same
+ * form, such as 007 and 7. */
 static bool
 make_value_form(uint32_t column, struct bytes cell, char out[COLUMN_KEY_SIZE])
 {
@@ -273,9 +275,9 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
             }
         }
     }
-    /* A last row with nothing but numbers is a row of totals if it has a word such as `Total`, or
-     * if other rows have more than an id and numbers. Otherwise it may be an order whose id is
-     * missing. */
+    /* Suppose that the last row has numbers, but no id, state or other attribute. It is a row of
+     * totals if it also has a word such as `Total`, or if other rows do have a state or other
+     * attributes. Otherwise it may be an order whose id is missing. */
     if (rows > 1 && !kind.has_id && !kind.has_state && !kind.has_other && kind.has_number &&
         (kind.has_total_word || has_details)) {
         survey->totals_line = last_line;

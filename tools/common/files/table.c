@@ -18,8 +18,8 @@ records_default_state(const struct record_options *options)
     return NULL;
 }
 
-/* Reports the columns whose values do not reach the cluster. Does not mention columns that the user
- * has excluded (--map COLUMN=), and fields that only the cluster sets, such as `version`. */
+/* Prints the names of the columns that are ignored. Omits the columns that the user has excluded
+ * (--map COLUMN=), and those for fields that only the cluster sets, such as `version`. */
 static void
 report_ignored_columns(const struct records *records)
 {
@@ -57,7 +57,8 @@ find_column(const struct records *records, int32_t content)
     return -1;
 }
 
-/* Opens the table and sets `contents` and `zeros`. Returns false after printing a problem. */
+/* Opens the table, and fills `records->contents` and `records->zeros` for each column
+ * (records_state.h). Returns false after printing a problem. */
 static bool
 open_csv(struct records *records)
 {
@@ -116,7 +117,8 @@ has_fixed_columns(const struct records *records)
     return missing == NULL;
 }
 
-/* Appends an example for --map, which uses the first ignored column as the id. */
+/* Appends an example argument for --map, such as `Order=id`. The example uses the first ignored
+ * column as the id. */
 static void
 put_map_of_id(const struct records *records, struct buf *out)
 {
@@ -181,7 +183,8 @@ has_export_columns(const struct records *records)
     return matches == 5;
 }
 
-/* Warns about values such as 2001.0 in the columns by which orders are found. */
+/* Warns about values such as 2001.0 in the columns of indexed or unique string attributes. A
+ * spreadsheet may have added the `.0`, and a search for 2001 would then miss the order. */
 static void
 report_added_decimals(const struct records *records)
 {

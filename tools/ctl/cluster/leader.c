@@ -1,4 +1,4 @@
-/* The command leader transfer. Thread: main. */
+/* The command `leader transfer`. Thread: main. */
 #include <inttypes.h>
 #include <stdio.h>
 

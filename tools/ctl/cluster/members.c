@@ -14,7 +14,8 @@
 #include "tools/results.h"
 #include "tools/text.h"
 
-/* Asks `node` for its status. If `node` is NULL, asks the node of --node, or else any node. */
+/* Asks `node` for its status. If `node` is NULL, asks the node that the option --node names, or any
+ * node if the option is not given. */
 static struct qo_result *
 ask_status(struct ctl *ctl, const char *node)
 {
@@ -36,10 +37,10 @@ is_leader(const struct qo_status *status)
 }
 
 /* Returns the leader's list of members, or with --node the list of that node. `first` is the answer
- * of the node that was asked first. If this node is cut off, it knows no leader, or a leader that
- * no longer answers. Then the function asks all members, and returns the most recent list.
- * `change_out` receives the pending membership change, if there is one. Only the leader knows about
- * it. */
+ * of the node that was asked first. If that node is cut off from the others, it may name no leader,
+ * or a leader that no longer answers. In that case the function asks all members, and returns the
+ * most recent list. `change_out` receives the pending membership change, if there is one. Only the
+ * leader knows about it. */
 static json_t *
 find_newest_members(struct ctl *ctl, const struct qo_result *first, json_t **change_out)
 {
@@ -147,7 +148,8 @@ members_print_fetches(json_t *members)
 
 /* -- member list ----------------------------------------------------------------------------- */
 
-/* Returns the members with the keys that the documentation names. Unknown values are null. */
+/* Returns a copy of the members that has only the documented keys of `member list`. A value that is
+ * not known is null. */
 static json_t *
 select_keys(json_t *members)
 {

@@ -9,16 +9,16 @@ enum { NESTING_MAX = 16 };
 struct reader {
     struct sketch *sketch;
     bool mermaid;
-    uint16_t inside[NESTING_MAX]; /* The composite states around the current line. */
+    uint16_t inside[NESTING_MAX]; /* The open composite states (`state X {`), outermost first. */
     uint32_t depth;
     /* The node on the right of the last arrow. If the next arrow has no node on its left, it is
      * connected to this node. */
     uint16_t last;
-    uint16_t ifs[NESTING_MAX]; /* The node before each open `if` of an activity. */
+    uint16_t ifs[NESTING_MAX]; /* The node before each open `if` of an activity diagram. */
     uint32_t ifs_count;
 };
 
-/* Returns the innermost composite state around the current line. */
+/* Returns the innermost composite state whose braces contain the current line. */
 static uint16_t
 current_composite(const struct reader *reader)
 {
@@ -27,8 +27,8 @@ current_composite(const struct reader *reader)
 
 /* -- Parts of a line ------------------------------------------------------------------------- */
 
-/* Returns the size of the arrow at the start of `text`, or 0. Arrows are `-->`, `<--`, `-down->`
- * and `-[#red,dashed]->`. */
+/* Returns the size of the arrow at the start of `text`, or 0. Examples of arrows are `-->`, `<--`,
+ * `-down->` and `-[#red,dashed]->`. */
 static size_t
 arrow_size(struct bytes text)
 {

@@ -3,8 +3,8 @@
  *
  * A resource is copied by writing its row directly to the local store. The row's `held` count
  * includes units held by orders that are not copied. An order is copied with a *placement*, a
- * command that creates it directly in its state and reserves its unique values. A unique value is
- * copied by copying the order that has it.
+ * command that creates it directly in its state and reserves the values of its unique attributes.
+ * To learn whether such a value is in use, the mirror copies the order that has it.
  *
  * Thread: main.
  */
@@ -47,7 +47,8 @@ set_problem(struct mirror *mirror, json_t *problem)
 }
 
 /* Sends reads as lookups_run() does, and takes ownership of `requests`. Returns a list with the
- * value of `key` in each result. After a problem, the list is empty. */
+ * value of `key` in each result. If `mirror->problem` is set, before or by this call, the list is
+ * empty. */
 static json_t *
 read_cluster(struct mirror *mirror, const char *method, json_t *requests, const char *key)
 {
@@ -110,8 +111,8 @@ mirror_skip_order(struct mirror *mirror, struct bytes id)
 void
 mirror_want_order(struct mirror *mirror, struct bytes id)
 {
-    /* A rule that affects another order can use any string as its id. Invalid ids are skipped,
-     * because the cluster would reject the whole read. */
+    /* A rule of a machine can refer to another order, and the id that it uses can be any string.
+     * Invalid ids are skipped, because the cluster would reject the whole read. */
     bool is_valid = id.size >= 1 && id.size <= QO_ID_MAX;
     for (size_t i = 0; i < id.size; i++) {
         is_valid = is_valid && id.data[i] >= ' ';
@@ -251,7 +252,8 @@ commit_rows(struct mirror *mirror)
     (void)rehearsal_command(mirror->rehearsal, &command);
 }
 
-/* `resource` is from the result of resource.get. Its capacity may be the default of its kind. */
+/* `resource` is from the result of resource.get. Its capacity may be the default of its kind, but
+ * the copy stores it as the resource's own capacity. */
 static void
 copy_resource(struct mirror *mirror, const char *kind, struct bytes name, json_t *resource)
 {
@@ -317,9 +319,9 @@ struct arrival {
     int64_t version; /* The order version that the copy must have. */
 };
 
-/* Returns the row that a resource must have once an order that holds `count` units is copied. The
- * row's `held` already includes these units, unless the cluster has changed between the two
- * reads. */
+/* Returns the row that a resource must have once an order that holds `count` of its units is
+ * copied. The row's `held` normally includes these units already. They are added only if they are
+ * missing, because the cluster has changed between reading the resource and reading the order. */
 static struct resource_record
 row_with_order(struct mirror *mirror, struct bytes kind, struct bytes name, int64_t count,
                struct arena *arena)
@@ -339,7 +341,8 @@ row_with_order(struct mirror *mirror, struct bytes kind, struct bytes name, int6
     return record;
 }
 
-/* Places the order, then raises its version with empty amendments. */
+/* Creates the order with a placement, which gives it version 1. Then raises the version to
+ * `order->version` with amendments (order.amend) that change nothing. */
 static bool
 execute_placement(struct mirror *mirror, const struct arrival *order)
 {
@@ -403,8 +406,8 @@ read_attributes(json_t *map, struct arena *arena, struct bytes *list_out)
     return is_read;
 }
 
-/* Prepares the copy of an order from a result, and requests its resources. Returns false if the
- * order is nil or was copied before, or after a problem. */
+/* Prepares to copy `order`, which was read from the cluster, and requests the resources that it
+ * holds. Returns false if the order is nil or was copied before, or if `mirror->problem` is set. */
 static bool
 read_arrival(struct mirror *mirror, json_t *order, struct arena *arena, struct arrival *out)
 {

@@ -2,10 +2,10 @@
  * mirror: a local copy of the part of the cluster's data that a dry run needs.
  *
  * The copy is a *rehearsal*: a temporary store in which this process executes commands as a node
- * would (rehearsal/rehearsal.h). It starts empty. The caller requests orders, unique values and
- * resources with the mirror_want_*() functions, and mirror_fetch() reads them together. Each is
- * read only once, so a later fetch never overwrites the changes that the caller's commands have
- * made. The mirror only reads from the cluster.
+ * would (rehearsal/rehearsal.h). It starts empty. The caller requests orders, values of unique
+ * attributes, and resources with the mirror_want_*() functions, and mirror_fetch() reads them
+ * together. No item is fetched twice, so a later fetch never overwrites the changes that the
+ * caller's commands have made. The mirror never writes to the cluster.
  *
  * Thread: main. Memory: grows with the number of requested orders, values and resources.
  */
@@ -39,11 +39,11 @@ struct mirror {
     /* Maps `kind/name` to the number of units that are held by orders outside the copy. */
     json_t *held_outside;
     /* Maps `kind/name` to the first holder, for resources that several orders hold. The cluster
-     * does not name the others. */
+     * reports only the first holder of a resource. */
     json_t *first_holders;
 };
 
-/* Sets `problem` if the rehearsal cannot be opened. The client must be open. */
+/* Sets `problem` if the rehearsal cannot be opened. `ctl->client` must already be open. */
 void mirror_open(struct mirror *mirror, struct ctl *ctl);
 void mirror_close(struct mirror *mirror);
 
@@ -52,7 +52,8 @@ void mirror_close(struct mirror *mirror);
  * `problem` is set. */
 const struct machine *mirror_machine(struct mirror *mirror, struct bytes name, uint32_t version);
 
-/* Notes that the cluster has no order with this id, which saves a read. */
+/* Tells the mirror that the cluster has no order with this id, so that it does not try to read
+ * one. */
 void mirror_skip_order(struct mirror *mirror, struct bytes id);
 void mirror_want_order(struct mirror *mirror, struct bytes id);
 /* Requests the orders that have the same unique values as an order with these attributes. */
@@ -61,12 +62,14 @@ void mirror_want_uniques(struct mirror *mirror, const struct machine *machine,
 void mirror_want_resources(struct mirror *mirror, const struct machine *machine,
                            struct machine_uses uses);
 
-/* Copies everything that has been requested. Returns true if orders were added, which may refer to
- * further orders and resources. */
+/* Copies everything that has been requested. Returns true if orders were added to the copy. These
+ * may refer to further orders and resources, which the caller can request next. */
 bool mirror_fetch(struct mirror *mirror);
 
-/* Reports whether the cluster would also name `holder` as the first holder of `resource`, which has
- * the form `kind/name`. */
+/* Call this when the rehearsal has refused a command because the order `holder` holds `resource`,
+ * which has the form `kind/name`. Returns whether the cluster's error would name the same holder.
+ * This is not certain if several orders hold the resource, because the mirror knows only the
+ * first. */
 bool mirror_knows_holder(const struct mirror *mirror, struct bytes resource, struct bytes holder);
 
 #endif

@@ -24,15 +24,15 @@
 #include "tools/json.h"
 #include "tools/results.h"
 
-/* The maximum size of the JSON lines that are sent in one request. The request can be larger than
- * these lines: `1e1,` has 4 bytes, but the number takes 9 in MessagePack, and every line gets a
- * request id. */
+/* The maximum size of the JSON lines that are sent in one request. It is well below the limit of a
+ * message, because the request can be larger than these lines: `1e1,` has 4 bytes in JSON but 9 in
+ * MessagePack, and a request id is added to every line. */
 enum { LINES_BYTES_MAX = (int)QO_MESSAGE_MAX / 8 * 3 };
 
 struct batch {
     struct ctl *ctl;
     struct operations list;
-    bool is_numbered; /* The file is a list, so messages name items instead of lines. */
+    bool is_numbered; /* A line may have several operations, so messages count items instead. */
     json_t *rows;
     bool has_unknown, has_refused, has_failed; /* Outcomes so far. */
 };
@@ -101,7 +101,8 @@ set_row(struct batch *batch, uint32_t index, const struct qo_item *item)
     line->row = row;
 }
 
-/* Returns the index of the operation that a failure names, or `count` if it names none. */
+/* Returns the index of the operation that caused a failure, or `count` if the failure does not
+ * identify one. */
 static unsigned long
 find_failed_operation(const struct qo_failure *failure, uint32_t count)
 {
@@ -178,7 +179,8 @@ send_atomic(struct batch *batch)
 }
 
 /* Sends the lines that have no result yet. Returns false if the node has rejected the whole request
- * because of one malformed line. Then this line has a result, and the others must be sent again. */
+ * because of one malformed line. In that case this line gets the error as its result, and the
+ * caller must send the others again. */
 static bool
 send_remaining(struct batch *batch, int *status_out)
 {
@@ -255,7 +257,8 @@ print_rows(struct batch *batch)
     size_t index = 0;
     json_t *row = NULL;
     if (batch->ctl->format == FORMAT_TABLE) {
-        /* The keys of receipts and errors become columns. */
+        /* Copies the keys of `receipt` and `error` into the row, where the columns can find
+         * them. */
         json_array_foreach(batch->rows, index, row)
         {
             (void)json_object_update_missing(row, json_object_get(row, "receipt"));

@@ -1,5 +1,5 @@
 /* The commands `order forget`, which erases a person's data from orders, and `order forgotten`,
- * which lists these orders. Thread: main. */
+ * which lists the orders whose data was erased. Thread: main. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,8 +20,9 @@ static const struct table_column sum_columns[] = {
 };
 enum { SUM_COLUMNS = sizeof sum_columns / sizeof sum_columns[0] };
 
-/* The results of several requests: the ended orders whose data is now erased, the live orders whose
- * data will be erased when they end, and the ids without an order. */
+/* Totals over several requests. `forgotten` counts the orders that are in a final state and whose
+ * data is now erased. `waiting` counts the orders whose data will be erased when they reach a final
+ * state. `unknown` counts the ids for which no order exists. */
 struct sum {
     int64_t forgotten, waiting, unknown;
 };
@@ -97,7 +98,7 @@ forget_lines(struct ctl *ctl, struct sum *sum)
     return status;
 }
 
-/* Forgets all orders that match, page by page. */
+/* Forgets all orders that --machine and --match select, one page of orders per request. */
 static int
 forget_matches(struct ctl *ctl, struct sum *sum)
 {

@@ -103,8 +103,8 @@ put_resource(struct ctl *ctl)
     return status;
 }
 
-/* `resource put` reads a file of resources, or sets a single one. Returns false after reporting an
- * option that belongs only to the other form. */
+/* `resource put` has two forms: it reads a file of resources, or it sets a single resource. If an
+ * option does not apply to the form in use, prints an error and returns false. */
 static bool
 accepts_options(const struct ctl *ctl, bool is_file)
 {
@@ -147,8 +147,8 @@ run_resource_put(struct ctl *ctl)
     return is_file ? capacities_put(ctl) : put_resource(ctl);
 }
 
-/* Fetches consecutive resources of the same kind with one request, from `*next` on. Adds them to
- * `rows` and moves `*next` past them. */
+/* Fetches `resources[*next]`, and the resources of the same kind that directly follow it, with one
+ * request. Adds them to `rows` and moves `*next` past them. */
 static int
 get_same_kind(struct ctl *ctl, const struct resource resources[], int *next, json_t *rows)
 {
@@ -186,8 +186,8 @@ run_resource_get(struct ctl *ctl)
     }
     if (status == EXIT_OK && ctl->arguments_count == 1) {
         json_t *row = json_array_get(rows, 0);
-        /* A resource has no `held_by` if orders hold its kind in quantities (`counts`), not by
-         * name. */
+        /* `held_by` is missing for resources of which an order holds a quantity, such as 3 mugs (an
+         * attribute of type `counts`). */
         bool has_holder = json_object_get(row, "held_by") != NULL;
         ctl_print_object(ctl, row, columns, COLUMNS - (has_holder ? 0 : 1));
     } else if (status == EXIT_OK) {

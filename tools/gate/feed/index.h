@@ -1,7 +1,7 @@
 /*
  * index: a hash table that finds filters of feed streams (filters.h) by a name, such as the id of
- * an order or an attribute's value. So an event need not be compared with every filter. Several
- * filters may be stored under the same name.
+ * an order or an attribute's value. With this table, the gateway need not compare each event with
+ * every filter. Several filters may be stored under the same name.
  *
  * Thread: any, one at a time (under the mutex of streams.c). A zeroed `struct index` is empty.
  * Names are not copied: each must stay valid until its entry is removed.

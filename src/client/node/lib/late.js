@@ -1,14 +1,15 @@
-// A copy of a request is live while a node may still execute it (judge.js). This class remembers the request
-// ids of calls that ended while a copy was live. If a program repeats such a call, a refusal is not final
-// before the old copies have ceased to be live, just as within one call.
+// A copy is one transmission of a request. It is live while a node may still execute it (judge.js). This
+// class remembers the request ids of calls that ended while a copy was live. If a program repeats such a call
+// and the cluster refuses it, an old copy may still succeed afterwards. So the refusal is not final until the
+// old copies have ceased to be live.
 
 import { LATE_IDS } from './limits.js';
 
 export class LateCopies {
-  /** @type {Map<string, number>} When the copies with a request id cease to be live. */
+  /** @type {Map<string, number>} For each request id, the time when its copies cease to be live. */
   #until = new Map();
-  // The latest such time of all ids that were dropped from the full map. It applies to every id, because any
-  // id may have been dropped.
+  // When the map is full, its oldest ids are dropped. This is the latest of their times. It applies to every
+  // id, because the class no longer knows which ids were dropped.
   #dropped = 0;
 
   /**

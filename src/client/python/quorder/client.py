@@ -1,4 +1,4 @@
-"""The client for asyncio and its methods. blocking.py has the same for programs without asyncio."""
+"""The client for asyncio and its methods. blocking.py offers them to programs without asyncio."""
 
 import os
 import re
@@ -18,7 +18,8 @@ from .security import Security
 from .wire import Request
 
 Attributes = Optional[Mapping[str, Any]]
-# For one attribute, the values from which the cluster chooses: names, lists of names, or counts.
+# Maps one attribute to the candidate values from which the cluster chooses (see create()). A candidate is the
+# name of a resource, a list of names, or a map from names to counts.
 FirstOf = Optional[Mapping[str, Union[Sequence[str], Sequence[Sequence[str]], Sequence[Mapping[str, int]]]]]
 Endpoints = Union[str, Iterable[str], None]  # "host:port,host:port", or a list of them.
 Time = Union[int, datetime]  # Microseconds since 1970, or a datetime with a time zone.
@@ -26,8 +27,8 @@ Match = Optional[Mapping[str, Any]]  # Values of indexed or unique attributes, a
 
 
 class _Default(str):
-    """The default address. It has its own class so that it can be told apart from the same string passed by
-    the program: QUORDER_ENDPOINTS overrides only the default."""
+    """The default address. QUORDER_ENDPOINTS overrides the default, but not an address that the program
+    passes. This class tells the two apart even if the strings are equal."""
 
 
 DEFAULT_ENDPOINTS = _Default("127.0.0.1:7401")
@@ -68,9 +69,9 @@ def _new_request_id() -> str:
 
 
 def _explains_options(method: Method) -> Method:
-    """Adds a hint to the error about a missing attribute, if the program has passed a keyword argument of
-    that name. The keyword was then taken as an option of the call, such as `reason`, and not as an
-    attribute."""
+    """A keyword argument such as `reason` is an option of the call, even if the machine has an attribute of
+    the same name. If the program has passed such a keyword and the cluster reports that the attribute is
+    missing, this decorator adds a hint to the error."""
     @wraps(method)
     async def call(*args: Any, **options: Any) -> Any:
         try:
@@ -91,11 +92,11 @@ class AsyncClient:
 
     endpoints        "host:port,host:port" of some or all nodes; by default the environment variable
                      QUORDER_ENDPOINTS, or "127.0.0.1:7401"
-    timeout          seconds for a whole call. By then, the call returns or raises an error
+    timeout          seconds for a whole call. The call returns or raises an error within this time
     copy_timeout     seconds for one copy (one transmission) of a request. A call sends another copy if it
                      gets no final answer. No node executes a copy after this time. If the answer to a copy
-                     was lost, the call reports a refusal only after this time, because that copy may still be
-                     executed
+                     was lost and a later copy is refused, the call reports the refusal only after this time,
+                     because until then the earlier copy may still be executed
     connect_timeout  seconds for one attempt to connect
     name             identifies the program to the nodes
     token            authenticates the program. Alternatively, token_file names a file with the token
@@ -104,13 +105,13 @@ class AsyncClient:
     cert_file        the program's own certificate; key_file is its private key
     server_name      the name in the nodes' certificates, if it differs from the host in the address
 
-    `token` and the options after it default to environment variables such as QUORDER_CA_FILE. Files
-    are read for each connection.
+    `token` and the options after it default to environment variables such as QUORDER_CA_FILE. The files
+    are read again for each new connection.
 
-    A method that fails raises a QuorderError. The error's class shows whether there was an effect: Refused,
-    Failed or UnknownOutcome. Calls may run concurrently, as tasks. Writes to one order are executed in the
-    sequence in which they were started, as long as no connection is lost. If a write is cancelled, it may
-    still be executed.
+    A method that fails raises a QuorderError. Refused and Failed mean that the call had no effect, and
+    UnknownOutcome that it may have had one. Calls may run concurrently, as tasks. Writes to one order are
+    executed in the sequence in which they were started, as long as no connection is lost. If a write is
+    cancelled, it may still be executed.
 
     By default, reads are never stale. With consistency="local", any node can answer, and its data may be
     older. `min_seq` is the number of an event, such as `receipt.seq`: the node waits until it has this event,
@@ -175,7 +176,7 @@ class AsyncClient:
             return await future
         finally:
             core.abandon(call)
-            # Breaks a reference cycle: both refer to the error, and its traceback refers to this frame.
+            # Breaks a reference cycle: both variables refer to the error, whose traceback holds this frame.
             del future, call
 
     async def _write(self, method: str, timeout: Optional[float], attributes: Attributes,
@@ -195,8 +196,9 @@ class AsyncClient:
                      timeout: Optional[float] = None, **more: Any) -> Receipt:
         """Creates an order. Extra keyword arguments are attributes. If an attribute has the same name as an
         option, such as `reason` (the comment of the event), pass it in `attributes`. `first_of` offers up to
-        64 values for one attribute: strings, lists or counts, such as {"driver_id": ["d-7", "d-3"]}. The
-        order gets the first value whose resources are free. The receipt has this value in `chosen`."""
+        64 values for one attribute: strings, lists or counts, such as {"driver_id": ["d-7", "d-3"]}. Each
+        value names resources, and the order gets the first value whose resources are free. The receipt has
+        this value in `chosen`."""
         return await self._write("order.create", timeout, attributes, more, id=order, machine=machine,
                                  first_of=first_of, machine_version=machine_version, actor=actor,
                                  reason=reason, request_id=request_id, trace=trace)
@@ -223,7 +225,7 @@ class AsyncClient:
                     timeout: Optional[float] = None, dry_run: bool = False, **more: Any) -> Record:
         """Corrects an order manually: sets its state, the version of its machine, or attributes, without an
         event. The result must satisfy the rules of the new state and version. Returns the receipt. With
-        `dry_run`, changes nothing and returns the order as it would be."""
+        `dry_run`, changes nothing and returns the order as it would be after the correction."""
         params: Dict[str, Any] = {
             "id": order, "reason": reason, "state": state, "machine_version": machine_version,
             "expect_version": expect_version, "actor": actor, "trace": trace}
@@ -237,9 +239,9 @@ class AsyncClient:
                     request_id: Optional[str] = None, trace: Optional[str] = None,
                     timeout: Optional[float] = None) -> List[Any]:
         """Sends 1 to 1,024 operations in one request: dictionaries with `op` ("create" or "transition") and
-        the protocol's keys. An atomic batch returns all receipts, or raises the error of the first operation
-        that failed, with its `index`. Otherwise the operations are independent, and the list contains the
-        receipt or the error of each operation."""
+        the parameters of order.create or order.transition (PROTOCOL.md). An atomic batch returns all
+        receipts, or raises the error of the first operation that failed, with its `index`. Without `atomic`,
+        the operations are independent, and the returned list has the receipt or the error of each."""
         if atomic:
             ids = [request_id or _new_request_id()]
         else:
@@ -261,8 +263,8 @@ class AsyncClient:
         arrives. Orders that refuse the event are skipped; to learn the reason, send() the event to one of
         them.
 
-        This request has no request id, so the orders cannot be requested again if the answer is lost. To
-        recover such orders, give the state to which the event leads a timeout that moves them back.
+        This request has no request id, so if the answer is lost, the caller cannot learn which orders it has
+        taken. To recover such orders, define a timeout that moves them back from the event's target state.
         """
         params = {"machine": machine, "state": state, "event": event, "match": match, "actor": actor,
                   "attributes": {**(attributes or {}), **more} or None, "limit": limit,
@@ -277,9 +279,9 @@ class AsyncClient:
 
         If the handler raises an exception, the event has failed: it is delivered again after a delay, and
         later events of its order wait. If the handler returns a list, its items are operations as in batch().
-        They are executed if and only if the event is marked as done. If an operation is refused, the event
-        has failed. An event may be delivered twice after a crash. Events of different orders may be handled
-        at the same time by different workers.
+        The cluster executes them and marks the event as done in one atomic step. If an operation is refused,
+        the event has failed. An event may be delivered twice after a crash. Events of different orders may be
+        handled at the same time by different workers.
 
         `limit` is the maximum number of events that the worker gets at a time (default 100). `actor`
         identifies the worker to the cluster's operators.
@@ -346,7 +348,8 @@ class AsyncClient:
 
     async def count(self, machine: str, /, *, match: Match = None, consistency: Optional[str] = None,
                     min_seq: Optional[int] = None, timeout: Optional[float] = None) -> Counts:
-        """Counts the orders of a machine in each state. Without `match` the numbers are always exact."""
+        """Counts the orders of a machine in each state. Without `match` the numbers are always exact. With
+        `match` they may be too low; the result's `complete` is then False."""
         params = {"machine": machine, "match": match, "consistency": consistency, "min_seq": min_seq}
         return Counts(await self._call("order.count", params, timeout=timeout))
 
@@ -383,7 +386,7 @@ class AsyncClient:
              ids: Optional[Sequence[str]] = None) -> Pages[Event]:
         """Iterates over all events from the position `from_seq` on, and waits for new ones. 1 is the first
         event; None starts with the next new event. Store `event.seq + 1` and `event.epoch` together with
-        your results, and continue from that position after a restart."""
+        your results. After a restart, pass them as `from_seq` and `epoch` to continue."""
         params = {"from_seq": from_seq, "epoch": epoch, "machines": machines, "states": states,
                   "shards": shards, "ids": ids}
         return Feed(partial(self._call, "feed.read"), params)

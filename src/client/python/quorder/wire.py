@@ -44,8 +44,9 @@ class Request:
         return cast(Dict[str, Any], msgpack.unpackb(self._params, strict_map_key=False))
 
     def waiting(self, wait_ms: int) -> "Request":
-        """Returns the same request with another `wait_ms`. `size` stays the same, because the client has
-        added it to the total size of its requests, and subtracts it when the call ends."""
+        """Returns the same request with a different `wait_ms`. It keeps the original `size`, because the
+        client has added that number to the total size of its requests, and must subtract the same number
+        when the call ends."""
         other = Request(msgpack.unpackb(self._method), dict(self.params, wait_ms=wait_ms))
         other.size = self.size
         return other
@@ -53,8 +54,8 @@ class Request:
     def copy(self, msgid: int, timeout_ms: int) -> bytes:
         """Returns the message `[0, msgid, method, [params]]`, with `timeout_ms` appended to the encoded map
         of parameters. The first byte of a MessagePack map with at most 15 keys is 0x80 plus the number of
-        keys, so adding a key increments that byte. No method has more than 14 parameters besides
-        `timeout_ms`."""
+        keys, so adding a key increments that byte. This always works, because no method has more than 14
+        parameters besides `timeout_ms`."""
         return b"".join((b"\x94\x00", msgpack.packb(msgid), self._method, b"\x91",
                          bytes((self._params[0] + 1,)), self._params[1:],
                          _TIMEOUT_KEY, msgpack.packb(timeout_ms)))
@@ -74,7 +75,7 @@ class Messages:
                 if not isinstance(message, list) or not message:
                     raise ValueError("it sent an invalid message")
                 if message[0] == 2:
-                    continue  # A notification from a later release. This client subscribes to none.
+                    continue  # A notification. This client requests none, but a later release may send some.
                 kind, msgid, error, result = message
                 if kind != 1:
                     raise ValueError("it sent a request")

@@ -30,7 +30,8 @@ enum feed_state {
     /* The user has closed the feed. feed.unsubscribe is in flight or due, and events are
      * dropped. */
     FEED_LEAVING,
-    /* The callback has received the reason for the end. The feed waits for the user to close it. */
+    /* The feed has ended, and its callback has received the reason. The user still has to close the
+     * feed. */
     FEED_ENDED,
 };
 
@@ -40,13 +41,16 @@ struct qo_feed {
     struct feeds *feeds;
     enum feed_state state;
     struct arena arena;                    /* Owns the filter. */
-    struct wire_request request;           /* feed.subscribe; `from_seq` and `epoch` change. */
+    struct wire_request request;           /* feed.subscribe; reused with a new position. */
     char node_address[QO_ADDRESS_MAX + 1]; /* The only node to read from, or "" for any node. */
     qo_feed_fn callback;
     void *context;
-    /* The number of events that a node may send ahead, and the unused part of this credit. */
+    /* Flow control. `credit` is the number of events that the node may send before the client
+     * allows more. `credit_left` is the part of it that the node has not used yet. */
     uint32_t credit, credit_left;
-    uint64_t next_seq; /* With QO_SEQ_NEXT, this is 0 until the first answer. */
+    /* The next event to deliver. If the feed starts at QO_SEQ_NEXT (only new events), this is 0
+     * until the first answer. */
+    uint64_t next_seq;
     uint64_t high_seq; /* The newest event that a node has reported. */
     uint64_t epoch;
     struct node *node; /* NULL if the feed has no subscription. */
@@ -58,7 +62,7 @@ struct qo_feed {
      * new events. Second, if the feed starts at QO_SEQ_NEXT, a lagging follower could start it at
      * an older event. */
     bool wants_leader;
-    uint32_t attempts;    /* The exponent of the back-off. */
+    uint32_t attempts;    /* Failed attempts to subscribe; the back-off grows with them. */
     struct arena batch;   /* Owns the events that the callback receives. */
     _Atomic bool closing; /* qo_feed_close() was called. */
     /* Points to a variable of the thread inside qo_feed_close(), which waits until inbox_set_done()
@@ -68,8 +72,8 @@ struct qo_feed {
 
 void feeds_init(struct feeds *feeds, struct cluster *cluster, struct inbox *inbox);
 
-/* Creates a feed of the events of some orders, or of all if `ids` is NULL. Returns NULL if an
- * option is invalid or there are too many ids. Thread: any. */
+/* Creates a feed of the events of the orders in `ids`, or of all orders if `ids` is NULL. Returns
+ * NULL if an option is invalid or there are too many ids. Thread: any. */
 struct qo_feed *feed_new(const struct qo_feed_options *options, const char *const *ids,
                          size_t ids_count);
 /* Thread: any. */

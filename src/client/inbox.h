@@ -1,9 +1,10 @@
 /*
  * inbox: passes calls and feeds from the program's threads to the client's I/O thread.
  *
- * Callers add calls and feeds. The I/O thread takes all of them once per iteration of its loop; a
- * pipe wakes it from poll() when something was added. The inbox also counts calls and feeds until
- * they have ended, and so enforces the client's limits.
+ * A call is one request of the program, and a feed is a subscription to events (feed.h). The
+ * program's threads add both to the inbox. The I/O thread takes all of them once per iteration of
+ * its loop; a pipe wakes it from poll() when something was added. The inbox also counts calls and
+ * feeds until they have ended, and so enforces the client's limits.
  *
  * Thread: any, except as noted. One mutex guards everything below `lock`. It is held for a few
  * instructions, never during a callback or a system call that blocks. A thread that needs both this
@@ -39,7 +40,7 @@ struct inbox {
 
 /* Returns false with errno set if no pipe could be created. */
 bool inbox_open(struct inbox *inbox, uint32_t calls_max, size_t bytes_max);
-/* Frees the inbox. All calls must have ended and no thread may use it. */
+/* Frees the inbox. All calls must have ended, and no thread may still use the inbox. */
 void inbox_free(struct inbox *inbox);
 void inbox_lock(struct inbox *inbox);
 void inbox_unlock(struct inbox *inbox);
@@ -77,8 +78,8 @@ bool inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds);
 void inbox_end_call(struct inbox *inbox, size_t bytes);
 /* Makes room for another feed. */
 void inbox_end_feed(struct inbox *inbox);
-/* Unless `*done_inout` is NULL, sets the flag that it points to, wakes the thread that waits for
- * this flag, and clears the pointer. */
+/* `*done_inout` points to a flag for which another thread waits. Sets the flag, wakes that thread,
+ * and sets `*done_inout` to NULL. Does nothing if `*done_inout` is already NULL. */
 void inbox_set_done(struct inbox *inbox, bool **done_inout);
 
 #endif

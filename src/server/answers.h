@@ -1,6 +1,6 @@
 /*
  * answers: answers requests with the results of their commands, once the log entry has been
- * executed. An answered request still belongs to its owner, which releases it (request.h).
+ * executed. These functions do not release the request; its owner must still do so (request.h).
  *
  * Thread: loop.
  */

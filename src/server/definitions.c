@@ -49,8 +49,8 @@ find_latest(void *context, struct bytes name)
     return found == NULL ? NULL : found->machine;
 }
 
-/* Counts the orders of a machine that are not in a final state. If a state is final in some
- * definitions only, the newest definition that has the state decides. */
+/* Counts the orders of a machine that are not in a final state. If the versions of the machine
+ * disagree on whether a state is final, the newest version that has this state is used. */
 static uint64_t
 count_live(void *context, struct bytes name)
 {
@@ -65,7 +65,7 @@ count_live(void *context, struct bytes name)
         const struct definition *definition = registry_get(registry, REGISTRY_PUBLISHED, i);
         uint16_t of_definition = machine_state_count(definition->machine);
         for (uint16_t s = 0; definition->machine_number == machine && s < of_definition; s++) {
-            /* States with higher numbers were added after `states` was read. */
+            /* Skips a state that a new definition has added since `states` was read above. */
             if (definition->state_numbers[s] < states) {
                 live[definition->state_numbers[s]] = !machine_state_final(definition->machine, s);
             }

@@ -1,9 +1,10 @@
 /*
  * request: one request of a client while this node works on it.
  *
- * A request belongs to exactly one part of the node at a time, and that part releases it. When the
- * request times out, the engine answers it and sets `core.answered`. The owner still has to release
- * the request, which it does when it sees this flag. The client's session may have ended by then.
+ * A request has exactly one owner at a time: the part of the node that is working on it, such as
+ * the engine or a queue of waiting workers. The owner releases the request. When the request times
+ * out, the engine answers it and sets `core.answered`. The owner still has to release the request,
+ * which it does when it sees this flag. The client's session may have ended by then.
  *
  * Thread: loop. Memory: a pool of at most QO_REQUESTS_MAX.
  */
@@ -25,11 +26,12 @@ struct pending_record;
 
 struct request {
     struct engine_request core; /* Must be the first field: see request_of(). */
-    /* Unused if another member has forwarded the request (`core.origin`). */
+    /* The client's session. Unused if another member has forwarded the request (`core.origin`). */
     struct session_ref session;
     uint32_t msgid; /* The id of the client's message. */
     bool peer;      /* Forwarded by another node; must not be forwarded again. */
-    /* The msgid of the peer.forward that contained the request (old_peers.h). */
+    /* If a follower of the first release has forwarded the request: the msgid of the peer.forward
+     * message that contained it (sessions/old_peers.h). */
     uint32_t old_peer_msgid;
     enum wire_method method;
     enum qo_error error;           /* The error that was answered, or QO_OK. */
@@ -44,7 +46,7 @@ struct request {
     /* The name of the object on which the request acts, such as an order's id. Set only if the
      * method leaves an audit record. */
     struct buf target;
-    /* The audit record is written, or will be when the command is executed. */
+    /* The request's audit record has been written, or will be when its command is executed. */
     bool recorded;
     /* Set while the answer waits for its audit record (access/records.h). */
     struct pending_record *record;
@@ -66,8 +68,8 @@ struct request *request_new(struct node *node, struct session_ref session);
 /* Like request_new(), for a request that another member has forwarded. */
 struct request *request_new_forwarded(struct node *node, const struct engine_origin *origin);
 /* Returns a copy of a request and marks the original as answered. The client receives its answer
- * through the copy. An owner uses this to keep a request that the engine is about to release.
- * Returns NULL if QO_REQUESTS_MAX are in progress. */
+ * through the copy. Use this to continue work on a request that the engine owns and is about to
+ * release. Returns NULL if QO_REQUESTS_MAX are in progress. */
 struct request *request_renew(struct node *node, struct request *request);
 /* Returns whether the client is still connected. Always true if another member has forwarded the
  * request, or if its answer waits for an audit record. */

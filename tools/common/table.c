@@ -94,7 +94,7 @@ put_cell(FILE *out, struct bytes cell, size_t width, const char *color)
     }
 }
 
-/* Appends the cells of a row to `texts`, and sets the offset at which each ends. */
+/* Appends the cells of a row to `texts`, and stores the end offset of each cell in `ends_out`. */
 static void
 put_cells(struct buf *texts, json_t *row, const struct table_column *columns, uint32_t count,
           size_t *ends_out)

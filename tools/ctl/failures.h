@@ -22,16 +22,16 @@ int ctl_report_failure(struct ctl *ctl, enum qo_outcome outcome, const struct qo
 void ctl_explain_failure(struct ctl *ctl, enum qo_outcome outcome, const struct qo_failure *failure,
                          const char *request_id);
 int ctl_exit_status(enum qo_outcome outcome, enum qo_code code);
-/* Returns whether the request failed because a certificate was rejected. Then trying again is
- * useless. */
+/* Returns whether the request failed because a TLS certificate was rejected, in which case a retry
+ * is useless. */
 bool ctl_rejects_certificate(const struct qo_failure *failure);
 
-/* Appends the meaning of a not_found error, such as "there is no order 'o-1'". `what` is the value
- * of the key `what` in the error. */
+/* Appends the meaning of a not_found error, such as "there is no order 'o-1'". `what` is the kind
+ * of the missing object, such as "order"; the error has it under the key `what`. */
 void ctl_describe_missing(const struct ctl *ctl, const char *what, struct buf *out);
 
-/* Reports why a version of a machine cannot be fetched, by requesting it once more. Returns the
- * exit status. */
+/* Call this after a version of a machine could not be fetched. Repeats the request to get its
+ * error, reports that error, and returns the exit status. */
 int ctl_report_machine(struct ctl *ctl, const char *name, uint64_t version);
 
 /* Returns EXIT_OK if a process listens at --node, or if --node is not given. Otherwise reports that
@@ -39,8 +39,8 @@ int ctl_report_machine(struct ctl *ctl, const char *name, uint64_t version);
  * would keep retrying for the whole --timeout. */
 int ctl_check_node(const struct ctl *ctl);
 
-/* Returns advice for an unreachable cluster. If only the default address was tried, it explains how
- * to start a node. */
+/* Returns advice for an unreachable cluster. If only the default address was tried, the advice
+ * explains how to start a node. */
 const char *ctl_unreachable_advice(const struct ctl *ctl);
 
 #endif

@@ -5,7 +5,7 @@
  * has at most QO_DEFINITIONS_MAX definitions. If a definition uses features that are newer than
  * this gateway, it has no compiled form, and only its source is available.
  *
- * Thread: any; functions with a `struct exchange`: that of the HTTP request.
+ * Thread: any. Functions that take a `struct exchange` run on the thread of that HTTP request.
  */
 #ifndef GATE_MACHINES_H
 #define GATE_MACHINES_H
@@ -26,12 +26,14 @@ void machines_free(struct machines *machines);
  * it. The definition is valid as long as `machines`. */
 const struct machine *machines_open(struct machines *machines, const struct qo_result *result);
 
-/* Gets the definition of the machine that the HTTP request names, and continues with `then`. */
+/* Asks the cluster for the definition of the machine that the HTTP request names. Calls `then`
+ * when the result has arrived. */
 enum MHD_Result machines_call(struct exchange *exchange, exchange_fn then);
 
-/* Converts the query parameters `match` and `value` from strings to the types that the machine
- * declares. Before this call, machines_call() must have read the machine's definition. Values of
- * unknown attributes stay strings; the cluster rejects them. */
+/* The query parameters `match` and `value` contain values of attributes, as strings. Converts them
+ * to the types that the machine declares for these attributes. Before this call, machines_call()
+ * must have read the machine's definition. Values of unknown attributes stay strings; the cluster
+ * rejects them. */
 bool machines_convert_values(struct exchange *exchange, struct param_error *error_out);
 
 enum MHD_Result machine_put(struct exchange *exchange);

@@ -36,7 +36,8 @@ register_fork_handler(void)
     (void)pthread_atfork(NULL, NULL, reset_in_child);
 }
 
-/* Returns the number of addresses. Blocks unless `flags` has AI_NUMERICHOST. */
+/* Resolves `host` into `sockets_out`, and returns the number of addresses. Blocks unless `flags`
+ * has AI_NUMERICHOST. */
 static uint32_t
 look_up(const char *host, const char *port, int flags, struct sockaddr_storage *sockets_out)
 {

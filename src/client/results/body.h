@@ -17,10 +17,10 @@ struct body {
     const char *stringed; /* The same bytes, but with a NUL after each string. */
 };
 
-/* The encoded form of an order or event, from which qo_order_value() and qo_event_value() read.
- * The field `attributes` of struct qo_order and struct qo_event points to `attributes` below, which
- * is how both functions find this struct. The structs of the API cannot get a field that points
- * here, because their size must not change: callers have arrays of them. */
+/* The encoded form of an order or event. qo_order_value() and qo_event_value() read from it. The
+ * field `attributes` of struct qo_order and struct qo_event points to the array `attributes` below,
+ * so both functions compute the address of this struct from that pointer. A separate pointer cannot
+ * be added to those public structs: callers have arrays of them, so their size must not change. */
 struct body_part {
     const struct body *body;
     struct bytes map; /* In `body->raw`. */
@@ -30,8 +30,8 @@ struct body_part {
 /* Makes a body from a copy of complete MessagePack objects. */
 const struct body *body_copy(struct arena *arena, struct bytes objects);
 
-/* Reads one object in `body->raw`. Returns false and writes nothing if it has a MessagePack
- * extension type. */
+/* Decodes `raw`, which is one object inside `body->raw`. Returns false and writes nothing if the
+ * object has a MessagePack extension type. */
 bool body_read(const struct body *body, struct bytes raw, struct qo_value *value_out);
 
 /* Reads the value of `key` in `map`, which is in `body->raw`. Returns false and writes nothing if
@@ -39,7 +39,8 @@ bool body_read(const struct body *body, struct bytes raw, struct qo_value *value
 bool body_value(const struct body *body, struct bytes map, const char *key,
                 struct qo_value *value_out);
 
-/* Reads the next pair of a valid map of attributes in `body->raw`. */
+/* Reads the name and value of the next attribute. `reader` must point into a valid map of
+ * attributes in `body->raw`. */
 struct qo_attribute body_attribute(const struct body *body, struct wire_reader *reader);
 
 #endif

@@ -87,8 +87,8 @@ decode_own_failure(struct arena *arena, enum qo_code code, const char *message)
 }
 
 /* Returns the number of an error as the node sent it, even if this release does not know the
- * number. If the number is outside the protocol's range, returns `known`. That is the error as the
- * wire module decoded it, which is QO_INTERNAL for an unknown number. */
+ * number. If the number is outside the protocol's range, returns `known`, the error that the wire
+ * module has decoded. That module decodes every unknown number as QO_INTERNAL. */
 static enum qo_code
 read_code(struct wire_reader error, enum qo_error known)
 {

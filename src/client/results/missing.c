@@ -8,7 +8,7 @@
 #include "results/decode.h"
 #include "wire/reader.h"
 
-/* The parts of a request that can have the name of the missing object. */
+/* The parts of a request in which to look for the name of the object that was not found. */
 struct source {
     const struct wire_operation *operation; /* May be NULL. */
     struct bytes params; /* The parameters of a request from qo_request_new(), or empty. */
@@ -86,8 +86,8 @@ missing_explain(struct arena *arena, struct qo_failure *failure, const struct pr
 {
     char sentence[QO_ERROR_MESSAGE_MAX + 1];
     const struct source source = {operation, request->named.params, &request->wire};
-    /* If `failure->order` is set, the failure concerns an effect on another order, so the request
-     * does not contain the missing name. */
+    /* If `failure->order` is set, the failure occurred in another order that the request has
+     * triggered. The request then does not contain the name of the missing object. */
     if (failure->code != QO_CODE_NOT_FOUND || failure->what == NULL || failure->order != NULL) {
         return;
     }

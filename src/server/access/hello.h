@@ -1,17 +1,19 @@
 /*
- * hello: finds the principal of a connection by the token in its `hello`. A principal is a named
- * client with its rights (store/principals.h).
+ * hello: finds the principal of a connection by the token that the client sends in the request
+ * `hello`. A principal is a named client with its rights (store/principals.h).
  *
  * A client may send a token before this node has executed the entry that adds the token. So an
  * unknown token is looked up again for QO_TOKEN_WAIT_MS before it counts as wrong. Until it has
  * answered the `hello`, the node does not read further requests of the connection, since they
  * depend on the principal. While access control is off, an unknown token is accepted, but the
- * connection has no principal. If the token is added later, the connection gets the principal with
- * its next request, even if the `hello` was rejected. This is necessary because clients send their
- * token only once, and may have been started before it was added.
+ * connection has no principal. A connection remembers an unknown token, even if its `hello` was
+ * rejected. If the token is added later, the connection gets the principal with its next request.
+ * This is necessary because clients send their token only once, and may have been started before it
+ * was added.
  *
- * Limits: QO_WRONG_TOKENS_MAX wrong tokens for each connection, QO_ROOT_TOKEN_S for the age of a
- * root token, QO_STRANGER_MS for a connection without a principal. Thread: loop.
+ * Limits: a connection is closed after QO_WRONG_TOKENS_MAX wrong tokens. While access control is
+ * on, it is also closed after QO_STRANGER_MS without a principal. A token of `root`, which a client
+ * computes from the cluster's secret and the time, is valid for QO_ROOT_TOKEN_S. Thread: loop.
  */
 #ifndef SERVER_ACCESS_HELLO_H
 #define SERVER_ACCESS_HELLO_H

@@ -18,7 +18,7 @@ struct backups;
 
 struct backups *backups_open(struct node *node);
 
-/* Answers a request of a method backup.*, except for backup.point. Takes ownership of it. */
+/* Answers a request for any backup.* method except backup.point. Takes ownership of the request. */
 void backups_ask(struct backups *backups, struct request *request, const struct wire_request *wire);
 
 /* Called every QO_TICK_MS. */

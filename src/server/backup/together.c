@@ -11,7 +11,8 @@
 #include "common/clock.h"
 #include "common/hash.h"
 
-/* Writes the path of the record. Its name contains a hash of the cluster id and the members. */
+/* Writes the path of the record, the hidden file that tells later restores at which log entry to
+ * stop. The file name contains a hash of the cluster id and the members. */
 static void
 record_path(const char *directory, const struct consensus_identity *identity,
             char out[SERIES_PATH_MAX])

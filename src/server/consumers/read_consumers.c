@@ -12,8 +12,8 @@ filter_of(const struct consumer_names *names)
     return (struct wire_filter){names->present, {names->names, names->count}};
 }
 
-/* Lists the leases, including expired ones whose shard has not been leased to another worker
- * yet. */
+/* Lists the consumer's leases. A lease assigns one shard of the events to one worker. An expired
+ * lease is still listed until its shard is leased to another worker. */
 static void
 add_leases(const struct consumer_state *state, struct wire_consumer *consumer)
 {
@@ -107,8 +107,9 @@ read_consumers(struct reading *reading)
 
 /* -- consumer.parked --------------------------------------------------------------------------- */
 
-/* Appends a failed event. If the request asks only for dead letters (failed events that will not be
- * retried), skips an event that will be retried. Returns false if the message is full. */
+/* Appends an event that a worker has failed to handle. If the event will be retried and the request
+ * asks only for dead letters (events that will not be retried), appends nothing. Returns false if
+ * the response is full. */
 static bool
 append_parked(struct reading *reading, uint64_t seq, struct bytes value, struct wire_list *list)
 {

@@ -25,8 +25,8 @@ struct joins {
 
 /* -- member.join ------------------------------------------------------------------------------- */
 
-/* Returns whether the node that joins knows the secret or, while the secret is being replaced, the
- * old one. */
+/* Returns whether the joining node has proved that it knows the cluster's secret. While the secret
+ * is being replaced, the old secret is also accepted. */
 static bool
 is_proof_valid(const struct node *node, const struct wire_request *wire)
 {
@@ -55,16 +55,16 @@ find_join_fault(const struct node *node, const struct wire_request *wire, const 
     return consensus_address_valid(address) ? NULL : "`address` must be host:port.";
 }
 
-/* Does nothing. It shows that a result is ignored on purpose: a step that could not begin is tried
- * again at the next tick.
- */
+/* Does nothing. Callers use it to show that they ignore a result on purpose: a step that could not
+ * begin is tried again at the next tick. */
 static void
 retry_if_false(bool begun)
 {
     (void)begun;
 }
 
-/* The result is not needed, because the next step looks at the members again. */
+/* The callback for membership changes. It ignores the result, because the next step reads the
+ * current members from consensus_status() anyway. */
 static void
 ignore_change_result(void *context, enum qo_error status)
 {
@@ -91,9 +91,10 @@ answer_join(struct joins *joins, uint32_t id)
 }
 
 /* Does the next step of the current member.join. A spare (a member without a vote or entries, see
- * joins.h) may already have the address. It is left over from an earlier `quorderd join` that did
- * not receive its answer, or whose node directory was never created or was deleted. Such a spare
- * has never had a vote, so it can safely be removed first. Its id is not used again. */
+ * joins.h) may already have the address of the joining node. That spare is left over from an
+ * earlier `quorderd join` that did not receive its answer, or whose node directory was never
+ * created or was deleted. Such a spare has never had a vote, so it can safely be removed first. Its
+ * id is not used again. */
 static void
 continue_join(struct joins *joins)
 {

@@ -18,7 +18,7 @@ struct received_report {
 struct reports {
     struct node *node;
     struct received_report received[QO_MEMBERS_MAX];
-    /* How the last leader that sent a report saw the members. */
+    /* From the latest report of a leader: its id, the arrival time, and its view of each member. */
     uint32_t leader;
     int64_t leader_us;
     uint32_t views_count;
@@ -153,14 +153,14 @@ append_report(struct node *node, const struct consensus_status *status, struct b
     }
     append_views(node, status, out);
     buf_put_u8(out, own.abstains ? 1 : 0);
-    QO_POST(out->size > 0); /* send_reports() calls this only for an empty buffer. */
+    QO_POST(out->size > 0); /* send_reports() takes an empty buffer to mean "not built yet". */
     node->reports->reported_abstaining = own.abstains;
 }
 
 /* Sends a report to each member whose report is due, or to every member if `all` is set. If a
  * member is not connected, its report stays due and is sent at the first tick after it connects.
- * Until then, that member shows the last report that it has received, which may be from before a
- * restart of this node. */
+ * Until then, that member answers status requests with the last report that it has received from
+ * this node, which may be from before a restart of this node. */
 static void
 send_reports(struct node *node, int64_t now_us, bool all)
 {
@@ -185,8 +185,8 @@ send_reports(struct node *node, int64_t now_us, bool all)
 
 /* -- Receiving --------------------------------------------------------------------------------- */
 
-/* Returns the slot with the report of this member. If there is none, returns the slot with the
- * oldest report, which the next report of this member replaces. */
+/* Returns the slot with the report of the member `id`. If there is none, returns the slot with the
+ * oldest report, which the caller may overwrite. */
 static struct received_report *
 find_slot(struct reports *reports, uint32_t id)
 {

@@ -5,12 +5,12 @@
  *   listen: 0.0.0.0:7401        default: this member's own address
  *   secret_file: /etc/quorder/secret  the cluster's secret (secret.h)
  *   old_secret_file: /etc/quorder/old-secret  also accepted while the secret is replaced
- *   tls_cert_file: /etc/quorder/node.pem      the port also accepts TLS (sessions/certificate.h)
+ *   tls_cert_file: /etc/quorder/node.pem      enables TLS on the port (sessions/certificate.h)
  *   tls_key_file: /etc/quorder/node.key
  *   tls_client_ca_file: /etc/quorder/ca.pem   verifies certificates of clients
  *   tls_required: false         true: refuses plain connections
  *   log_level: info             debug, info, warn, error
- *   disk_reserve: 1073741824    bytes; writes are rejected when less disk is free
+ *   disk_reserve: 1073741824    bytes; with less free disk space, writes are rejected
  *   log_bytes: 268435456        bytes of log between two snapshots
  *   cache_bytes: 2147483648     cache of recently used orders
  *   block_cache_bytes: 268435456  cache of the store's files
@@ -36,9 +36,9 @@
 #define CONFIG_TEXT_MAX 4096u
 
 struct config {
-    /* The strings `directory`, `listen` and those in `tls` point into the arrays below, or are
-     * NULL. After config_read_files(), `secret` and `old_secret` point into the fields of the same
-     * names below. */
+    /* `node.directory`, `node.listen` and the strings in `node.tls` point into the arrays below, or
+     * are NULL. After config_read_files(), `node.secret` and `node.old_secret` point into the
+     * fields of the same names below. */
     struct node_options node;
     enum log_level log_level;
     char data[CONFIG_TEXT_MAX], listen[CONFIG_TEXT_MAX], secret_path[CONFIG_TEXT_MAX],
@@ -53,15 +53,15 @@ struct config {
 /* Sets the defaults. */
 void config_init(struct config *config);
 
-/* Sets one setting by its name in the file. */
+/* Sets one setting. `name` is its key in the YAML file. */
 bool config_set(struct config *config, const char *name, const char *value, char *why_out);
 
 /* Parses a decimal integer, the value of setting `name`. */
 bool config_number(const char *name, const char *text, uint64_t min, uint64_t max,
                    uint64_t *number_out, char *why_out);
 
-/* Applies the settings of a file. On failure, `why_out` has a line with file, line and column for
- * each mistake, as many as fit. */
+/* Applies the settings of a file. On failure, `why_out` lists as many mistakes as fit, one per
+ * line, each with its file name, line and column. */
 bool config_read(struct config *config, const char *path, char *why_out);
 
 /* Checks that the settings are complete and fit together. */

@@ -3,10 +3,10 @@
  *
  * The node first flushes its store, for at most QO_ENDING_FLUSH_MS, and works as usual meanwhile.
  * Without the flush, the next start would execute all entries since the last flush again, which can
- * take a minute if the orders must be read from the disk. Then a leader transfers leadership and
- * answers the requests that it has proposed, which takes at most QO_ENDING_MS. Followers, and a
- * leader that cannot transfer leadership, end right after the flush. A second signal ends any node
- * at once.
+ * take a minute if the orders must be read from the disk. After the flush, a leader transfers
+ * leadership and answers the requests that it has proposed, which takes at most QO_ENDING_MS.
+ * Followers, and a leader that cannot transfer leadership, end right after the flush. A second
+ * signal ends any node at once.
  *
  * Thread: loop.
  */

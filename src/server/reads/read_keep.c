@@ -1,7 +1,8 @@
 /* keep.status, see reading.h. Thread: reader.
  *
- * `keep` in a definition is the time after which the machine's ended orders are removed. An
- * operator can place a hold (keep.hold), which prevents the removal until it is released. */
+ * `keep` in a definition is a retention period: an order is removed this long after it has ended,
+ * that is, reached a final state. An operator can place a hold (keep.hold), which prevents the
+ * removal until it is released. */
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/limits.h"

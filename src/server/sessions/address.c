@@ -20,8 +20,8 @@ address_valid(const char *address, char *why_out)
     struct host_port parts;
     char all[QO_ADDRESS_MAX + 1] = "";
     const char *colon = strrchr(address, ':');
-    /* Rejects "*" and an empty host, since the resolver would turn them into the loopback address
-     * alone. `all` is the address to suggest instead. */
+    /* Rejects "*" and an empty host. The user means all addresses of this machine, but the resolver
+     * would return only the loopback address. `all` is the address to suggest instead. */
     if (colon == address || strncmp(address, "*:", 2) == 0) {
         (void)snprintf(all, sizeof all, "0.0.0.0%s", colon);
     }

@@ -19,7 +19,8 @@
 
 #include "session_state.h"
 
-/* Returns whether a connection that begins with these bytes uses TLS, and this node accepts TLS. */
+/* Returns true if this node accepts TLS and the first bytes of a connection begin a TLS
+ * handshake. */
 bool encrypted_opening(const struct node *node, struct bytes first);
 
 /* Starts TLS for a session. The input that the session has received so far is treated as the start

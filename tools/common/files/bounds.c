@@ -20,7 +20,7 @@ get_bound(const struct machine *machine, uint16_t attribute, bool is_max)
 }
 
 /* Returns the value of a bound as a new reference. Returns NULL if there is no bound, or if the
- * bound is the value of another attribute that is missing in `given`. */
+ * bound refers to another attribute and `given` has no value for that attribute. */
 static json_t *
 get_bound_value(const struct machine *machine, uint16_t attribute, struct machine_bound bound,
                 json_t *given)
@@ -60,9 +60,10 @@ put_number(struct buf *out, enum machine_type type, json_t *number)
     }
 }
 
-/* Appends the refused value. If the attribute is a map of counts, appends the first refused count
- * with its name. If the event computes the refused value, `value` is only the attribute's value
- * before the event. That earlier value is within the bound, so nothing is appended. */
+/* Appends the value that violates the bound, as in ", not 99". For a map of counts, appends the
+ * first count that violates it, as in ", not mug=99". Appends nothing if `value` is within the
+ * bound. This happens if a rule of the event has computed the refused value, because `value` is
+ * then the attribute's value before the event. */
 static void
 put_refused_value(struct buf *out, enum machine_type type, json_t *value, json_t *bound,
                   bool is_max)

@@ -24,10 +24,10 @@ struct node; /* plan.c */
 struct search {
     const struct machine *machine;
     json_t *attributes;
-    struct attribute_set known; /* Attributes that the order has. */
-    struct attribute_set set;   /* Attributes that only a rule of the creation sets. */
-    /* Attributes that the order has, but the creation does not accept. A rule of the creation may
-     * set them. */
+    struct attribute_set known; /* Attributes that the imported order has. */
+    struct attribute_set set;   /* Not in `known`, but set by the machine at creation. */
+    /* Attributes that the imported order has, but that a request to create an order must not
+     * contain. The machine's rules may still set them at creation. */
     struct attribute_set unaccepted;
     struct buf values; /* Values of attributes as MessagePack, one after the other. */
     struct {
@@ -42,7 +42,7 @@ struct search {
     struct arena arena; /* Temporary memory for one call of the machine. */
     struct node *nodes;
     uint32_t count;
-    bool may_miss; /* Paths may need attributes that the order does not have. */
+    bool may_miss; /* A plan may use attributes that the imported order does not have. */
 };
 
 /* -- Sets ------------------------------------------------------------------------------------ */
@@ -85,12 +85,13 @@ sets_are_equal(const struct attribute_set *a, const struct attribute_set *b)
 
 /* -- Decisions ------------------------------------------------------------------------------- */
 
-/* Stores the order's values in `values`, and its attributes in `known`. */
+/* Stores the imported order's values in `values`, and adds its attributes to the set `known`. */
 void search_put_known(struct search *search);
-/* Lets the search use attributes that the order does not have, with invented valid values. */
+/* Invents a valid value for each attribute that the imported order does not have, and lets the
+ * search use these attributes. */
 void search_put_missing(struct search *search);
-/* Returns the attributes of a set as a list (common/attributes.h), which is valid until `out`
- * changes. */
+/* Encodes the attributes in `set` with their values as a list (common/attributes.h) in `out`.
+ * Returns the list, which is valid until `out` changes. */
 struct bytes search_make_list(const struct search *search, const struct attribute_set *set,
                               struct buf *out);
 /* Asks the machine for the result of a creation, or of an event. For an event, the order is in
@@ -104,14 +105,16 @@ enum qo_error search_decide(struct search *search, uint16_t state, int32_t event
 enum qo_error search_walk(struct search *search, const struct plan_step *next,
                           struct attribute_set *brought, struct machine_step *step,
                           struct machine_refusal *refusal);
-/* Stores the values that a rule of the creation has set, for the conditions of later events. */
+/* Stores the values of the attributes that the machine's rules have set at creation and that the
+ * imported order does not have. The conditions of later events may depend on these values. */
 void search_put_set(struct search *search, const struct machine_step *created,
                     const struct attribute_set *brought);
-/* Adds to the set `equal` each of the `attributes` that has the same value as in the order. */
+/* Compares the list `attributes` with the imported order. Adds each attribute that has the same
+ * value in both to the set `equal`. */
 void search_add_equal(const struct search *search, struct bytes attributes,
                       struct attribute_set *equal);
-/* Decides the creation of an order with the attributes `brings`. Attributes that the creation does
- * not accept move from `brings` to `search->unaccepted`. */
+/* Asks the machine for the result of creating an order with the attributes `brings`. Attributes
+ * that the creation does not accept move from `brings` to `search->unaccepted`. */
 enum qo_error search_create(struct search *search, struct attribute_set *brings,
                             struct machine_step *step, struct machine_refusal *refusal);
 

@@ -183,8 +183,9 @@ value_integer_of(double number, int64_t *integer_out)
     return true;
 }
 
-/* Reads a number such as 1.2500E+04, which still has all digits of 12500. Returns false
- * for 1.25E+04: a spreadsheet may have written 12512 in this form. */
+/* Converts a number with an exponent to an integer, but only if every digit of the integer is
+ * written out. For example, 1.2500E+04 gives 12500. Returns false for 1.25E+04, because a
+ * spreadsheet may have rounded 12512 to this form. */
 static bool
 read_complete_exponent(const struct decimal *decimal, int64_t *integer_out)
 {
@@ -245,8 +246,9 @@ value_read_integer(struct bytes text, int64_t *integer_out, char why[VALUE_WHY_S
     return true;
 }
 
-/* Returns whether the double `number` has all digits of `decimal`: printed with the same number of
- * digits, it shows the same digits. */
+/* Returns whether no digit was lost when `decimal` was converted to the double `number`. To find
+ * out, prints `number` with as many significant digits as `decimal` has, and compares the
+ * digits. */
 static bool
 keeps_digits(const struct decimal *decimal, double number)
 {
@@ -338,8 +340,8 @@ value_time_of(int64_t number, int64_t *us_out, char why[VALUE_WHY_SIZE])
 
 /* -- Spreadsheets ---------------------------------------------------------------------------- */
 
-/* Returns whether the text begins with a character that begins a formula. East Asian keyboards also
- * write these characters in full width. */
+/* Returns whether a spreadsheet could take the text for a formula because of its first character.
+ * The list includes the full-width forms of = + - @, which East Asian keyboards produce. */
 static bool
 begins_formula(struct bytes text)
 {
@@ -380,9 +382,10 @@ value_is_shortened(struct bytes text)
     return power >= 2 && size + 2 + power == text.size;
 }
 
-/* Returns whether value_for_sheet() adds an apostrophe to the text. It does so if the text without
- * the apostrophes at its beginning is empty, begins like a formula, or looks like a shortened
- * number. */
+/* Returns whether the text needs a leading apostrophe, which makes a spreadsheet treat it as plain
+ * text. Skips any apostrophes that the text already begins with. Then returns true if the rest is
+ * empty, begins like a formula, or looks like a number that a spreadsheet has shortened, such as
+ * 1,23457E+12. */
 static bool
 needs_apostrophe(struct bytes text)
 {

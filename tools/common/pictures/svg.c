@@ -2,7 +2,7 @@
  * See tools/picture.h: SVG. Thread: any; pure.
  *
  * This file and layout.c compute the layout, so that no web page needs Graphviz. A few hundred
- * lines of code are enough, because machines are small and most of their events lead forward.
+ * lines of code are enough, because machines are small and have few cycles.
  */
 #include <stdio.h>
 
@@ -28,10 +28,10 @@ enum { ITEMS_MAX = 2000 };
 /* An arrow from one state to another, labelled with all events that lead there. */
 struct arrow {
     uint16_t from, to;
-    bool back;             /* Leads to a lower layer. */
+    bool back;             /* Leads back to a layer (layout.h) with a lower number. */
     uint32_t lines;        /* The number of lines of the label. */
     uint32_t longest;      /* The number of characters in its longest line. */
-    uint32_t first, count; /* Its items in the layout, from the lowest layer up. */
+    uint32_t first, count; /* Its range in `layout.items`, sorted by layer. */
     uint32_t label;        /* The item with the label. */
 };
 
@@ -47,8 +47,9 @@ struct drawing {
 
 /* -- Arrows ---------------------------------------------------------------------------------- */
 
-/* The label of a way, which is a transition by one event (machine/outline.h): `expire after 30m
- * [tries < 5]`, without the condition if `conditions` is not set. */
+/* A *way* is a transition by one event (machine/outline.h). This is its label, such as `expire
+ * after 30m [tries < 5]`. The condition in brackets is omitted unless `drawing->conditions` is
+ * set. */
 struct way_text {
     char text[320];
     uint32_t size;
@@ -118,7 +119,7 @@ collect_arrows(struct drawing *drawing)
     for (uint32_t i = 0; i < ways; i++) {
         struct machine_way way = machine_way(machine, i);
         if (way.from == way.to || repeats_earlier_way(drawing, i)) {
-            continue; /* Events that stay in a state are listed in its box. */
+            continue; /* An event that does not change the state is listed in the state's box. */
         }
         if (first < drawing->arrows_count && drawing->arrows[first].from != way.from) {
             first = drawing->arrows_count;
@@ -185,7 +186,8 @@ mark_back_arrows(struct drawing *drawing)
     mem_free(search);
 }
 
-/* Ranks each state above all states that lead to it, ignoring back arrows. */
+/* Gives each state a higher rank than all states that have an arrow to it. Ignores arrows with
+ * `back` set. */
 static void
 rank_states(struct drawing *drawing)
 {
@@ -208,8 +210,8 @@ rank_states(struct drawing *drawing)
 
 /* -- Items ----------------------------------------------------------------------------------- */
 
-/* Returns the number of events that stay in the state, and raises `*longest` to the length of the
- * longest one in characters. */
+/* Returns the number of events that lead from the state back to itself. Raises `*longest` to the
+ * length of their longest label, in characters. */
 static uint32_t
 count_staying_events(const struct machine *machine, uint16_t state, uint32_t *longest)
 {
@@ -325,8 +327,9 @@ point_at(const struct drawing *drawing, double along, double across)
                          : (struct point){along + PAD_PX, across + PAD_PX};
 }
 
-/* Returns the position at which an arrow meets the side of a box. The position is shifted from the
- * middle of the side in the direction of `towards`. */
+/* Returns the position at which an arrow meets the side of a box. `towards` is the `across`
+ * coordinate of the arrow's nearest item. The position is shifted from the middle of the side in
+ * that direction. */
 static double
 port_of(const struct layout_item *box, double towards)
 {

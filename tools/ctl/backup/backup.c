@@ -69,8 +69,8 @@ print_row(FILE *out, json_t *object)
 
 /* -- backup create ----------------------------------------------------------------------------- */
 
-/* The file of a backup. It is written under the name `part`, and renamed to `path` when it is
- * complete. If `path` is a directory, make_name() appends a file name. */
+/* The file of a backup. It is written at the temporary path in `part`, and renamed to `path` when
+ * it is complete. If `path` is a directory, make_name() appends a file name. */
 struct target {
     char path[PATH_SIZE], part[PATH_SIZE + 8];
     int fd;
@@ -83,7 +83,7 @@ report_write_error(const char *path)
     return false;
 }
 
-/* Locks and empties the file `part`. Returns false if another process is writing it. */
+/* Locks and empties the temporary file. Returns false if another process is writing it. */
 static bool
 lock_part(const struct target *target)
 {
@@ -121,7 +121,8 @@ open_target(struct target *target, const char *path)
     return target->fd >= 0 || report_write_error(path);
 }
 
-/* Makes a new name for a backup in a directory, from the cluster, the time and the last event. */
+/* Appends an unused file name to the directory in `target->path`. The name consists of the cluster
+ * id, the current time and the seq of the backup's last event. */
 static bool
 make_name(struct target *target, const struct manifest *manifest)
 {
@@ -244,8 +245,8 @@ run_backup_create(struct ctl *ctl)
 
 /* -- backup verify ----------------------------------------------------------------------------- */
 
-/* Verifies one backup file and adds its row. If it is damaged, prints which part and returns
- * false. */
+/* Verifies one backup file and adds a row for it to `rows`. If the file is damaged, prints which
+ * part of it is damaged and returns false. */
 static bool
 verify_archive(const char *path, json_t *rows)
 {

@@ -20,7 +20,7 @@ enum {
     DEADLINE_MS = 60000, /* Long enough for a checkpoint of a large state, or an election. */
     ATTEMPT_MS = 10000,
     NODE_MS_MIN = 1000,
-    SILENT_MS = 3000, /* The time before the first message about waiting. */
+    SILENT_MS = 3000, /* After this long without an answer, the user is notified. */
     ATTEMPTS = 3,
 };
 
@@ -82,9 +82,9 @@ call_node(struct ctl *ctl, struct qo_request *request)
     }
 }
 
-/* Handles a failure of the node that sends the state. Returns whether to start the backup again. If
- * attempts are left, there are two reasons to do so: the node has restarted, or it does not answer
- * and was not chosen with --node. */
+/* Handles a failed request to the node that sends the backup. Returns whether to start the backup
+ * again. That requires a remaining attempt and one of two causes: the node has restarted, or it
+ * does not answer and was not chosen with --node. */
 static bool
 plan_new_attempt(struct backup_fetch *fetch, const struct qo_result *result)
 {
@@ -151,10 +151,11 @@ make_backup_request(const struct backup_fetch *fetch, const char *method)
 
 /* -- The node -------------------------------------------------------------------------------- */
 
-/* Returns how well a member can send the state, or 0 if it cannot. A follower is best, because the
- * leader has more work. But the leader is better than the node that has failed in the previous
- * attempt. A member whose state is unknown is the last choice. A member that the leader cannot
- * reach is excluded: it may still answer, but never gets entries that the backup must contain. */
+/* Rates a member as the source of the backup: higher is better, and 0 means unusable. A follower is
+ * best, because the leader has more work. But the leader is better than the node that has failed in
+ * the previous attempt. A member whose `state` (leader, follower, ...) is unknown is the last
+ * choice. A member that the leader cannot reach is excluded: it may still answer, but never gets
+ * entries that the backup must contain. */
 static int
 rank_member(const struct backup_fetch *fetch, const struct qo_status *status,
             const struct qo_member *member)
@@ -168,7 +169,7 @@ rank_member(const struct backup_fetch *fetch, const struct qo_status *status,
            (strcmp(member->address, fetch->node) != 0 ? 2 : 0) + (state[0] != '\0' ? 4 : 0);
 }
 
-/* Chooses the node that sends the state. */
+/* Chooses the node that sends the backup. */
 static void
 choose_node(struct backup_fetch *fetch, const struct qo_status *status, const char *answered)
 {
@@ -186,8 +187,9 @@ choose_node(struct backup_fetch *fetch, const struct qo_status *status, const ch
     (void)snprintf(fetch->node, sizeof fetch->node, "%s", chosen);
 }
 
-/* Reads the status of the cluster from the node of --node. Without --node, asks the node
- * `connected`, or any node if `connected` is empty or does not answer. */
+/* Reads the status of the cluster. Asks the node that --node names. Without --node, asks the node
+ * at the address `connected` (see read_point()). If that address is empty or does not answer, asks
+ * any node. */
 static struct qo_result *
 read_status(struct backup_fetch *fetch, const char *connected, int *status_out)
 {
@@ -201,7 +203,7 @@ read_status(struct backup_fetch *fetch, const char *connected, int *status_out)
                                      fetch->ctl->node, status_out);
 }
 
-/* Reads the cluster's id, shards and members, and chooses the node. */
+/* Reads the cluster's id, shards and members, and chooses the node that sends the backup. */
 static int
 read_cluster(struct backup_fetch *fetch, const char *connected)
 {
@@ -226,8 +228,9 @@ read_cluster(struct backup_fetch *fetch, const char *connected)
 
 /* -- The state --------------------------------------------------------------------------------- */
 
-/* Asks the leader for the last acknowledged entry. The backup must contain it. `connected_out`
- * receives the address of a node that is connected to the leader, or an empty string. */
+/* Asks the leader for a log index that covers every write acknowledged so far. The backup must
+ * contain the log up to this index. `connected_out` receives the address of a node that is
+ * connected to the leader, or an empty string. */
 static int
 read_point(struct backup_fetch *fetch, int64_t *index_out, char connected_out[ENDPOINT_SIZE])
 {

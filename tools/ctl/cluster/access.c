@@ -148,7 +148,8 @@ set_tokens(struct qo_request *request, json_t *tokens)
     (void)qo_request_set_texts(request, "tokens", texts, count);
 }
 
-/* Sends a change. Prints its result, or only the token if there is a new one. */
+/* Sends a request that changes access control, and prints its result. If `token` is not NULL,
+ * prints this new token instead of the result. */
 static int
 send_change(struct ctl *ctl, struct qo_request *request, const char *token)
 {

@@ -44,8 +44,8 @@ find_fault(json_t *member)
     return NULL;
 }
 
-/* Returns whether the member has less free disk space than its reserve. A leader in this condition
- * refuses writes, and transfers leadership to a member that has enough space. */
+/* Returns whether the member has less free disk space than its setting `disk_reserve`. A leader in
+ * this condition refuses writes, and transfers leadership to a member that has enough space. */
 static bool
 is_disk_low(json_t *member)
 {
@@ -53,8 +53,8 @@ is_disk_low(json_t *member)
            health_integer(member, "disk") < health_integer(member, "disk_reserve");
 }
 
-/* Counts of members. Only voters count for a majority. Spares, which have joined but have no state
- * yet, do not matter for the health. */
+/* Counts of members. Only voters count for a majority. Spares (members that have joined but have
+ * not copied the data yet) do not affect the cluster's health. */
 struct census {
     struct buf faults; /* "member 3 does not answer; " */
     size_t voters, healthy_voters, low_voters, spares;
@@ -85,8 +85,8 @@ count_member(struct census *census, json_t *member)
     }
 }
 
-/* Appends the ids of the voters with little free disk space: "1, 2 or 3". It is enough to make room
- * on one of them, because this member then becomes the leader. */
+/* Appends the ids of the voters with little free disk space: "1, 2 or 3". The operator has to free
+ * space on only one of them, because that member then becomes the leader. */
 static void
 put_low_voters(json_t *members, size_t count, struct buf *out)
 {

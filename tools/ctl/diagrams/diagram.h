@@ -14,9 +14,10 @@
 #include "common/bytes.h"
 #include "machine/machine.h"
 
-/* Appends a definition called `name`, which machine_compile() accepts. `diagram` is in UTF-8 or
- * UTF-16. Returns false and fills `error_out` if `diagram` has an invalid encoding, contains no
- * diagram that this module reads, has no states, or is too large for a definition. */
+/* Appends the definition of a machine called `name`. machine_compile() accepts this definition.
+ * `diagram` is in UTF-8 or UTF-16. Returns false and fills `error_out` if `diagram` has an invalid
+ * encoding, contains no diagram that this module reads, has no states, or is too large for a
+ * definition. */
 bool diagram_import(struct bytes diagram, struct bytes name, struct buf *definition_out,
                     struct machine_error *error_out);
 

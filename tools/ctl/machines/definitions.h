@@ -16,8 +16,9 @@
  * --encoding, or NULL to detect it. Returns false after printing why the file is unreadable. */
 bool definition_read(const char *path, const char *encoding, struct buf *out);
 
-/* Compiles and opens a definition. Returns NULL if it has errors. `others` finds the other
- * machines, as for machine_check(), and may be NULL. */
+/* Compiles a definition and returns its machine, or NULL if the definition has errors. `others`
+ * gives access to the machines that the cluster already has, which some warnings need (see
+ * machine_check()). It may be NULL. */
 struct machine *definition_open(struct bytes source, const struct machine_others *others,
                                 struct machine_findings *findings_out);
 

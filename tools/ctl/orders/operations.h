@@ -15,7 +15,7 @@
 #include "tools/items.h"
 
 struct line {
-    json_t *json; /* Holds the strings of the operation. */
+    json_t *json; /* The value from the file. The operation's strings point into it. */
     struct qo_attributes *attributes;
     uint64_t number, line; /* As in struct item (tools/items.h). */
     char request_id[QO_REQUEST_ID_MAX + 1];
@@ -40,8 +40,9 @@ void operations_convert(struct operations *list);
 void operations_clear(struct operations *list);
 
 /* `text` is the `message` or `field` of an error from a node. Returns it without the indexes of
- * operations, which mean nothing to the user: `operations[3].id` becomes `id`. If the node has cut
- * a string in the middle of a character, the remaining bytes of the character become '?'. */
+ * operations, which mean nothing to the user: `operations[3].id` becomes `id`. If the node has
+ * truncated the string in the middle of a UTF-8 character, the bytes of the incomplete character
+ * become '?'. */
 json_t *operations_shorten(const char *text);
 
 #endif

@@ -1,7 +1,8 @@
 /*
  * printed: finds the result in the output of a program that `order take --exec` has run.
  *
- * The result is the last JSON object whose lines contain nothing else.
+ * The result is the last JSON object in the output that does not share a line with other text. The
+ * object may span several lines.
  *
  * Thread: any.
  */
@@ -16,8 +17,8 @@ struct printed {
     json_t *result; /* A new reference, or NULL if there is no result. */
     /* The output before and after the result. If there is no result, all output is in `before`. */
     struct bytes before, after;
-    /* The syntax error if a line begins with `{` but has no valid object, and no result follows.
-     * Otherwise "". */
+    /* If a line begins with `{` but does not start a valid object, and no valid object follows
+     * later, this is the syntax error. Otherwise it is "". */
     char error[JSON_ERROR_TEXT_LENGTH];
 };
 

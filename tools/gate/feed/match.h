@@ -3,9 +3,9 @@
  * `match` of the event feed, such as `customer_id=c-7` (filters.h).
  *
  * An event contains only the attributes that it changed, so the event alone does not show whether
- * its order has the value. Therefore a match begins with the orders that the cluster lists for the
- * value, and then follows the changes. An order belongs to the match from the event that sets the
- * value to the event that sets another value, both included.
+ * its order has the value. Therefore a match first asks the cluster for the list of orders that
+ * have the value, and then updates this list with each event. An order belongs to the match from
+ * the event that sets the value to the event that sets another value, both included.
  *
  * Thread: any, one at a time (under the mutex of streams.c).
  */
@@ -22,16 +22,17 @@ struct match {
     char *value; /* The wanted value, as a string. */
     char *key;   /* Machine, attribute and value; see match_make_key(). */
     /* For each order id, the seqs of the first and the last event that belong to the match. The
-     * first is 0 if the order comes from the cluster's list. The last is MATCH_LASTS while the
-     * order has the value. The oldest order comes first. */
+     * first seq is 0 if the order comes from the cluster's list. The last seq is MATCH_LASTS as
+     * long as the order still has the value. Orders are stored in the sequence in which they were
+     * added. */
     json_t *orders;
     uint64_t known_seq; /* `orders` has all changes up to this event. */
 };
 
 #define MATCH_LASTS ((json_int_t)INT64_MAX)
 
-/* Returns the key of a value in the index `by_value` (filters.h). The caller releases it with
- * mem_free(). */
+/* Returns "machine/name=value", the key under which the index `by_value` (filters.h) finds the
+ * filters that want this value. The caller releases it with mem_free(). */
 char *match_make_key(const char *machine, const char *name, const char *value);
 /* Returns a scalar as a string, which the caller releases with mem_free(). Returns NULL for a list,
  * a map and nil. Equal numbers give equal strings. */
@@ -43,12 +44,14 @@ struct match *match_new(const char *machine, const json_t *match);
  * id. */
 void match_free(struct match *match, struct index *by_id, struct filter *filter);
 
-/* Adds an order, or changes a known one. If there are too many orders, removes the oldest one. */
+/* Sets the range of an order's events that belong to the match, and adds the order if it is new. If
+ * there are too many orders, removes the oldest one. */
 void match_set(struct match *match, struct index *by_id, struct filter *filter, const char *id,
                json_int_t first_seq, json_int_t last_seq);
 
-/* Updates the match for an event. `attributes` has the attributes that the event changed. The match
- * already reflects all events up to `latest_seq`. Pass 0 if that position is unknown. */
+/* Updates the match for an event. `attributes` has the attributes that the event changed.
+ * `latest_seq` is the newest event that the match already reflects, or 0 if the caller does not
+ * know it. An older event does not undo the changes of newer ones. */
 void match_learn(struct match *match, struct index *by_id, struct filter *filter,
                  const struct frame *frame, const json_t *attributes, uint64_t latest_seq);
 

@@ -3,8 +3,8 @@
 
 #include "common/assert.h"
 
-/* Returns the seq of the first event that still exists, or 0 if the result does not show it or
- * belongs to another epoch. */
+/* Returns the seq of the first event that still exists, according to a result of feed.read. Returns
+ * 0 if the result does not contain this information, or belongs to another epoch (PROTOCOL.md). */
 static uint64_t
 read_first_seq(const struct qo_result *result, uint64_t epoch)
 {

@@ -1,18 +1,20 @@
 /*
  * streams: the feed as server-sent events.
  *
- * A stream is one open request for the feed, with a filter and a position. Near the end of the feed
- * it reads from the window (window.h): the newest events, which one subscription receives for all
- * streams. Further back, it reads its own pages with feed.read until it reaches the window. Pages
- * and the window use the same sequence numbers, so a stream can switch between them without a gap.
- * A slow client therefore falls behind, but misses no events. A stream with an access token reads
- * only pages, so that the nodes check its rights.
+ * A stream is one open request for the feed, with a filter and a position. A stream that is near
+ * the end of the feed reads from the window (window.h), a buffer of the newest events that one
+ * subscription fills for all streams. A stream that is further back fetches pages of events from
+ * the cluster with feed.read, until it reaches the window. Pages and the window use the same
+ * sequence numbers, so a stream can switch between them without a gap. A slow client therefore
+ * falls behind, but misses no events. A stream with an access token never uses the window, because
+ * the nodes must check its rights.
  *
  * Threads: feed_follow() and the callbacks of libmicrohttpd run on the thread of the HTTP request.
- * Events and pages arrive on the thread of a separate libquorder client, so that they delay no
- * calls. The pages of a stream with a token arrive on the thread of the token's client (callers.h).
- * All other functions run on the main thread. One mutex protects all streams. It is taken before
- * the locks of libmicrohttpd, and a thread never waits while holding it.
+ * Events and pages arrive on the thread of a separate libquorder client, so that they do not delay
+ * the gateway's other calls to the cluster. The pages of a stream with a token arrive on the thread
+ * of the token's client (callers.h). All other functions run on the main thread. One mutex protects
+ * all streams. It is taken before the locks of libmicrohttpd, and a thread never waits while
+ * holding it.
  */
 #ifndef GATE_FEED_STREAMS_H
 #define GATE_FEED_STREAMS_H
@@ -24,13 +26,13 @@
 
 struct streams;
 
-/* Returns NULL and sets errno if the client cannot be created. */
+/* Returns NULL and sets errno if the libquorder client cannot be created. */
 struct streams *streams_new(struct gate *gate, const char *endpoints);
 
 /* Sends keep-alive messages and retries postponed reads. Called once a second. */
 void streams_tick(struct streams *streams);
 
-/* Ends all streams and resumes all their connections. */
+/* Ends all streams. Resumes their suspended libmicrohttpd connections, so that these can close. */
 void streams_end(struct streams *streams);
 void streams_free(struct streams *streams);
 

@@ -34,7 +34,7 @@ struct stream {
     bool at_end;   /* The last page reached the end of the feed. */
     bool rejected; /* A node rejected the filter. The client gets the error when it reconnects. */
 
-    struct stream *next; /* In `waiting` of its filter, in `postponed` or in `with_page`. */
+    struct stream *next; /* The link in one list: `filter->waiting`, `postponed` or `with_page`. */
     bool send_alive;     /* Send a keep-alive message next. */
 };
 
@@ -45,10 +45,10 @@ struct streams {
     struct qo_feed *feed; /* Fills the window; NULL while there are no streams. */
     struct window window;
     struct removal removal;
-    uint64_t kept_seq; /* The oldest retained event, according to the last error of `feed`. */
+    uint64_t kept_seq; /* The cluster's oldest event, as reported by the last error of `feed`. */
     struct filters filters;
     struct addresses addresses;
-    struct stream *postponed; /* Streams that resume within 1 s, or when a page is freed. */
+    struct stream *postponed; /* Suspended until the next tick, or until a page is freed. */
     struct stream *with_page; /* Streams that have received a page and still read it. */
     uint32_t count, pages_count;
     int64_t used_us;
@@ -61,11 +61,12 @@ void streams_resume_postponed(struct streams *streams, bool all);
 /* Opens the subscription that fills the window, unless it is open. `high_seq` is the cluster's
  * latest event. `epoch` is 0 if unknown. */
 void streams_open_feed(struct streams *streams, uint64_t high_seq, uint64_t epoch);
-/* Frees the pages of slow clients if other streams are waiting because GATE_PAGES_MAX pages are in
- * use. If such a client continues to read, its stream requests the rest of the page again. */
+/* At most GATE_PAGES_MAX pages can be in use. If streams are waiting because of this limit, frees
+ * the pages of slow clients. If such a client continues to read, its stream requests the rest of
+ * the page again. */
 void streams_reclaim_pages(struct streams *streams, int64_t now_us);
 
-/* The callbacks of libmicrohttpd for a stream, which is `context`. They take the mutex. */
+/* The callbacks of libmicrohttpd. `context` is the stream. They take the mutex themselves. */
 ssize_t stream_read(void *context, uint64_t position, char *buffer, size_t size);
 void stream_free(void *context);
 

@@ -7,8 +7,8 @@
 #include "common/assert.h"
 #include "tools/json.h"
 
-/* Reports whether the JSON has a number with a fraction or an exponent. Outside of strings, a
- * point, or an `e` after a digit, occurs only in such numbers. */
+/* Reports whether the JSON has a number with a fraction or an exponent. Outside of strings, only
+ * such numbers contain a `.` or a digit followed by `e`. */
 static bool
 has_reals(const char *text)
 {

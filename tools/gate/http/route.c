@@ -9,8 +9,8 @@
 
 /* -- Finding a route ------------------------------------------------------------------------- */
 
-/* Reports whether `path` matches `pattern`. Stores the part of `path` for each {name} of the
- * pattern in `words_out`. */
+/* Reports whether `path` matches `pattern`. For each placeholder in the pattern, such as {id},
+ * stores the matching segment of `path` in `words_out`. */
 static bool
 match_path(const char *pattern, const char *path, struct bytes words_out[PATH_WORDS_MAX])
 {
@@ -148,7 +148,8 @@ route_has_json_body(const struct route *route)
 bool
 route_answers_json(const struct route *route)
 {
-    /* Names of schemas begin with a capital letter, media types do not. */
+    /* `type` is either the name of a JSON schema, which begins with a capital letter, or a media
+     * type such as text/event-stream. */
     return isupper((unsigned char)route->type[0]) != 0;
 }
 
@@ -232,8 +233,8 @@ is_common(const struct wire_param *param)
     return strcmp(param->name, "trace") == 0 || strcmp(param->name, "timeout_ms") == 0;
 }
 
-/* Prints the required parameters, or the optional ones, marked with `?`. Returns the separator
- * before the next one. */
+/* Prints the required parameters if `required` is set, otherwise the optional ones, each followed
+ * by `?`. Returns the separator to print before the next parameter. */
 static const char *
 print_params(const struct route *route, bool required, const char *separator)
 {

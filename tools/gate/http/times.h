@@ -1,4 +1,5 @@
-/* times: converts the times of an answer for `?times=iso`. Thread: any, one at a time per value. */
+/* times: converts the timestamps in a JSON answer if the request has `?times=iso`.
+ * Thread: any, but only one thread at a time may use a JSON value. */
 #ifndef GATE_HTTP_TIMES_H
 #define GATE_HTTP_TIMES_H
 

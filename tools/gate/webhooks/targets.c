@@ -12,9 +12,9 @@
 
 /* -- Origins --------------------------------------------------------------------------------- */
 
-/* Writes the origin of a URL as scheme://host:port, in lower case. libcurl parses the URL here, as
- * it does for the request, so the host that is checked is the one that receives the webhook.
- * Returns false if it is not a URL with http or https. */
+/* Writes the origin of a URL as scheme://host:port, in lower case. Uses libcurl's parser, because
+ * libcurl also sends the webhook. This ensures that the checked host is the one that receives the
+ * webhook. Returns false if `url` is not an http or https URL. */
 static bool
 read_origin(const char *url, char out[ORIGIN_SIZE])
 {
@@ -129,7 +129,7 @@ is_public_v6(const uint8_t address[16])
                                   {{0x20, 0x02}, 16}, /* 6to4, which contains an IPv4 address. */
                                   {{0x3f, 0xff}, 20}, /* Documentation. */
                               };
-    /* These contain an IPv4 address, to which the packets go. */
+    /* An address in these ranges ends with an IPv4 address, which is the real destination. */
     static const struct range with_v4[] = {
         {{[10] = 0xff, [11] = 0xff}, 96}, /* ::ffff:0:0/96 */
         {{0x00, 0x64, 0xff, 0x9b}, 96},   /* NAT64 */

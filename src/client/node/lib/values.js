@@ -166,7 +166,8 @@ const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'limits', 'store', 'sta
 
 /**
  * Whether the keys inside the value are data, such as the names of attributes, and must not be converted to
- * camelCase. In an event, `resources` is such a map, by kind and name; elsewhere it is a list.
+ * camelCase. In an event, `resources` is such a map: its keys are the kinds and names of resources. Elsewhere
+ * `resources` is a list.
  * @param {string} key
  * @param {unknown} value
  */
@@ -185,10 +186,10 @@ function toCamelCase(key) {
 }
 
 /**
- * Converts a decoded value for the program: exact integers become numbers, and the protocol's keys
- * become camelCase.
+ * Converts a decoded value for the application: a BigInt becomes a number if that loses no precision, and the
+ * protocol's keys become camelCase.
  * @param {unknown} value
- * @param {boolean} [isNamed] the keys are names and stay as they are
+ * @param {boolean} [isNamed] the keys are data (see hasNames()) and are not converted
  * @returns {any}
  */
 export function fromWire(value, isNamed = false) {
@@ -208,8 +209,8 @@ export function fromWire(value, isNamed = false) {
   return made;
 }
 
-// These options are times, which toParams() converts to BigInt. From the year 2255 on, microseconds exceed
-// 2^53, and a number would be sent as a float.
+// These options are times in microseconds. toParams() converts them to BigInt, because times from the year
+// 2255 on exceed 2^53, and such a JavaScript number would be sent as a float.
 const TIMES = new Set(['asOf', 'enteredAfter', 'enteredBefore', 'since']);
 
 /**

@@ -1,7 +1,7 @@
 """Answers of a cluster: dictionaries with the protocol's keys. Each key is also a Python attribute.
 
-`event.seq` is `event["seq"]`. Since `from` is a keyword of Python, use `event["from"]`. Keys that are
-newer than this client are included. Times are microseconds since the Unix epoch, UTC.
+`event.seq` is `event["seq"]`. Since `from` is a keyword of Python, use `event["from"]`. Keys that this
+client does not know yet are included too. Times are microseconds since the Unix epoch, UTC.
 """
 
 from typing import Any, ClassVar, Dict, FrozenSet, List, Optional
@@ -35,7 +35,9 @@ class Receipt(Record):
     at: int
     epoch: int
     replayed: bool  # True if the request was a repeat, and this is the receipt of the original.
-    chosen: Any  # The value that the cluster chose from `first_of` (a string, a list or counts), or None.
+    # If the request offered several values in `first_of`, the one that the cluster chose: a string, a list
+    # or a map of counts. Otherwise None.
+    chosen: Any
     may_lack = frozenset({"chosen"})
 
 
@@ -78,7 +80,7 @@ class Event(Record):
     attributes: Dict[str, Any]  # The attributes that this event has changed.
     cause: Optional[Dict[str, Any]]  # The event of another order that caused this one: `id` and `seq`.
     resources: Optional[Dict[str, Dict[str, int]]]  # The change in free resources, by kind and name.
-    not_done: Optional[List[Dict[str, str]]]  # Optional effects on other orders that were refused.
+    not_done: Optional[List[Dict[str, str]]]  # Optional changes to other orders that were refused.
     attempt: Optional[int]  # Only for consumers: the number of this delivery, from 1.
     may_lack = frozenset({"cause", "resources", "not_done", "attempt"})
 
@@ -88,7 +90,7 @@ class Counts(Record):
 
     states: Dict[str, int]
     total: int
-    complete: bool  # If False, the true numbers may be higher.
+    complete: bool  # False if counting stopped at its limit, so the true numbers may be higher.
 
 
 class Refusal(Record):
@@ -110,7 +112,8 @@ class Resource(Record):
     capacity: int
     held: int
     available: int
-    held_by: Optional[str]  # The first order that holds it. Always None for kinds with counts.
+    # The first order that holds it. Always None for a resource that orders use in quantities, such as stock.
+    held_by: Optional[str]
     may_lack = frozenset({"held_by"})
 
 

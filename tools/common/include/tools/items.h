@@ -4,8 +4,8 @@
  * A file can contain one value on each line, one list of values, or values that span several lines.
  * It can also be the output of `quorderctl order list -o json` (a *page*); then the values are the
  * orders in it. Comments (lines that begin with // or #) and a comma before a closing bracket are
- * ignored. An invalid value is returned with its problem; reading continues at the next line, or
- * after the next comma of the list.
+ * ignored. For an invalid value, the reader returns a description of the problem; reading continues
+ * at the next line, or after the next comma of the list.
  *
  * Thread: one at a time. Memory: one value of at most ITEM_SIZE_MAX bytes.
  */
@@ -24,7 +24,8 @@ struct items;
 
 struct item {
     uint64_t line; /* Its first line in the file, from 1. */
-    /* Equal to `line` if each line has one value. Otherwise it counts the values, from 1. */
+    /* Equal to `line` if the file has one value on each line. Otherwise it is the position of the
+     * value in the file: 1 for the first value. */
     uint64_t number;
     json_t *value;       /* Owned by the caller. NULL if it is invalid. */
     const char *problem; /* Why it is invalid, without a full stop; valid until the next call. */
@@ -34,8 +35,8 @@ struct item {
 /* Borrows `input` until items_close(). */
 struct items *items_open(struct input *input);
 void items_close(struct items *items); /* `items` may be NULL. */
-/* Accepts a page of `resource list -o json` instead of a page of orders. Call this before the first
- * value is read. */
+/* Makes the reader accept the output of `resource list -o json` instead of a page of orders. Call
+ * this before the first value is read. */
 void items_expect_resources(struct items *items);
 
 /* Reads the next value. Returns false at the end and after a failure, see items_failure(). */

@@ -1,6 +1,6 @@
 /*
- * target: connects quorder-replay and quorder-bench to a cluster and sends it the definition of
- * their machine.
+ * target: connects quorder-replay and quorder-bench to a cluster and uploads the definition of the
+ * machine whose orders these tools create.
  *
  * Thread: main.
  */

@@ -47,10 +47,10 @@ function newRequestId() {
   return [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. `attributes` is a
- * JSON object with the values of all fields that are not empty. With `corrects`, `attributes` contains only the changed
- * fields, and null for a field that was emptied. A field marked `own` is not an attribute of the order, so it is
- * omitted, and `send` reads it from the form. */
+/* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. `attributes` is a JSON object with
+ * the values of all fields that are not empty. If `corrects` is set (a manual correction), `attributes` contains only
+ * the changed fields, and null for a field that was emptied. A field marked `own` is not an attribute of the order, so
+ * it is omitted, and `send` reads it from the form. */
 function confirmChange({ title, text, fields, verb, send, corrects }) {
   const dialog = $('#ask');
   const form = dialog.querySelector('form');

@@ -111,9 +111,9 @@ detach(struct qo_feed *feed)
     feed->node = NULL;
 }
 
-/* Waits before the next attempt to subscribe. */
+/* Schedules the next attempt to subscribe, after a backoff. */
 static void
-rest_feed(struct qo_feed *feed)
+retry_later(struct qo_feed *feed)
 {
     struct cluster *cluster = feed->feeds->cluster;
     detach(feed);
@@ -147,7 +147,7 @@ lose_subscription(struct subscription *subscription)
     if (feed->state == FEED_LEAVING) {
         end_feed(feed);
     } else {
-        rest_feed(feed);
+        retry_later(feed);
     }
 }
 
@@ -196,12 +196,12 @@ receive_refusal(struct qo_feed *feed, struct wire_reader *reader)
         end_feed(feed);
     } else if (failure->code == QO_CODE_POSITION_LOST &&
                !cluster_knows_epoch(feed->feeds->cluster)) {
-        rest_feed(feed);
+        retry_later(feed);
     } else if (judge_answer(facts, (struct call_facts){0}) == VERDICT_REFUSED) {
         end_feed_because(feed, failure);
     } else {
         feed->wants_leader = true;
-        rest_feed(feed);
+        retry_later(feed);
     }
     return NULL;
 }
@@ -240,8 +240,8 @@ receive_subscribed(void *context, struct node *node, const struct wire_answer *a
 
 /* -- Events ------------------------------------------------------------------------------------ */
 
-/* Renews the node's credit, the number of events that it may send, once half of the credit is
- * used. */
+/* The credit is the number of events that the node may still send. Subtracts `used` from it, and
+ * grants the node the full credit again once half of it is used up. */
 static void
 renew_credit(struct qo_feed *feed, uint32_t used)
 {
@@ -286,7 +286,8 @@ receive_events(struct subscription *subscription, struct wire_page *page)
     }
     QO_ASSERT(feed->state == FEED_FOLLOWING);
     if (page->error.data != NULL) {
-        /* The next feed.subscribe gets the same error, and receive_refusal() handles it. */
+        /* The node has sent an error instead of events. The feed subscribes again and gets the same
+         * error as the answer, which receive_refusal() then handles. */
         lose_subscription(subscription);
         return NULL;
     }
@@ -340,8 +341,8 @@ subscribe(struct qo_feed *feed, struct node *node)
 
 /* -- Closing ----------------------------------------------------------------------------------- */
 
-/* Lets qo_feed_close() return at once, but frees the feed only when all its requests have been
- * answered. */
+/* Closes the feed. A waiting qo_feed_close() returns at once, but the feed is freed only when all
+ * its requests have been answered. feed_timers() calls this function repeatedly until then. */
 static void
 leave_feed(struct qo_feed *feed)
 {

@@ -1,9 +1,11 @@
 /*
  * late: remembers requests that may still be executed after their call has ended.
  *
- * A call that ends with QO_OUTCOME_UNKNOWN may have sent copies of its request that are still live:
- * a node may execute them later (judge.h). If a caller repeats the request, with the same request
- * id, a refusal is not final while those copies are live, just as within one call. Thread: I/O.
+ * Each transmission of a request is called a copy. When a call ends with QO_OUTCOME_UNKNOWN, some
+ * of its copies may still be live, which means that a node may execute them later (judge.h). The
+ * program may repeat the request in a new call, with the same request id. If the cluster refuses
+ * the new call, the refusal is not final while the old copies are live, because one of them may
+ * still succeed. Thread: I/O.
  */
 #ifndef CLIENT_LATE_H
 #define CLIENT_LATE_H
@@ -29,8 +31,9 @@ struct late_copies {
 
 /* Adds the request ids of a write whose copies are live until `until_us`. */
 void late_add(struct late_copies *late, const struct prepared *request, int64_t until_us);
-/* Returns the time until which a copy of an earlier call with one of this request's ids may be
- * live. If that time has passed, no copy is live. A request without an id is never a repeat. */
+/* Looks for earlier calls that used one of this request's ids, and returns the time until which
+ * their copies may be live. If that time has passed, no copy is live. A request without an id is
+ * never a repeat. */
 int64_t late_until(const struct late_copies *late, const struct prepared *request, int64_t now_us);
 
 #endif

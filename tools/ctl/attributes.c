@@ -14,7 +14,8 @@
 
 /* -- One pair -------------------------------------------------------------------------------- */
 
-/* Explains a value that could not be read. `sign` is the character before the equals sign. */
+/* Prints why the value in `text`, a NAME=VALUE pair, is invalid. `sign` is the character before the
+ * equals sign; ':' means that the value is JSON. */
 static void
 report_invalid_value(const char *option, const char *text, int name_size, char sign)
 {
@@ -116,8 +117,9 @@ convert_counts(struct ctl *ctl, const char *name, json_t **value)
     return is_valid;
 }
 
-/* Reads the values d-7 and d-3 of `driver_id=d-7,d-3`. `at` points to the equals sign, or to the
- * end of a string without one. */
+/* Returns the comma-separated values of an argument such as `driver_id=d-7,d-3` as a list. `at`
+ * points to the equals sign. If the argument has none, `at` points to its end, and the list is
+ * empty. */
 static json_t *
 read_names(const char *at)
 {
@@ -165,8 +167,8 @@ add_first_of(struct ctl *ctl, struct qo_attributes *attributes)
     return is_valid;
 }
 
-/* Reads one -a. Adds the value to `attributes` for the request, and to `ctl->brought`, which helps
- * to explain errors (hints.h). */
+/* Reads the argument of one option -a, and adds the value to `attributes` for the request. Also
+ * keeps the value in `ctl->brought`, which hints.c uses to explain an error from the cluster. */
 static bool
 read_attribute(struct ctl *ctl, const char *pair, struct qo_attributes *attributes)
 {
@@ -247,7 +249,7 @@ ctl_read_match(struct ctl *ctl, struct qo_attributes **match_out)
     }
     struct machine_cache cache = {.ctl = ctl};
     const char *name = ctl->arguments_count > 0 ? ctl->arguments[0] : ctl->machines[0];
-    /* Fetching the machine needs a leader, which local reads must not wait for. */
+    /* Fetching the machine's definition needs a leader, and a local read must not wait for one. */
     const struct machine *machine =
         ctl->consistency == QO_LINEARIZABLE ? machine_cache_get(&cache, name, 0) : NULL;
     struct qo_attributes *match = qo_attributes_new();

@@ -37,8 +37,8 @@ hint_subject_machine(struct machine_cache *cache)
 
 /* -- Names ----------------------------------------------------------------------------------- */
 
-/* Finds the name in the machine that is most similar to `typed`, and appends "; did you mean
- * `pay`?" Returns false if no name is similar. */
+/* Finds which of the `count` names that `name` returns is most similar to `typed`, and appends a
+ * suggestion such as "; did you mean `pay`?". Returns false if no name is similar. */
 static bool
 put_similar_name(struct buf *out, const struct machine *machine, const char *typed, uint16_t count,
                  struct bytes (*name)(const struct machine *machine, uint16_t index))
@@ -127,8 +127,9 @@ hint_missing_attributes(const struct machine *machine, json_t *given, struct buf
     text_format(out, "%s", done > 0 ? " are missing" : "");
 }
 
-/* Returns the value that -a gives an attribute, including the operator: "=1" or ":=5.0". Returns
- * NULL if no -a sets the attribute. */
+/* Finds the option -a that sets the attribute, and returns the part of its argument after the
+ * attribute's name: "=1" for `-a count=1`, or ":=5.0" for `-a price:=5.0`. Returns NULL if there is
+ * no such option. */
 static const char *
 find_given_value(const struct ctl *ctl, const char *name)
 {
@@ -143,7 +144,8 @@ find_given_value(const struct ctl *ctl, const char *name)
     return NULL;
 }
 
-/* Appends "`total_cents` must be a whole number, not 5.5". */
+/* Explains why the attribute's value was rejected, as in "`total_cents` must be a whole number, not
+ * 5.5". */
 static void
 explain_value(const struct ctl *ctl, const struct machine *machine, uint16_t attribute,
               bool is_wrong_type, struct buf *out)
@@ -257,7 +259,7 @@ hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf
     return out->size > 0;
 }
 
-/* -- All versions ---------------------------------------------------------------------------- */
+/* -- Names in any version of a machine ------------------------------------------------------- */
 
 static bool
 exists_in_any_version(struct ctl *ctl, const char *name, const char *word,

@@ -17,9 +17,9 @@ is_one_object(const struct pages *pages)
     return pages->ctl->format == FORMAT_JSON || pages->ctl->format == FORMAT_YAML;
 }
 
-/* Prints a counter if the user waits at a terminal without seeing rows. Each count overwrites the
- * previous one. The counter bypasses `stderr`, which would hold it back until the end of the line.
- */
+/* With --all, shows how many rows have been fetched, unless the rows themselves appear on the
+ * terminal as they arrive. Each count overwrites the previous one. The function writes directly to
+ * the file descriptor, because this program's `stderr` is line-buffered. */
 static void
 print_row_count(const struct pages *pages)
 {

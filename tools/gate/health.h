@@ -1,11 +1,11 @@
-/* health: the health checks /livez and /readyz, which nodes serve too. Thread: that of the HTTP
- * request. */
+/* health: the gateway's health checks, /livez and /readyz. Nodes serve the same two paths. Thread:
+ * the one that handles the HTTP request. */
 #ifndef GATE_HEALTH_H
 #define GATE_HEALTH_H
 
 #include "http/exchange.h"
 
-/* Answers 200 while the process responds. */
+/* Always answers 200, which shows that the process is alive. */
 enum MHD_Result health_answer_live(struct exchange *exchange);
 
 /* Answers 200 if the cluster answers a linearizable read through this gateway. Otherwise, answers

@@ -34,8 +34,9 @@ waiting_new(const struct qo_options *options)
     return waiting;
 }
 
-/* Returns the first client with room, so that later clients are used only under load. Opens a new
- * client if all are full. Returns NULL if that is not possible. */
+/* Returns the first client that can take another call. The later clients in the pool are thus used
+ * only under load. If all clients are full, opens a new one. Returns NULL if no client can be
+ * added. */
 static struct waiting_client *
 find_room(struct waiting *waiting)
 {
@@ -83,7 +84,8 @@ waiting_end(struct waiting *waiting)
     pthread_mutex_lock(&waiting->mutex);
     waiting->ending = true;
     pthread_mutex_unlock(&waiting->mutex);
-    /* The mutex must be unlocked here, because the callbacks of the ended calls lock it. */
+    /* This loop must run without the mutex: closing a client ends its calls, and their callbacks
+     * lock the mutex. */
     for (uint32_t i = 0; i < waiting->count; i++) {
         qo_client_close(waiting->items[i].client);
     }

@@ -1,12 +1,14 @@
 /* See apply/consumer.h. Thread: any; pure.
  *
+ * The encoding of a command, and of its two lists `moves` and `failed`:
+ *
  *   command  action:u8 name:bytes8, then the fields that the action has, in the order of
  *            struct consumer_command, except that `lease` is the last field of CONSUMER_DONE
  *   moves    (id:bytes8 after:le64 seq:le64 version:le64 resumes:u8)*
  *   failed   (seq:le64 flags:u8 [retry_ms:le32] [error:bytes16])*
  *   bytesN   a length of N bits, then that many bytes
  *
- * A new release may add actions, but no fields to existing actions. */
+ * A new release may add actions, but must not add fields to existing actions. */
 #include "apply/consumer.h"
 
 #include "common/assert.h"

@@ -1,6 +1,6 @@
-/* consumer.done: a worker reports which events of its lease it has processed. Executes the
- * operations in the request and advances the consumer's position in the leased shard, atomically.
- * store/consumer.h explains these terms. Thread: state. */
+/* consumer.done: a worker reports which events of its lease it has processed. The request can also
+ * contain operations on orders. This file executes them and advances the consumer's position in the
+ * leased shard, atomically. store/consumer.h explains these terms. Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
 
@@ -27,8 +27,8 @@ execute_operations(struct consumer *consumer, uint32_t number,
     return true;
 }
 
-/* Answers a request whose lease has ended. If it repeats the request that ended the lease, the
- * answer is the same. */
+/* Answers a request whose lease has ended. If the request is a repeat of the one that ended the
+ * lease, it gets the same answer again. Any other request fails with `not_found`. */
 static void
 answer_ended_lease(struct consumer *consumer, uint32_t number,
                    const struct prepared_command *prepared, const struct consumer_command *command,
@@ -71,8 +71,10 @@ match_failures(struct apply *apply, struct bytes failed, const uint64_t *seqs, u
 }
 
 /* Reads the events of the lease and the worker's report. The first `command->count` events are
- * done, and the others are delivered again. But failures that follow directly after these first
- * events are accepted too: a worker that stops at a failed event may not have counted it. */
+ * done, and the others are delivered again. If the worker reports failures for the events directly
+ * after the counted ones, these events are counted too, because a worker that stops at a failed
+ * event may have omitted it from `count`. Returns false if a failure is reported for any later
+ * event, or for one outside the lease. */
 static bool
 read_report(struct consumer *consumer, const struct consumer_command *command,
             const struct consumer_shard *shard, uint8_t number, struct consumer_report *report)
@@ -130,8 +132,8 @@ consumer_done(struct consumer *consumer, uint32_t number, const struct prepared_
     }
     consumer_settle(consumer, &report);
     uint32_t streamed = report.done > report.parked ? report.done : report.parked;
-    /* The removal of old events (removal.c) may have moved the position past `next` during the
-     * lease. */
+    /* The removal of old events (removal.c) may have moved the position past `shard.next` during
+     * the lease. */
     uint64_t end = shard.next > shard.position ? shard.next : shard.position;
     shard.position = streamed < report.count ? report.seqs[streamed] : end;
     shard.suspects -= shard.suspects < report.done ? shard.suspects : report.done;

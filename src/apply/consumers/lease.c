@@ -9,7 +9,7 @@ lease_end(const struct consumer *consumer)
     return consumer->apply->applied.time + (int64_t)consumer->record.definition.lease_ms * 1000;
 }
 
-/* Counts the leases whose time is not over. */
+/* Counts the consumer's leases that have not expired. */
 static uint32_t
 count_leases(const struct consumer *consumer)
 {
@@ -34,8 +34,8 @@ may_lease(const struct consumer *consumer, const struct consumer_command *comman
         return false;
     }
     if (command->request_id.size > 0 && consumer_row_get(consumer->apply, &key).data != NULL) {
-        /* The request is a repeat, and already has a lease. The leader will find that lease when it
-         * searches again. */
+        /* The worker has repeated a request that already got a lease. After this rejection, the
+         * leader searches for events again, and then finds the existing lease. */
         return false;
     }
     uint32_t max = record->definition.max_leases;

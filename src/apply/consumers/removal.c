@@ -1,4 +1,6 @@
-/* Updates consumers before old events are removed (keep.c). store/consumer.h explains the terms.
+/* Updates consumers before old events are removed (apply/keep.c). In this file, the events to be
+ * removed are those of `machine` with a seq below `end`. store/consumer.h explains positions,
+ * shards and parked orders.
  * Thread: state.
  *
  * Retention, the removal of old events, does not wait for consumers. Before events are removed,
@@ -76,8 +78,8 @@ find_event(struct apply *apply, uint64_t seq, struct event_record *event)
     return definition;
 }
 
-/* Deletes the consumer's records of failed events that are being removed. The consumer then gets
- * the next events of their orders. */
+/* Makes the consumer skip each event that it has failed to process and that is now being removed.
+ * The consumer then gets the later events of the same orders. */
 static void
 pass_failed_events(struct consumer *consumer, uint16_t machine, uint64_t end)
 {
@@ -101,7 +103,7 @@ pass_failed_events(struct consumer *consumer, uint16_t machine, uint64_t end)
 /* The position of a consumer in each shard, before and after the removal. */
 struct positions {
     uint64_t *before, *after;
-    uint64_t lowest; /* The lowest value in `before`, or the end of the removal if that is lower. */
+    uint64_t lowest; /* The lowest value in `before`, or `end` if that is lower. */
 };
 
 static struct positions
@@ -121,8 +123,8 @@ load_positions(const struct consumer *consumer, uint64_t end)
 }
 
 /* Sets `after` of each shard to its first event that the consumer has not processed, or to `end` if
- * there is none before `end`. Returns false if such an event is being removed, or if there are too
- * many events to check. */
+ * there is none before `end`. Returns false if an unprocessed event is being removed, or if there
+ * are too many events to check. */
 static bool
 find_positions(const struct consumer *consumer, const struct consumer_names *filters,
                uint16_t machine, uint64_t end, struct positions *positions)
@@ -149,8 +151,8 @@ find_positions(const struct consumer *consumer, const struct consumer_names *fil
 
 /* Reports whether the removal includes an event of a parked order that the consumer has not
  * processed. The position of the shard does not show this, because the position moves on without
- * waiting for parked orders. `*looks` is the number of versions that may still be checked. If it
- * reaches 0, the function assumes that an event is missed. */
+ * waiting for parked orders. `*looks` is the number of events that may still be checked, and limits
+ * the work. If it reaches 0, the function assumes the worst and returns true. */
 static bool
 misses_event_of_order(const struct consumer *consumer, const struct consumer_names *filters,
                       struct bytes id, const struct consumer_order *order, uint16_t machine,
@@ -163,9 +165,10 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_nam
         order_definition(apply, &record)->machine_number != machine) {
         return false;
     }
-    /* If the order `resumes`, the consumer is done with order->version, and the check begins after
-     * it. Otherwise this version is the next one to deliver. It cannot be a failed event, because
-     * then pass_failed_events() would have made the order resume. */
+    /* Each version of an order belongs to one event. If `order->resumes` is set, the consumer has
+     * finished with the event of order->version, and the check begins after it. Otherwise that
+     * event is the next one to deliver. It cannot be a failed event, because pass_failed_events()
+     * would then have set `resumes`. */
     for (uint64_t version = order->version + order->resumes; version <= record.version; version++) {
         struct event_record event;
         bool exists = event_of_version(apply, id, &record, version, &event);
@@ -202,7 +205,8 @@ misses_parked_event(const struct consumer *consumer, const struct consumer_names
     return misses;
 }
 
-/* Reports whether the filters include the machine. Without names, they include all machines. */
+/* Reports whether the consumer's filter `machines` includes the machine. An absent filter includes
+ * all machines. */
 static bool
 covers_machine(const struct apply *apply, const struct consumer_names *machines, uint16_t machine)
 {

@@ -4,7 +4,8 @@
  * A credential is either the token itself, or the path of a file that contains it. The file is read
  * for each connection, so that a new token needs no restart.
  *
- * Thread: the program's for credential_choose(), the I/O thread for credential_read().
+ * Thread: credential_choose() runs on the program's thread, and credential_read() on the I/O
+ * thread.
  */
 #ifndef CLIENT_NODES_CREDENTIAL_H
 #define CLIENT_NODES_CREDENTIAL_H
@@ -20,8 +21,8 @@ struct credential {
     char file[QO_PATH_MAX];      /* "" if there is no file. */
 };
 
-/* Copies the token or the path of its file from the options, else from the environment. Returns
- * false if the token or the path is too long, or if the program has set both options. */
+/* Copies the token or the path of its file from the options, or from the environment if the options
+ * have neither. Returns false if the token or the path is too long, or if the options have both. */
 bool credential_choose(const struct qo_options *options, struct credential *out);
 
 /* Copies the current token into `out`, or "" if there is none. Returns NULL on success, or the

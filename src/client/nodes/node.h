@@ -2,8 +2,8 @@
  * node: manages the connection to one node. Connects, sends `hello`, writes requests, reads
  * answers, and reconnects.
  *
- * This file knows neither calls nor feeds: the part that sends a request passes the functions that
- * receive the answer (struct sender in cluster.h). Thread: I/O.
+ * This module does not depend on the code for calls and feeds. Instead, the sender of a request
+ * passes callbacks that receive the answer (struct sender in cluster.h). Thread: I/O.
  */
 #ifndef CLIENT_NODES_NODE_H
 #define CLIENT_NODES_NODE_H
@@ -23,8 +23,8 @@ uint32_t node_send(struct node *node, struct wire_request *request, const struct
                    const struct sender *sender, void *context, int64_t deadline_us);
 /* Sends a request that has no answer. */
 void node_notify(struct node *node, struct wire_request *request);
-/* Makes the client ignore the answer to a request. Returns whether the whole request was sent, so
- * that the node may execute it. */
+/* Makes the client ignore the answer to a request. Returns whether the whole request has been sent.
+ * If so, the node may still execute it. */
 bool node_abandon(struct node *node, uint32_t msgid);
 /* Closes the connection with a reset, so that the node drops what it has not read yet, and reports
  * the loss to all senders and subscriptions. */
@@ -34,8 +34,8 @@ void node_close(struct node *node);
 
 /* -- The loop ---------------------------------------------------------------------------------- */
 
-/* Does the work that is due: connects, asks the node for the leader, or closes a connection that
- * does not respond. */
+/* Does the work that is due: connects, requests the leader's address from the node, or closes a
+ * connection that does not respond. */
 void node_timers(struct node *node);
 /* Returns the monotonic time at which node_timers() must be called next. */
 int64_t node_timer_us(const struct node *node);

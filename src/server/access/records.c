@@ -1,7 +1,10 @@
 /* See records.h. Thread: loop.
  *
- *   message to the leader  RECORD_MARK:u8 principal:bytes8 method:bytes8 target:bytes8; an empty
- *                          string means absent */
+ * A follower sends an audit record to the leader as this message:
+ *
+ *   RECORD_MARK:u8 principal:bytes8 method:bytes8 target:bytes8
+ *
+ * bytes8 is a length of one byte, then that many bytes. An empty string is an absent value. */
 #include "access/records.h"
 
 #include <stdio.h>
@@ -18,14 +21,16 @@
 enum { RECORD_MARK = 0xc0 }; /* Nil in MessagePack. No client's message begins with it. */
 
 struct pending_record {
-    /* The `origin` of the client's request, kept here until the record is written. */
+    /* The `origin` of the client's request, which identifies the member that forwarded it, if any.
+     * The request's own field is cleared while the record is written, and restored for the
+     * response. */
     struct engine_origin origin;
     struct buf response, message;
     int64_t until_us;
     struct request *next; /* In `waiting`. */
 };
 
-/* Requests whose record is proposed or sent again at the next tick. */
+/* Requests whose record could not be written yet. The next tick tries again. */
 static struct request *waiting;
 
 void
@@ -61,7 +66,7 @@ records_note_target(struct request *request, const struct wire_request *wire)
 }
 
 /* Appends the member id from the response to request->target. This is the id of the new member for
- * member.join, and of the new leader for leader.transfer.transfer the new leader. */
+ * member.join, and of the new leader for leader.transfer. */
 static void
 note_returned_id(struct request *request, struct bytes response)
 {
@@ -99,6 +104,7 @@ records_are_due(const struct node *node, const struct request *request)
 
 /* -- Writing ----------------------------------------------------------------------------------- */
 
+/* Sends the response that was held back, whether or not the record has been written. */
 static void
 finish(struct node *node, struct request *request)
 {
@@ -138,7 +144,8 @@ propose_record(struct node *node, struct request *request, struct bytes message)
     return true;
 }
 
-/* Writes the record, or sends it to the leader. Owns the request until it is answered. */
+/* Proposes the record if this node leads, and otherwise sends it to the leader. Takes ownership of
+ * the request. */
 static void
 write_record(struct node *node, struct request *request)
 {

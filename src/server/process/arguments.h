@@ -20,6 +20,7 @@ struct arguments {
     struct config config;
     bool dev;
     bool has_id, has_shards, has_cluster;
+    /* The next fields are options of the subcommands that their comments name. */
     const char *from;           /* join, restore */
     bool standby, no_start;     /* join */
     bool look;                  /* recover */

@@ -10,17 +10,19 @@
 
 #include "readers.h"
 
-/* Decodes job->message, which the loop has decoded successfully before, and writes the response to
- * job->out. Handles all methods that read the store, except feed.*, and finds the orders of an
- * order.forget with `match`. */
+/* Decodes the request in job->message, and writes the response to job->out. The request is valid,
+ * because the loop thread has already decoded it once. This function handles all methods that read
+ * the store, except feed.*. It also finds the orders that the parameter `match` of an order.forget
+ * selects. */
 void read_job_method(struct read_job *job, struct store *store, struct store_view *view);
 
 /* Handles feed.read with the parameters in job->wire, whose `from_seq` must be set. Writes the
  * response to job->out, and sets the job's next_seq, high_seq and events_count. */
 void read_job_feed(struct read_job *job, struct store *store, struct store_view *view);
 
-/* Writes a notification with a subscription's next events, at most job->wire.limit, to job->out. If
- * these events were removed, the notification has the error instead, and job->lost is set. */
+/* Writes a notification to job->out that contains the next events of a subscription, at most
+ * job->wire.limit of them. If these events were removed, the notification has the error instead,
+ * and job->lost is set. */
 void read_job_feed_events(struct read_job *job, struct store *store, struct store_view *view);
 
 #endif

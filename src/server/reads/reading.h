@@ -1,5 +1,6 @@
 /*
- * reading: one read in progress on a reader thread, and the functions that several methods use.
+ * reading: one read in progress on a reader thread, and the helper functions that the read methods
+ * of the protocol share.
  *
  * Thread: reader.
  */
@@ -10,7 +11,7 @@
 #include "readers.h"
 #include "wire/response.h"
 
-/* Bytes that each list leaves free in a message, for the fields that follow its items. These fields
+/* The number of bytes that a response with a list reserves for the fields after the list, which
  * include a cursor. */
 enum { READING_END_ROOM = WIRE_LIST_END_MAX + QO_CURSOR_MAX };
 
@@ -43,10 +44,11 @@ void reading_fail_attribute(struct reading *reading, const struct wire_failure *
 bool reading_covers(const struct reading *reading, struct bytes machine);
 /* Like reading_covers(), but if the client may not see them, replaces the response by an error. */
 bool reading_admits(struct reading *reading, struct bytes machine);
-/* Like reading_admits(), for the machine of an order. An order that does not exist is admitted. */
+/* Like reading_admits(), for the machine of an order. Returns true if the order does not exist. */
 bool reading_admits_order(struct reading *reading, struct bytes id);
 
-/* Returns a record's definition. Ends the process if it is missing. */
+/* Returns the machine definition with this number, which a stored record refers to. Ends the
+ * process if the definition is missing. */
 const struct definition *reading_definition(const struct reading *reading, uint16_t number);
 /* Decodes an order's record. Ends the process if it is corrupt. */
 void reading_decode(struct bytes id, struct bytes encoded, struct order_record *record_out);
@@ -59,8 +61,8 @@ struct wire_order reading_render_order(const struct reading *reading, struct byt
 /* Appends an order to a list. Returns false and appends nothing if the message is full. */
 bool reading_put_order(struct reading *reading, struct bytes id, const struct order_record *record);
 
-/* Returns whether the message still has READING_END_ROOM bytes free. If not, removes everything
- * that was appended since `before`. */
+/* Returns whether the message still has READING_END_ROOM bytes free. If not, truncates the message
+ * to `before` bytes. */
 bool reading_fits(struct reading *reading, size_t before);
 
 /* Returns whether a filter accepts this name. An absent filter accepts all names. */
@@ -81,11 +83,13 @@ void read_access_list(struct reading *reading); /* access.list */
 void read_audit(struct reading *reading);       /* audit.read */
 void read_forgotten(struct reading *reading);   /* order.forgotten */
 void read_keep_status(struct reading *reading); /* keep.status */
-/* order.forget with `match`: job->out gets the ids for forgets.c, or an error. */
+/* Finds the orders that the parameter `match` of an order.forget selects. Writes their ids, or an
+ * error, to job->out, where server/forgets.c reads them. */
 void read_orders_to_forget(struct reading *reading);
-/* A list with `match` continues after the last order that was examined. These two functions convert
- * between this position and a cursor. matching_cursor_read() returns false if `cursor` is invalid,
- * matching_cursor_write() if no orders are left to examine. Both are in read_lists.c. */
+/* If order.list has the parameter `match`, its next page begins after the last order that was
+ * examined. These two functions convert between this position and a cursor. matching_cursor_read()
+ * returns false if `cursor` is invalid. matching_cursor_write() returns false if no orders are left
+ * to examine. Both are in read_lists.c. */
 struct matching;
 struct matching_place;
 bool matching_cursor_read(struct bytes cursor, struct matching_place *place_out);

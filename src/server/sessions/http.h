@@ -34,9 +34,10 @@ void http_append(struct http_response *response, const char *text);
 /* Fills the response to a GET of `path`. The query string has been removed from `path`. */
 typedef void http_page(struct node *node, struct bytes path, struct http_response *response);
 
-/* Appends the response to the request at the start of `read`. Returns false if the request's head
- * is not complete yet. `node` is only passed to `page`. `needs_tls` means that the connection is
- * unencrypted although the node requires TLS. In that case only /livez and /readyz are served. */
+/* Answers the HTTP request with which `read` begins, and appends the response to `out`. Returns
+ * false if the request's head is not complete yet. `node` is only passed to `page`. `needs_tls`
+ * means that the connection is unencrypted although the node requires TLS. In that case only /livez
+ * and /readyz are served. */
 bool http_answer(struct node *node, http_page *page, bool needs_tls, struct bytes read,
                  struct buf *out);
 

@@ -11,15 +11,15 @@
  * may or may not have been executed. Such a write fails with `unknown_outcome`, and such a read
  * with `unavailable`.
  *
- * The deadline of a forwarded request must be a time on the leader's monotonic clock. The answer to
- * peer.hello contains a reading of that clock. This node assumes that the answer took no time to
- * arrive. It thus underestimates the leader's clock, which can make a deadline earlier, but never
- * later. Requests wait until the first peer.hello has been answered.
+ * The old protocol expects the deadline of a forwarded request as a time on the leader's monotonic
+ * clock. The answer to peer.hello contains a reading of that clock. This node assumes that the
+ * answer took no time to arrive. It thus underestimates the leader's clock, which can make a
+ * deadline earlier, but never later. Requests wait until the first peer.hello has been answered.
  *
- * Limits: QO_FORWARDS_MAX requests in flight, QO_LINK_PARCELS_BYTES_MAX bytes that the socket has
- * not accepted. Above these limits, requests get `overloaded`. After a failure, the next connection
- * waits QO_OLD_LEADER_RETRY_MS. A connection that is not ready after QO_OLD_LEADER_SILENCE_MS is
- * closed.
+ * Limits: at most QO_FORWARDS_MAX requests are in flight, and at most QO_LINK_PARCELS_BYTES_MAX
+ * bytes wait to be written to the socket. Above these limits, requests get `overloaded`. After a
+ * connection has failed, the node waits QO_OLD_LEADER_RETRY_MS before it connects again. A
+ * connection that is not ready after QO_OLD_LEADER_SILENCE_MS is closed.
  *
  * This module can be removed together with old_peers.h. Thread: loop.
  */

@@ -1,5 +1,5 @@
-/* Tracks the principal of each session: the named client, with its rights, as which the connection
- * has authenticated (access/identity.h). session.h documents the functions. Thread: loop. */
+/* Tracks which principal each session has authenticated as. A principal is a named client with a
+ * set of rights (access/identity.h). session.h documents the functions. Thread: loop. */
 #include "access/identity.h"
 #include "session.h"
 #include "session_state.h"

@@ -22,10 +22,10 @@ struct input {
     iconv_t converter;   /* NO_CONVERTER if the file is UTF-8. */
     size_t raw_size;     /* Bytes in `raw` that have not been decoded. */
     uint8_t raw[PIECE_SIZE];
-    uint8_t text[3 * PIECE_SIZE]; /* Two bytes of UTF-16 become at most three. */
+    uint8_t text[3 * PIECE_SIZE]; /* `raw` as UTF-8, which can need more bytes. */
     char failure[INPUT_WHY_SIZE]; /* "" if there is none. */
 
-    struct bytes piece; /* The part of the file in `text`. */
+    struct bytes piece; /* The decoded bytes that are currently in `text`. */
     size_t at;          /* Offset of the next byte in `piece`. */
     uint64_t line;      /* Line of the next byte. */
     bool after_return;  /* The previous byte was '\r': a '\n' that follows belongs to it. */
@@ -74,15 +74,17 @@ detect_mark(const uint8_t *head, size_t size, size_t *mark_size_out, const char 
     return NULL;
 }
 
-/* The words of a file that are relevant for its encoding. A word is a sequence of ASCII letters and
- * non-ASCII bytes. Lines count from 1; 0 means that there is no such word. */
+/* The result of scanning the words of a file to detect its encoding. A word is a sequence of ASCII
+ * letters and non-ASCII bytes. Line numbers start at 1. A field below is 0 if the file has no word
+ * of the kind that it describes. */
 struct words {
     uint64_t line; /* The line that is being scanned. */
     /* The line of the first word that is clearly UTF-8: it has characters of three or four bytes,
      * or it mixes ASCII and non-ASCII letters. */
     uint64_t utf8_line;
-    /* The line of the first word that is valid UTF-8 and has only characters of two bytes. The same
-     * bytes can be Chinese or Korean in another encoding. */
+    /* The line of the first word that is valid UTF-8 and has only characters of two bytes. Such a
+     * word does not prove that the file is UTF-8, because the same bytes can be Chinese or Korean
+     * in another encoding. */
     uint64_t pairs_line;
     /* How many non-ASCII words are valid UTF-8, and how many are not. */
     uint64_t utf8_count, other_count;
@@ -338,8 +340,8 @@ decode_raw(struct input *input, bool at_end)
     return text;
 }
 
-/* Returns the next piece, without incomplete characters; valid until the next call. It is empty at
- * the end. */
+/* Returns the next piece of the file as UTF-8. The piece ends with a complete character, and is
+ * valid until the next call. It is empty at the end of the file, and after a failure. */
 static struct bytes
 read_piece(struct input *input)
 {

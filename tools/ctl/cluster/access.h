@@ -5,9 +5,9 @@
 
 #include <stdbool.h>
 
-/* Makes the clients of this process use a token that proves knowledge of the cluster's secret,
- * which is in the file `path`. The token is valid for 5 minutes. If the file cannot be read or has
- * no valid secret, prints a message and returns false. */
+/* Makes the libquorder clients of this process use a token that proves knowledge of the cluster's
+ * secret, which is in the file `path`. The token is valid for 5 minutes. If the file cannot be read
+ * or has no valid secret, prints a message and returns false. */
 bool ctl_become_root(const char *path);
 
 #endif

@@ -70,7 +70,8 @@ import_diagram(struct bytes diagram, size_t at, struct bytes name, struct buf *o
     bool valid = states > 0 && states <= QO_STATES_MAX && !sketch.full;
     if (valid) {
         sketch_write(&sketch, name, out);
-        valid = !sketch.full; /* Writing adds steps and states. */
+        /* sketch_write() adds steps and states, so it too can exceed a limit. */
+        valid = !sketch.full;
     }
     if (!valid) {
         (void)fail_import(diagram, at,
@@ -78,7 +79,7 @@ import_diagram(struct bytes diagram, size_t at, struct bytes name, struct buf *o
                                       : "this diagram is too large: split it, or remove states",
                           error_out);
     } else {
-        /* The compiler checks the other limits. */
+        /* Compiling the generated definition checks the remaining limits of a machine. */
         valid = machine_compile(buf_bytes(out), &compiled, error_out) == QO_OK;
     }
     buf_free(&compiled);

@@ -1,13 +1,13 @@
 /*
- * The command `order send`. It moves existing orders to the states in a user's file, such as a
- * carrier's list of shipments.
+ * The command `order send`. It moves existing orders to the states that are listed in a user's
+ * file, such as a carrier's list of shipments.
  *
  * Each row names an order and the state that it has reached. The command sends the event that leads
  * there from the order's present state, with the attributes of the row. An order does not change if
  * it is in the state already, or has passed it and cannot return. So the same file can be sent
- * again, and a later file can repeat its rows. Up to QO_IDS_MAX orders are read and moved at a
- * time, never two rows of the same order. A dry run passes the events to a local simulation
- * (forecast.h) instead of the cluster.
+ * again, and a later file can repeat its rows. The rows are processed in batches of up to
+ * QO_IDS_MAX. A batch never contains two rows of the same order. A dry run passes the events to a
+ * local simulation (forecast.h) instead of the cluster.
  *
  * Thread: main.
  */
@@ -83,8 +83,8 @@ has_passed(const struct sending *sending, const struct record *record, struct by
     return passed;
 }
 
-/* Finds the event that brings the order into the state of its row. `order` is nil if it does not
- * exist. */
+/* Finds the event that brings the order into the state of its row. `order` is JSON null if the
+ * order does not exist. */
 static void
 plan_row(struct sending *sending, struct row *row, json_t *order)
 {
@@ -239,7 +239,7 @@ send_rows(struct sending *sending)
     return status;
 }
 
-/* Moves the orders of the rows that have been read, and reports the refused ones. */
+/* Moves the orders of the rows that have been read, and reports the rows that were refused. */
 static int
 finish_rows(struct sending *sending)
 {

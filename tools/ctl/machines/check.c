@@ -87,8 +87,8 @@ print_rows(const struct ctl *ctl, json_t *rows)
 static void
 read_files(struct check *check, const struct ctl *ctl)
 {
-    /* These findings are not printed. run_machine_check() checks each file again when all machines
-     * are known, because some warnings need the other machines. */
+    /* The errors and warnings of this first pass are not printed. run_machine_check() checks each
+     * file again when all machines are known, because some warnings need the other machines. */
     struct machine_findings unused;
     check->count = (uint32_t)ctl->arguments_count;
     check->files = mem_zalloc(check->count * sizeof *check->files);

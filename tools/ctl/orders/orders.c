@@ -126,9 +126,9 @@ run_order_transition(struct ctl *ctl)
     return send_and_print(ctl, &request);
 }
 
-/* Converts timestamps for a table. Only the machine shows which attributes are timestamps. Fetching
- * it needs a leader, and a local read must not wait for one. So this function does nothing after a
- * local read. */
+/* If the output is a table, converts attributes that are timestamps to readable times. The types of
+ * the attributes are in the machine's definition. Fetching the definition needs a leader, and a
+ * local read must not wait for one. So this function does nothing after a local read. */
 static void
 format_times(struct ctl *ctl, json_t *rows)
 {
@@ -221,7 +221,7 @@ run_order_get(struct ctl *ctl)
     return status;
 }
 
-/* Converts the events of a page. For a table, adds notes and the time since the previous event.
+/* Converts a page of events to rows. For a table, adds notes and the time since the previous event.
  * `*last_us` is the time of the last event on the previous page, or 0. */
 static json_t *
 make_event_rows(struct pages *pages, const struct qo_event *events, size_t count, int64_t *last_us)

@@ -98,8 +98,9 @@ end_renewal(struct renewal *renewal)
 
 /* -- Events ---------------------------------------------------------------------------------- */
 
-/* Copies a line to `error_out`, the error that consumer.done reports to the cluster. Omits
- * characters that an error must not contain, and everything beyond its maximum size. */
+/* Copies a line to `error_out`, the error message that consumer.done reports to the cluster. Omits
+ * characters below 0x20 (except tabs) and invalid UTF-8, which such a message must not contain, and
+ * truncates the line to QO_CONSUMER_ERROR_MAX bytes. */
 static void
 copy_line(struct bytes line, char error_out[QO_CONSUMER_ERROR_MAX + 1])
 {
@@ -134,8 +135,8 @@ copy_messages(FILE *messages, char error_out[QO_CONSUMER_ERROR_MAX + 1])
     }
 }
 
-/* Runs the program with the event. Returns false if the program cannot be started. `error_out` is
- * empty if the program has succeeded. */
+/* Runs the program with the event as JSON on its standard input. Returns false if the program
+ * cannot be started. `error_out` is empty if the program has succeeded. */
 static bool
 run_program(const struct ctl *ctl, json_t *event, char error_out[QO_CONSUMER_ERROR_MAX + 1])
 {
@@ -198,10 +199,11 @@ struct consuming {
     struct ctl *ctl;
     int64_t renew_us;
     uint64_t count, idle_ms;
-    bool has_failed; /* The program has failed at least once, which does not end the worker. */
+    bool has_failed; /* The program has failed for an event. The worker continues anyway. */
 };
 
-/* Returns the exit status. */
+/* Runs the program for the event, and reports the result to the cluster. Returns an exit status of
+ * quorderctl, which is EXIT_OK even if the program has failed. */
 static int
 process_event(struct consuming *consuming, const char *lease, json_t *event)
 {
@@ -248,7 +250,8 @@ read_lease_length(struct consuming *consuming)
     return status;
 }
 
-/* Returns how long the next request waits for an event: at most until the end of --wait. */
+/* Returns how long the next request waits for an event. This is WAIT_MS, or less if the idle time
+ * that --wait allows ends earlier. */
 static uint32_t
 next_wait_ms(const struct consuming *consuming)
 {

@@ -64,7 +64,8 @@ printed_read(struct bytes text, struct printed *out)
         size_t line = at;
         at += count_in_set(text, at, " \t\r");
         char first = at < text.size ? (char)text.data[at] : '\n';
-        /* Lists are read too, so that the objects in them are skipped. */
+        /* Only an object can be the result. A list is parsed too, so that an object inside it is
+         * not mistaken for the result. */
         json_t *value = first == '{' || first == '[' ? read_value(text, &at, &error) : NULL;
         if (json_is_object(value)) {
             json_decref(out->result);

@@ -3,8 +3,8 @@
  * retention rules have removed them.
  *
  * The cluster does not notify readers of a removal. So while the window has events, the gateway
- * requests the oldest of them once a second. The response shows which is the first event that still
- * exists.
+ * requests the oldest of them once a second. From the response, it learns the first event that the
+ * cluster still has.
  *
  * Thread: any that holds the mutex of the window. The response arrives on the thread of the
  * libquorder client.
@@ -24,7 +24,8 @@ struct removal {
     bool is_pending;        /* A request has no response yet. */
 };
 
-/* Sends the request, unless one is pending. The client must be closed before `removal` is freed. */
+/* Requests the window's oldest event from the cluster, unless such a request is pending. The client
+ * must be closed before `removal` is freed. */
 void removal_check(struct removal *removal, struct qo_client *client);
 
 #endif

@@ -1,4 +1,5 @@
-/* See streams.h. Fills the window, and resumes the streams that wait. Thread: see streams.h. */
+/* See streams.h. Fills the window, the gateway's cache of the latest events (window.h), and resumes
+ * the streams that wait for an event. Thread: see streams.h. */
 #include "streams.h"
 
 #include "common/assert.h"
@@ -64,7 +65,9 @@ skip_removed(struct streams *streams, uint64_t seq)
 {
     if (seq > streams->window.next_seq) {
         window_reset(&streams->window, seq);
-        resume_all(streams); /* The streams then read a page, which reports a lost position. */
+        /* The streams are now behind the window, so they read from the cluster (feed.read), which
+         * reports that their position is lost. */
+        resume_all(streams);
     }
 }
 
@@ -86,8 +89,9 @@ receive_events(const struct qo_feed_batch *batch, void *context)
         filters_find(&streams->filters, frame, batch->epoch);
     }
     if (batch->failure != NULL && !streams->closing && !streams->ending) {
-        /* The subscription has failed. Close it, so that each stream reads a page and learns if its
-         * position still exists. During shutdown, closing the client closes the subscription. */
+        /* The subscription has failed. Close it, so that each stream reads from the cluster itself
+         * and learns whether its position still exists. During shutdown this is not needed, because
+         * closing the client also closes the subscription. */
         qo_feed_close(streams->feed);
         streams->feed = NULL;
         streams->kept_seq = batch->failure->first_seq;
@@ -141,7 +145,7 @@ streams_new(struct gate *gate, const char *endpoints)
     return streams;
 }
 
-/* Resumes the streams of a filter that need a keep-alive message. */
+/* Among the streams that wait with this filter, resumes those that need a keep-alive message. */
 static void
 resume_idle(struct filter *filter, uint64_t end_seq, int64_t now_us)
 {

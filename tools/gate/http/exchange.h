@@ -1,10 +1,10 @@
 /*
  * exchange: an HTTP request and its response.
  *
- * server.c reads the request and calls the route's `begin`. `begin` either responds at once, or
- * starts a call to the cluster with exchange_call() and returns. In the second case, the connection
- * is suspended until the result arrives, and the function in `exchange->then` continues the
- * exchange. So no thread ever blocks on a node or a client.
+ * server.c reads the request and calls the function `begin` of the matching route. That function
+ * either responds at once, or starts a call to the cluster with exchange_call() and returns. In the
+ * second case, the connection is suspended until the result arrives, and the function in
+ * `exchange->then` continues the exchange. So no thread ever blocks on a node or a client.
  *
  * Thread: the threads of libmicrohttpd, one at a time per exchange. Results arrive on a thread of
  * libquorder.
@@ -37,11 +37,11 @@ struct exchange {
     struct gate *gate;
     struct MHD_Connection *connection;
     const struct route *route;
-    char *words[PATH_WORDS_MAX]; /* The parts of the path for the {names} of the route. */
+    char *words[PATH_WORDS_MAX]; /* The values of the route's placeholders, such as {id}. */
     const char *origin;          /* The header Origin of a cross-origin request, or NULL. */
     const char *allow;           /* The response header Allow, or NULL. */
     bool is_head;                /* The method is HEAD. */
-    bool counted;                /* The request is included in `requests` of the gateway. */
+    bool counted;                /* See exchange_count(). */
     bool reading;                /* The body has not arrived completely. */
     bool too_long, too_slow;
     int64_t began_us;
@@ -61,15 +61,15 @@ struct exchange {
     struct caller *caller; /* The client for the request's token (callers.h), or NULL. */
     struct qo_result *result;
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
-    struct waiting_client *waits_with; /* The client of a call with `wait_ms`. */
+    struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
 
-    struct exchange *next; /* In the list of requests that wait for the status (cluster.c). */
+    struct exchange *next; /* Links requests that wait for the cluster's status (cluster.c). */
     exchange_fn searched;  /* Continues after search_orders(). */
     json_t *kept;          /* Data for the function that continues the exchange. */
 };
 
 /* Calls the cluster. If the call succeeds, continues with `answer`. Otherwise, responds with the
- * error. Borrows `request` until the function returns. */
+ * error. `request` has to stay valid only until exchange_call() returns. */
 enum MHD_Result exchange_call(struct exchange *exchange, struct qo_request *request,
                               exchange_fn answer);
 /* Calls the cluster and continues with `then`, whether or not the call succeeds. */
@@ -113,7 +113,8 @@ enum MHD_Result exchange_failed(struct exchange *exchange);
 /* Reports whether the call succeeded. If not, respond with exchange_failed(). */
 bool exchange_succeeded(const struct exchange *exchange);
 
-/* Sets whether the gateway waits for this response before it stops. */
+/* Sets whether the request is counted in `gate->requests`. At shutdown, the gateway waits for the
+ * responses to the counted requests. */
 void exchange_count(struct exchange *exchange, bool counted);
 
 void exchange_free(struct exchange *exchange);

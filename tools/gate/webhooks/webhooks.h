@@ -5,9 +5,10 @@
  * The gateway uses the same protocol as any other worker of a consumer. It takes leases, each of
  * which gives it the next events of a consumer for a limited time. For each lease, it sends one
  * event at a time, and then reports the results. Because the cluster assigns the leases and
- * schedules retries, any number of gateways can share the work. For each consumer, one request for
- * a lease always waits at a node. When this request gets events, the gateway sends another request,
- * so a busy consumer uses several leases.
+ * schedules retries, any number of gateways can share the work. For each consumer, the gateway
+ * always keeps one request for a lease pending at a node (a long poll). As soon as this request
+ * returns a lease, the gateway sends the next request, so it can hold several leases of a busy
+ * consumer at once.
  *
  * Thread: any, unless stated otherwise. A separate thread does the work.
  */
@@ -25,16 +26,17 @@ struct webhooks;
  * Thread: main. */
 struct webhooks *webhooks_new(const struct signing_key *key, const struct targets *targets,
                               const struct qo_options *options);
-/* Stops taking events, without waiting. Requests in progress continue. Thread: main. */
+/* Stops taking new leases, and returns at once. Requests in progress continue. Thread: main. */
 void webhooks_end(struct webhooks *webhooks);
 /* Waits until the webhooks in progress are complete and reported to the cluster, then frees
  * `webhooks`. Thread: main. */
 void webhooks_free(struct webhooks *webhooks);
 
-/* Reads the consumers again, because one has changed. Other gateways notice it within seconds.
- * `webhooks` may be NULL. */
+/* Makes this gateway read the list of consumers again. Call it after a consumer has changed. Other
+ * gateways notice the change by themselves within seconds. `webhooks` may be NULL. */
 void webhooks_update(struct webhooks *webhooks);
-/* Reports whether this gateway delivers to the URL. `webhooks` may be NULL. */
+/* Reports whether this gateway is permitted to deliver webhooks to the URL. `webhooks` may be
+ * NULL. */
 bool webhooks_allow(const struct webhooks *webhooks, const char *url);
 /* Writes the secret with which the consumer's webhooks are signed. */
 void webhooks_secret(const struct webhooks *webhooks, const char *consumer, uint32_t version,

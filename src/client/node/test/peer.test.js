@@ -139,7 +139,8 @@ test('consume() throws if its last report is refused', async (t) => {
     if (method === 'consumer.take') return { result: leases.pop() };
     return { error: [103, 'The right is missing.', { code: 'forbidden', applied: false, needs: 'read' }] };
   });
-  // After the abort, the loop ends without waiting for the cluster, and so before the report is refused.
+  // The handler aborts, so the worker's loop ends without waiting for the answer to its report
+  // (consumer.done). consume() must still throw when that answer turns out to be a refusal.
   const stop = new AbortController();
   const consuming = client.consume('mail', () => stop.abort(), { signal: stop.signal });
   await assert.rejects(consuming, { code: 'forbidden' });

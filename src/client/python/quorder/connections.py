@@ -1,5 +1,5 @@
-"""The sockets and the clock for core.py, which decides what a client sends to which node. Everything here
-runs on asyncio's event loop."""
+"""Provides the sockets and the clock for core.py. That module decides what a client sends to which node,
+but does no I/O. Everything here runs on asyncio's event loop."""
 
 import asyncio
 import os
@@ -62,9 +62,9 @@ async def dial(host: str, port: int) -> socket.socket:
 
 
 class Connection(asyncio.Protocol, Link):
-    """One connection to a node. Bytes go to the socket at once. While the socket accepts no more, the
-    connection is full: the Core (core.py) keeps the remaining output, and knows that those bytes were never
-    sent."""
+    """One connection to a node. write() passes bytes to the socket at once. While the socket accepts no
+    more, `is_full` is set, and further output stays in the Core (core.py). If the connection is lost, the
+    Core therefore knows that this output was never sent."""
 
     def __init__(self, connections: "Connections", node: Node) -> None:
         self.connections = connections
@@ -89,7 +89,7 @@ class Connection(asyncio.Protocol, Link):
             self.lost(_reason(fault))
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.transport = cast(asyncio.Transport, transport)  # Other event loops use other classes.
+        self.transport = cast(asyncio.Transport, transport)  # Some event loops use another class.
         self.is_full = False
         # For asyncio, a buffer is full if its size is above `high`; with TLS, also if it is equal to `high`.
         # So with TLS and high=0, even an empty buffer would be full.

@@ -12,7 +12,8 @@ from typing import Any, Dict, List, Mapping, Optional, Sequence, Type
 
 
 class QuorderError(Exception):
-    """Why a call did not succeed. An error with an unknown code gets the class of its number range."""
+    """Why a call did not succeed. If this library does not know an error's code, the error's number decides
+    whether its class is Refused, Failed or Internal."""
 
     number = 0
     code = "unknown_code"
@@ -44,9 +45,9 @@ class Failed(QuorderError):
 class UnknownOutcome(QuorderError):
     """The time ran out, and the call may have had an effect or may still have one.
 
-    Repeat the call with this error's `request_id`, on the same client. The client then reports no refusal
-    while the cluster may still accept the first call. For a batch that is not atomic, `results` has the known
-    result of each operation.
+    Repeat the call with this error's `request_id`, on the same client. The client remembers the id. If the
+    cluster refuses the repeat, the client does not report that as long as the first call may still be
+    executed. For a batch that is not atomic, `results` has the known result of each operation.
     """
 
     number, code = 302, "unknown_outcome"
@@ -78,8 +79,9 @@ class Unauthorized(Refused):
 
 
 class Forbidden(Refused):
-    """The program is not permitted to do this. `needs` is the missing permission, or "role", "machine" or
-    "tls"."""
+    """The program is not permitted to do this. `needs` is the name of the missing permission. It is "role"
+    if the program is missing a role, "machine" if it has no access to the machine, and "tls" if TLS
+    is required."""
 
     number, code = 103, "forbidden"
     needs: str
@@ -117,7 +119,7 @@ class InvalidTransition(Refused):
 
     @property
     def when(self) -> Optional[str]:
-        """The condition of the event that does not hold, if there is one."""
+        """If the event was refused because its condition (`when`) is false: that condition."""
         return self.details.get("when")
 
 
@@ -130,7 +132,8 @@ class VersionConflict(Refused):
 
 
 class InvalidAttribute(Refused):
-    """`why` is one of the words missing, type, enum, immutable, not_accepted, undeclared, has, min, max."""
+    """An attribute breaks a rule of the definition. `why` names the rule: "missing", "type", "enum",
+    "immutable", "not_accepted", "undeclared", "has", "min" or "max"."""
 
     number, code = 204, "invalid_attribute"
     attribute: str
@@ -178,7 +181,7 @@ class InvalidMachine(Refused):
 
 
 class PositionLost(Refused):
-    """The position of the feed no longer exists: the cluster was restored, or the events were removed."""
+    """The requested feed position no longer exists: the cluster was restored, or the events were removed."""
 
     number, code = 210, "position_lost"
     epoch: int
@@ -251,8 +254,8 @@ BY_NUMBER = {one.number: one for family in _FAMILIES for one in family.__subclas
 
 
 def _missing(what: str, params: Mapping[str, Any]) -> Optional[str]:
-    """Returns a message that names the missing object, or None if the request does not contain its name. The
-    node reports only the kind of object."""
+    """Returns a message that names the missing object. The node reports only the kind of object (`what`), so
+    the name comes from the request's parameters. Returns None if they do not contain it."""
     machine = params.get("machine")
     if what == "order" and "id" in params:
         return f"The order `{params['id']}` " + (

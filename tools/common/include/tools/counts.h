@@ -17,8 +17,9 @@
  * of the attribute, which is in the machine's definition. */
 bool counts_likely(struct bytes text);
 
-/* Reads `mug=2, tea=1` or `{mug: 2, tea: 1}` into a map. Returns NULL with a phrase in `why`, which
- * continues a sentence that begins with the attribute's name. */
+/* Reads `mug=2, tea=1` or `{mug: 2, tea: 1}` into a map. If the text is invalid, returns NULL and
+ * writes the problem to `why`, worded so that the caller can put the attribute's name in front of
+ * it. */
 json_t *counts_read(struct bytes text, char why[VALUE_WHY_SIZE]);
 
 /* If a map of integers has too many names or a count below 1, returns true and writes the problem

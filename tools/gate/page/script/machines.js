@@ -1,10 +1,11 @@
 // State machines: their tabs, the state diagram (the picture), and the number of orders in each state.
 
-// By name: { counts, outline }. The outline describes the rules of the latest version as JSON.
+// Maps a machine's name to { counts, outline }. `counts` has the number of orders in each state. `outline` describes
+// the rules of the machine's latest version as JSON.
 const machines = new Map();
 
 const total = (name) => machines.get(name)?.counts?.total || 0;
-let newest = null; // The order that had the latest event when the page was opened. The page selects it at first.
+let newest = null; // The order that had the latest event when the page was opened. It is selected initially.
 const defaultMachine = () => (machines.has(newest?.machine) ? newest.machine : [...machines.keys()].reduce((a, b) => (total(b) > total(a) ? b : a), [...machines.keys()][0]));
 
 async function findNewest() {
@@ -13,7 +14,7 @@ async function findNewest() {
   return pages.flatMap(({ orders }) => orders).reduce((a, b) => (a?.seq > b.seq ? a : b), null);
 }
 
-/* Machines with orders come first. */
+/* Draws a tab for each machine. Machines that have orders come first. */
 function drawTabs() {
   const names = [...machines.keys()].sort((a, b) => (total(b) > 0) - (total(a) > 0));
   replaceItems($('#machines'), ...names.map((name) => element('button', {
@@ -36,7 +37,7 @@ async function countOrders(name) {
   });
 }
 
-const outlines = new Map(); // By machine and version. A version never changes.
+const outlines = new Map(); // A cache, by machine and version. A stored version never changes.
 
 /* Returns the outline of the machine version that an order uses. */
 async function outlineOf({ machine, machine_version: version }) {
@@ -75,7 +76,7 @@ async function drawMachine() {
     callGateway(`/machines/${path(name)}/graph.svg?direction=${direction}&conditions=false`),
   ]);
   machines.get(name).outline = machine.outline;
-  // The selection or the layout has changed meanwhile, and a later call draws it.
+  // If the selection or the layout has changed during the requests, a later call of this function draws the picture.
   if (name !== chosen.machine || direction !== wanted()) return;
   drawTabs();
   drawFilters();
@@ -101,7 +102,8 @@ async function drawMachine() {
   scrollToOrder();
 }
 
-/* Updates the numbers, the selected state, and the state of the selected order. */
+/* Updates the number of orders in each state of the picture. Highlights the selected state, and the state of the
+ * selected order. */
 function markPicture() {
   const { states = {} } = machines.get(chosen.machine)?.counts || {};
   for (const state of document.querySelectorAll('#picture .state')) {

@@ -6,8 +6,8 @@ const EXPORT_ROWS_MAX = 100000;
 
 // -- Filters ------------------------------------------------------------------------------------
 
-/* Converts a time filter (`1h`, `24h`, `7d` or `FROM/TO`) to the query's `entered_after` and `entered_before`. An empty
- * string means no bound. */
+/* Converts a time filter (`1h`, `24h`, `7d` or `FROM/TO`) to the query's `entered_after` and `entered_before`. In the
+ * result, an empty string means no bound. */
 function timeRange(time) {
   const [, amount, unit] = /^(\d+)([hd])$/.exec(time || '') || [];
   if (amount) return [(Date.now() - amount * (unit === 'h' ? 3600000 : 86400000)) * 1000, ''];
@@ -21,7 +21,7 @@ function listQuery() {
   return new URLSearchParams(Object.entries(given).filter(([, value]) => value));
 }
 
-/* Converts between a time of the URL, in UTC, and the local time of a field. */
+/* Times are in UTC in the page's URL, and in local time in input fields. These two functions convert them. */
 const toLocal = (time, size = 16) => (time ? new Date(new Date(time) - new Date(time).getTimezoneOffset() * 60000).toISOString().slice(0, size) : '');
 const toUtc = (text) => (text ? new Date(text).toISOString().replace('.000', '') : '');
 
@@ -120,8 +120,8 @@ function listItem(one) {
     chosen.state ? null : element('span', {}, one.state))));
 }
 
-/* Marks the selected order. If its page of the list is not loaded, the order is shown above the list, unless the list
- * is filtered by a value or a time. */
+/* Highlights the selected order. If the order belongs in the list but is not among the loaded rows, it is shown above
+ * the list. This is not done if the list is filtered by an attribute or a time. */
 function markRows() {
   let found = false;
   for (const row of document.querySelectorAll('#orders ul button')) {
@@ -136,8 +136,8 @@ function markRows() {
   setTabStop($('#orders ul'));
 }
 
-/* Reads a page of the list. With `match`, the cluster may return few orders although more follow. Then this function
- * sends further requests. */
+/* Reads a page of the list. If the query has a `match` filter, the cluster may return a short page although more orders
+ * follow. This function then sends further requests, until it has at least half of `limit`. */
 async function readOrders(query, from, limit) {
   const orders = [];
   let next = from;
@@ -218,9 +218,10 @@ async function collectOrders(query, found) {
   return next === null;
 }
 
-/* An order that changes its state during the export moves to the newest end of the list. If the newest orders
- * come first, the export has already read that end, and would miss the order. So this function reads that end again.
- * With `match`, the list is sorted by creation, so no order moves. */
+/* Adds the orders that changed their state during the export. The list is sorted by the time of entering the state, so
+ * such an order becomes the newest. If the export began with the newest orders, it has already passed that place and
+ * would miss the order. So this function reads the newest orders again. With `match`, the list is sorted by creation,
+ * so no order moves. */
 async function collectMoved(query, found) {
   const [first] = found.values();
   if (!first || !query.has('descending') || query.has('match')) return;

@@ -15,7 +15,7 @@ async function findMachines() {
 
 const lastSeq = () => Math.max(0, ...[...machines.values()].map(({ counts }) => counts.applied_seq));
 
-/* Draws everything and opens the stream with the latest events. */
+/* Draws the whole page, and opens the stream that delivers the latest events of the feed. */
 async function start() {
   try {
     await readRights();
@@ -56,10 +56,11 @@ function showView() {
 
 const drawView = () => VIEWS[shown()]().catch(showError);
 
-/* Shows the tabs of resources and consumers if there are any. */
+/* Shows the tab for resources if the cluster has resources, and the tab for consumers if it has consumers. */
 async function findViews() {
   const orNothing = (error) => {
-    // An error with an HTTP status only hides the tab: the cluster is too old, or the user has too few rights.
+    // If the gateway answers with an error, the cluster is too old for the feature, or the user has too few rights.
+    // The tab is then hidden, and no error is shown.
     if (!error.status) throw error;
     return [];
   };
@@ -70,8 +71,8 @@ async function findViews() {
 
 // -- Controls -----------------------------------------------------------------------------------
 
-/* A browser opens at most six connections to a server, for all tabs together. So a hidden tab closes its event
- * stream. */
+/* A browser opens at most six connections to a server, for all browser tabs together. So while this page is hidden, it
+ * closes its event stream. */
 addEventListener('visibilitychange', () => {
   if (document.hidden) source?.close();
   else start();
@@ -82,7 +83,7 @@ matchMedia('(max-width: 680px)').addEventListener('change', () => drawMachine().
 $('#leave').hidden = !loggedIn();
 $('#leave').onclick = () => logOut().catch(showError);
 $('#skip').onclick = (event) => {
-  event.preventDefault(); // The link must not change the fragment of the URL, which is the selection.
+  event.preventDefault(); // The link must not change the fragment of the URL, which stores the selection.
   $('#order-title').focus();
 };
 $('#new').onclick = () => confirmNewOrder().catch(showError);

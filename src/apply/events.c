@@ -40,7 +40,8 @@ event_read(struct apply *apply, uint64_t seq, struct event_record *event_out)
 bool
 event_find(struct apply *apply, uint64_t seq, struct event_record *event)
 {
-    if (seq < apply->first_seq) {
+    /* A missing event that no removal covers is corruption, which event_read() reports. */
+    if (seq < store_first_kept(apply->store, UINT16_MAX)) {
         buf_clear(&apply->read_event);
         if (!store_get_event(apply->store, seq, &apply->read_event)) {
             return false;

@@ -46,15 +46,16 @@ receipt_of_event(struct apply *apply, const struct event_record *event, struct o
 
 /* Answers a repeated command: fills the outcome of operation i with the receipt of the event whose
  * seq is `first` + i. Returns false if such an event belongs to another order than the operation,
- * which means that a different command created the events. */
+ * which means that a different command created the events. Also returns false if one was removed.
+ */
 static bool
 group_receipts(struct apply *apply, struct group *group, uint64_t first)
 {
     const struct command *command = group->command;
     for (uint32_t i = 0; i < command->operations_count; i++) {
         struct event_record event;
-        event_read(apply, first + i, &event);
-        if (!bytes_equal(event.id, command->operations[i].id)) {
+        if (!event_find(apply, first + i, &event) ||
+            !bytes_equal(event.id, command->operations[i].id)) {
             return false;
         }
         receipt_of_event(apply, &event, &group->outcomes[i]);

@@ -9,7 +9,10 @@
  * From level 5 on, an event of a batch records a digest of only its own operation, without actor
  * and reason. A digest of the whole batch would leak personal values that order.forget has erased
  * from another order of the batch: an attacker could guess a value and check the guess against the
- * digest. */
+ * digest.
+ *
+ * Retention may have removed some events of a batch, because each machine has its own period. A
+ * removed event matches no operation. */
 #include "common/assert.h"
 #include "common/level.h"
 #include "state.h"
@@ -98,7 +101,9 @@ equal_operations(struct apply *apply, const struct command *command, uint64_t fi
         struct content_digest content =
             request_event_content(apply, command, &command->operations[i]);
         struct event_record event;
-        event_read(apply, first + i, &event);
+        if (!event_find(apply, first + i, &event)) {
+            return false;
+        }
         if (!is_erased(&event.content) && !same_content(&event.content, &content) &&
             !same_content(&event.content, &command->content)) {
             return false;
@@ -117,7 +122,9 @@ equal_with_recorded(struct apply *apply, const struct command *command,
         arena_alloc(&apply->scratch, command->operations_count * sizeof operations[0]);
     for (uint32_t i = 0; i < command->operations_count; i++) {
         struct event_record event;
-        event_read(apply, hit->first + i, &event);
+        if (!event_find(apply, hit->first + i, &event)) {
+            return false;
+        }
         operations[i] = wire_operation_of(&command->operations[i]);
         operations[i].actor = arena_copy(&apply->scratch, event.actor);
         operations[i].reason = arena_copy(&apply->scratch, event.reason);

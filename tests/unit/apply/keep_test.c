@@ -301,6 +301,35 @@ remembers_a_request_id_that_is_used_again(void **state)
     world_close(&world);
 }
 
+/* Deletes the removed events from the store's files. */
+static void
+drop_removed_events(struct world *world)
+{
+    world_reopen(world);
+    while (!store_clean_events(world->store, true)) {
+    }
+}
+
+/* The result is the same whether or not the files still contain the removed event. */
+static void
+refuses_a_reused_request_id_of_a_partly_removed_batch(void **state)
+{
+    struct world world;
+    struct operation first[] = {create_of("a", "job", BYTES_NONE),
+                                create_of("b", "loop", BYTES_NONE)};
+    struct operation second[] = {transition_of("b", "go", BYTES_NONE),
+                                 transition_of("b", "back", BYTES_NONE)};
+    (void)state;
+    open_world(&world);
+    assert_true(world_define(&world, loop_source)->changed);
+    assert_false(submit_group(&world, first, 2, "r").failed);
+    remove_all_events(&world);
+    assert_int_equal(submit_group(&world, second, 2, "r").outcomes->error, QO_REQUEST_ID_REUSED);
+    drop_removed_events(&world);
+    assert_int_equal(submit_group(&world, second, 2, "r").outcomes->error, QO_REQUEST_ID_REUSED);
+    world_close(&world);
+}
+
 /* -- Holds --------------------------------------------------------------------------------- */
 
 /* Sets the hold `name`, which prevents the removal of the events after `seq`. */
@@ -527,6 +556,7 @@ main(void)
         cmocka_unit_test(removes_many_orders_in_steps),
         cmocka_unit_test(forgets_the_request_ids_of_long_orders),
         cmocka_unit_test(remembers_a_request_id_that_is_used_again),
+        cmocka_unit_test(refuses_a_reused_request_id_of_a_partly_removed_batch),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),

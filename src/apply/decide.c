@@ -160,7 +160,7 @@ find_amend_target(struct apply *apply, const struct operation *operation,
 /* Decides an amendment (order.amend). If the new state has the same name as the old one, the order
  * stays in its state, and keeps its position in the state's list. Its timeout still counts from the
  * time at which it entered the state, even if the new version of the machine has a timeout of a
- * different length. */
+ * different length. amend_stays() in step.c describes the exception. */
 static bool
 decide_amend(struct apply *apply, const struct operation *operation, struct cause *cause,
              struct order_record *record, struct outcome *outcome, struct change *change)

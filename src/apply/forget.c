@@ -225,8 +225,7 @@ is_unchanged(struct apply *apply, const struct forgetting *forgetting,
              const struct order_record *record)
 {
     struct event_record event;
-    event_read(apply, record->seq, &event);
-    return event.event == RECORD_FORGET &&
+    return event_find(apply, record->seq, &event) && event.event == RECORD_FORGET &&
            attributes_count(event.attributes) == forgetting->personal_count;
 }
 

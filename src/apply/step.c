@@ -308,6 +308,19 @@ check_attributes(struct apply *apply, enum qo_error decided, bool timer,
     return true;
 }
 
+/* Reports whether an amended order stays in its state, which is the case if the state keeps its
+ * name. From level 5 on, an order enters the state again if only the new version of the machine
+ * makes it final. Retention finds an ended order by the event with which it entered its state, and
+ * may already have removed the earlier event. */
+static bool
+amend_stays(const struct apply *apply, const struct change *change, uint16_t from, uint16_t to)
+{
+    bool ends = !machine_state_final(change->left->machine, from) &&
+                machine_state_final(change->definition->machine, to);
+    return change->definition->state_numbers[to] == change->left->state_numbers[from] &&
+           !(ends && apply->applied.level >= LEVEL_5);
+}
+
 bool
 step_decide(struct apply *apply, const struct operation *operation, struct machine_command *command,
             const struct cause *cause, struct order_record *record, struct outcome *outcome,
@@ -342,7 +355,7 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
         return false;
     }
     if (operation->kind == OPERATION_AMEND) {
-        step.stays = definition->state_numbers[step.to] == left->state_numbers[record->state];
+        step.stays = amend_stays(apply, change, record->state, step.to);
     }
     if (!claims_decide(apply, record, &step, change, outcome)) {
         return false;

@@ -330,6 +330,63 @@ refuses_a_reused_request_id_of_a_partly_removed_batch(void **state)
     world_close(&world);
 }
 
+static struct outcome
+forget(struct world *world, const char *id, const char *reason)
+{
+    const struct forget order = {.id = bytes_text(id), .reason = text_or_none(reason)};
+    const struct command command = {.kind = COMMAND_FORGET, .forget = &order};
+    return *world_outcome(world, &command);
+}
+
+/* Moves the order to a new version of `job`, in which the state OPEN is final. */
+static void
+end_by_migration(struct world *world, const char *id, const char *keep)
+{
+    char source[512];
+    struct operation amend = {.kind = OPERATION_AMEND,
+                              .id = bytes_text(id),
+                              .machine_version = 2,
+                              .reason = bytes_text("new rules")};
+    (void)snprintf(source, sizeof source,
+                   "machine: job\n"
+                   "version: 2\n"
+                   "%s"
+                   "initial: NEW\n"
+                   "attributes: {who: {type: integer, indexed: true}}\n"
+                   "states: {NEW: {}, OPEN: {final: true}}\n"
+                   "events: {open: {from: NEW, to: OPEN}}\n",
+                   keep);
+    assert_true(world_define(world, source)->changed);
+    assert_applied(submit_group(world, &amend, 1, NULL).outcomes);
+}
+
+static void
+removes_an_order_that_a_migration_has_ended(void **state)
+{
+    struct world world;
+    (void)state;
+    open_world(&world);
+    assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+    remove_all_events(&world);
+    end_by_migration(&world, "o", "keep: 10s\n");
+    assert_found(&world, 1, 1);
+    remove_all_events(&world);
+    drop_removed_events(&world);
+    assert_int_equal(forget(&world, "o", "GDPR").error, QO_NOT_FOUND);
+    assert_found(&world, 1, 0);
+    world_close(&world);
+
+    /* At level 4, the order keeps its position in the list. */
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = LEVEL_4};
+    world_open(&world, 0);
+    assert_true(world_outcome(&world, &raise)->changed);
+    assert_true(world_define(&world, "machine: job\nversion: 1\n" JOB_BODY)->changed);
+    assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+    end_by_migration(&world, "o", "");
+    assert_int_equal(world_numbers(&world, "o").entered_seq, 1);
+    world_close(&world);
+}
+
 /* -- Holds --------------------------------------------------------------------------------- */
 
 /* Sets the hold `name`, which prevents the removal of the events after `seq`. */
@@ -557,6 +614,7 @@ main(void)
         cmocka_unit_test(forgets_the_request_ids_of_long_orders),
         cmocka_unit_test(remembers_a_request_id_that_is_used_again),
         cmocka_unit_test(refuses_a_reused_request_id_of_a_partly_removed_batch),
+        cmocka_unit_test(removes_an_order_that_a_migration_has_ended),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),

@@ -126,6 +126,7 @@ write_directory(const struct join_options *options, const struct consensus_ident
                        options->directory, strerror(errno));
         /* The caller removes the member from the cluster. If the node directory remained, the next
          * `quorderd join` would start a node that is not a member any more. */
+        join_role_remove(options->directory);
         consensus_undo_init(options->directory);
         return false;
     }

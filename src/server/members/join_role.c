@@ -2,6 +2,7 @@
 #include "join_role.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,41 +10,70 @@
 #include "common/assert.h"
 #include "common/limits.h"
 
+enum { ROLE_PATH_SIZE = QO_PATH_MAX + 16 };
+
 static void
-role_path(const char *directory, char out[QO_PATH_MAX + 8])
+role_path(const char *directory, const char *suffix, char out[ROLE_PATH_SIZE])
 {
-    int size = snprintf(out, QO_PATH_MAX + 8, "%s/joins", directory);
-    QO_PRE(size > 0 && size < (int)QO_PATH_MAX + 8);
+    int size = snprintf(out, ROLE_PATH_SIZE, "%s/joins%s", directory, suffix);
+    QO_PRE(size > 0 && size < ROLE_PATH_SIZE);
 }
 
 static const char *const role_lines[] = {[JOIN_ROLE_REACHED] = "done\n",
                                          [JOIN_ROLE_VOTER] = "voter\n",
                                          [JOIN_ROLE_STANDBY] = "standby\n"};
 
+static bool
+write_synced(const char *path, const char *line)
+{
+    FILE *file = fopen(path, "we");
+    if (file == NULL) {
+        return false;
+    }
+    bool written = fputs(line, file) >= 0 && fflush(file) == 0 && fsync(fileno(file)) == 0;
+    return fclose(file) == 0 && written;
+}
+
+static bool
+sync_directory(const char *directory)
+{
+    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    bool synced = fsync(fd) == 0;
+    (void)close(fd);
+    return synced;
+}
+
 bool
 join_role_write(const char *directory, enum join_role role)
 {
-    char path[QO_PATH_MAX + 8];
-    role_path(directory, path);
-    FILE *file = fopen(path, "we");
-    bool written = file != NULL && fputs(role_lines[role], file) >= 0 && fflush(file) == 0 &&
-                   fsync(fileno(file)) == 0;
-    written = file != NULL && fclose(file) == 0 && written;
-    if (!written) {
+    char path[ROLE_PATH_SIZE], fresh[ROLE_PATH_SIZE];
+    role_path(directory, "", path);
+    role_path(directory, ".new", fresh);
+    if (!write_synced(fresh, role_lines[role]) || rename(fresh, path) != 0) {
         int reason = errno;
-        /* The failed write may have left an empty file. If unlink() cannot remove it, that is
-         * harmless: join_role_read() treats an empty file like a missing one. */
-        (void)unlink(path);
+        (void)unlink(fresh);
         errno = reason;
+        return false;
     }
-    return written;
+    return sync_directory(directory);
+}
+
+void
+join_role_remove(const char *directory)
+{
+    char path[ROLE_PATH_SIZE];
+    role_path(directory, "", path);
+    (void)unlink(path);
 }
 
 enum join_role
 join_role_read(const char *directory)
 {
-    char path[QO_PATH_MAX + 8], line[16] = "";
-    role_path(directory, path);
+    char path[ROLE_PATH_SIZE], line[16] = "";
+    role_path(directory, "", path);
     FILE *file = fopen(path, "re");
     bool read = file != NULL && fgets(line, sizeof line, file) != NULL;
     if (file != NULL) {

@@ -201,7 +201,8 @@ request_role(struct joins *joins)
     if (role == CONSENSUS_VOTER ||
         (role == CONSENSUS_STANDBY && joins->role_wanted == JOIN_ROLE_STANDBY)) {
         joins->role_wanted = JOIN_ROLE_REACHED;
-        /* A failure is harmless: after a restart, the member sees again that it has its role. */
+        /* If the write fails, the file keeps the original role, and the next start tries again. If
+         * operators have demoted the member by then, it asks for its original role once more. */
         (void)join_role_write(node->options.directory, JOIN_ROLE_REACHED);
         log_line(LOG_INFO, "joined", "role=%s", role == CONSENSUS_VOTER ? "voter" : "standby");
         return;

@@ -121,7 +121,9 @@ consumer_expire(struct consumer *consumer, const struct consumer_command *comman
         const struct consumer_failure *failures[] = {&failure};
         const struct consumer_report report = {command->shard, &seq, 1, shard.parked, 1, failures};
         consumer_settle(consumer, &report);
-        shard.position = shard.next;
+        /* The removal of old events (removal.c) may have moved the position past `shard.next`
+         * during the lease. */
+        shard.position = shard.next > shard.position ? shard.next : shard.position;
         shard.suspects -= shard.suspects > 0;
     }
     consumer_shard_free(consumer, &shard, false);

@@ -201,6 +201,55 @@ a_consumer_that_misses_a_leased_event_of_a_parked_order_stops(void **state)
     world_close(&world);
 }
 
+/* Returns the state of consumer `mail` in the shard of a lease. */
+static struct consumer_shard
+load_shard(struct world *world, const struct consumer_lease *lease)
+{
+    struct buf row = {0};
+    struct consumer_shard shard;
+    struct consumer_key key = consumer_key_shard(lease->consumer, lease->shard);
+    assert_true(store_get_consumer_row(world->store, &key, &row));
+    assert_true(consumer_shard_decode(buf_bytes(&row), &shard));
+    buf_free(&row);
+    return (struct consumer_shard){
+        .position = shard.position, .changes = shard.changes, .leased = shard.leased};
+}
+
+/* If the position moved back, the next removal would count the removed events again, and could stop
+ * the consumer for being more than QO_CONSUMER_REMOVED_MAX events behind. */
+static void
+an_expired_lease_does_not_move_the_position_back(void **state)
+{
+    struct world world = world_with_jobs(NULL);
+    struct consumer_lease lease;
+    (void)state;
+    assert_applied(world_create(&world, "c", "loop", "", NULL));
+    struct taken taken = world_take(&world, "mail", 10);
+    assert_false(world_done(&world, "mail", taken.lease, taken.events[0].seq).failed);
+    world_wait_ms(&world, 1000);
+    taken = world_take(&world, "mail", 10);
+    assert_taken(&taken, "c/1*2");
+    assert_true(consumer_lease_parse(bytes_text(taken.lease), &lease));
+    finish_job(&world, "a");
+    taken = world_take(&world, "mail", 10);
+    assert_taken(&taken, "a/1*1 a/2*1");
+    assert_false(world_done(&world, "mail", taken.lease, 0).failed);
+    remove_jobs(&world);
+    const struct consumer_shard before = load_shard(&world, &lease);
+    assert_int_equal(before.position, 4);
+    world_wait_ms(&world, 31000);
+    const struct consumer_command expire = {.action = CONSUMER_EXPIRE,
+                                            .name = bytes_text("mail"),
+                                            .consumer = lease.consumer,
+                                            .shard = lease.shard,
+                                            .changes = before.changes};
+    assert_false(world_consume(&world, &expire, NULL, 0).failed);
+    const struct consumer_shard after = load_shard(&world, &lease);
+    assert_false(after.leased);
+    assert_int_equal(after.position, before.position);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -213,6 +262,7 @@ main(void)
         cmocka_unit_test(failed_events_disappear),
         cmocka_unit_test(a_consumer_that_misses_an_event_of_a_parked_order_stops),
         cmocka_unit_test(a_consumer_that_misses_a_leased_event_of_a_parked_order_stops),
+        cmocka_unit_test(an_expired_lease_does_not_move_the_position_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

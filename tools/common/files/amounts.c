@@ -64,6 +64,9 @@ read_amount(struct bytes text, struct amount *amount)
         amount->is_grouped = amount->is_grouped && (separators == 0 ? group <= 3 : group == 3);
         amount->before_first = separators == 0 ? group : amount->before_first;
         separators++;
+        if (amount->first != amount->last) {
+            return false; /* A separator after the decimal mark. */
+        }
         if (is_mark) {
             amount->first = amount->marks_count == 0 ? byte : amount->first;
             amount->last = byte;
@@ -76,6 +79,10 @@ read_amount(struct bytes text, struct amount *amount)
         at += is_mark ? 1 : gap;
     }
     amount->after_last = group;
+    /* A repeated mark separates thousands, so the last group is not a fraction. */
+    if (amount->marks_count > 1 && amount->first == amount->last && group != 3) {
+        amount->is_grouped = false;
+    }
     return group > 0 && (!amount->has_spaces || amount->marks_count > 0 || group == 3);
 }
 

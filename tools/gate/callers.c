@@ -14,7 +14,8 @@
 
 struct caller {
     char token[QO_TOKEN_MAX + 1];
-    struct qo_client *client;
+    /* NULL after callers_end(). Requests may still read it then, but gate_call() rejects them. */
+    struct qo_client *_Atomic client;
     uint32_t requests; /* Requests that use this caller now. */
     int64_t used_us;
     _Atomic bool confirmed;
@@ -109,11 +110,15 @@ callers_acquire(struct callers *callers, const char *token)
         return NULL;
     }
     pthread_mutex_lock(&callers->mutex);
+    if (callers->ending) {
+        pthread_mutex_unlock(&callers->mutex);
+        return NULL;
+    }
     struct caller *found = find_caller(callers, token);
     if (found == NULL && callers->count == GATE_CALLERS_MAX) {
         replaced = remove_unused(callers, 0);
     }
-    if (found == NULL && callers->count < GATE_CALLERS_MAX && !callers->ending) {
+    if (found == NULL && callers->count < GATE_CALLERS_MAX) {
         found = open_caller(callers, token);
     }
     if (found != NULL) {
@@ -191,6 +196,8 @@ callers_end(struct callers *callers)
     pthread_mutex_lock(&callers->mutex);
     callers->ending = true;
     pthread_mutex_unlock(&callers->mutex);
+    /* No other thread changes `items` now. The mutex must be free, because closing a client waits
+     * for its callbacks, which may call callers_release(). */
     for (uint32_t i = 0; i < callers->count; i++) {
         qo_client_close(callers->items[i]->client);
         callers->items[i]->client = NULL;

@@ -8,7 +8,7 @@
  * token is valid, because the nodes ignore invalid tokens while access control is off.
  *
  * Limits: GATE_CALLERS_MAX tokens at a time. An unused client is closed after GATE_CALLER_IDLE_MS,
- * or earlier to make room for a new token. Thread: any; callers_end(): main.
+ * or earlier to make room for a new token. Thread: any; callers_tick() and callers_end(): main.
  */
 #ifndef GATE_CALLERS_H
 #define GATE_CALLERS_H

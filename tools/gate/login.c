@@ -36,6 +36,17 @@ login_read(struct exchange *exchange)
     return exchange->caller != NULL;
 }
 
+enum MHD_Result
+login_unavailable(struct exchange *exchange)
+{
+    if (atomic_load(&exchange->gate->stopping)) {
+        exchange->refused = QO_CODE_CLOSED;
+        return exchange_failed(exchange);
+    }
+    return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                            "Too many callers. Try again.", 1);
+}
+
 /* Returns whether the token has only characters that a cookie may contain. The tokens that
  * quorderctl generates are hexadecimal, so they pass. */
 static bool
@@ -86,8 +97,7 @@ login_begin(struct exchange *exchange)
     }
     exchange->caller = callers_acquire(exchange->gate->callers, token);
     if (exchange->caller == NULL) {
-        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "Too many callers. Try again.", 1);
+        return login_unavailable(exchange);
     }
     struct qo_request request = {.method = QO_METHOD_HELLO};
     return exchange_call(exchange, &request, answer_login);

@@ -1,7 +1,7 @@
 /*
  * Goal: the gateway limits the number of calls that wait at the nodes (requests with `wait_ms`).
  * These calls share several clients of libquorder. When a call has ended, a new one can take its
- * place.
+ * place. A gateway that is stopping provides no client, neither for such a call nor for a token.
  * Method: reserve as many calls as the limit allows. The clients' only endpoint is a socket of this
  * test that accepts no connections.
  */
@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "callers.h"
 #include "common/bytes.h"
 #include "limits.h"
 #include "waiting.h"
@@ -60,9 +61,30 @@ calls_are_limited(void **state)
     close(fd);
 }
 
+static void
+no_token_gets_a_caller_after_the_end(void **state)
+{
+    char endpoint[32];
+    int fd = bind_address(endpoint);
+    struct qo_options options = {.endpoints = endpoint};
+    struct callers *callers = callers_new(&options);
+    (void)state;
+    struct caller *caller = callers_acquire(callers, "known");
+    assert_non_null(caller);
+    callers_end(callers);
+    assert_null(callers_acquire(callers, "known"));
+    assert_null(callers_acquire(callers, "new"));
+    callers_release(callers, caller);
+    callers_free(callers);
+    close(fd);
+}
+
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(calls_are_limited)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(calls_are_limited),
+        cmocka_unit_test(no_token_gets_a_caller_after_the_end),
+    };
     return cmocka_run_group_tests_name("gate/waiting", tests, NULL, NULL);
 }

@@ -195,8 +195,7 @@ read_head(struct exchange *exchange, const char *method, const char *path)
                                 "Too many request bodies are being read.", 1);
     }
     if (exchange->route->calls != CALLS_NOTHING && !login_read(exchange)) {
-        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "Too many callers. Try again.", 1);
+        return login_unavailable(exchange);
     }
     if (!decode_words(exchange, words)) {
         return exchange_reject(exchange, "path", "The path has an invalid percent-encoding.");

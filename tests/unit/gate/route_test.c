@@ -5,6 +5,8 @@
  */
 #include "support/test.h"
 
+#include <stdlib.h>
+
 #include "http/openapi.h"
 #include "routes.h"
 
@@ -72,6 +74,26 @@ operations_have_different_names(void **state)
     }
 }
 
+static void
+failed_events_have_their_own_schema(void **state)
+{
+    json_t *schemas = openapi_load_schemas();
+    char *text = openapi_make(routes, schemas);
+    json_t *document = json_loads(text, 0, NULL);
+    const char *item = NULL;
+    (void)state;
+    assert_int_equal(json_unpack(document, "{s:{s:{s:{s:{s:{s:{s:{s:{s:{s:{s:s}}}}}}}}}}}", "paths",
+                                 "/consumers/{name}/done", "post", "requestBody", "content",
+                                 "application/json", "schema", "properties", "failed", "items",
+                                 "$ref", &item),
+                     0);
+    assert_string_equal(item, "#/components/schemas/Failure");
+    assert_non_null(json_object_get(schemas, "Failure"));
+    json_decref(document);
+    free(text);
+    json_decref(schemas);
+}
+
 int
 main(void)
 {
@@ -79,6 +101,7 @@ main(void)
         cmocka_unit_test(paths_lead_to_their_routes),
         cmocka_unit_test(every_route_is_complete),
         cmocka_unit_test(operations_have_different_names),
+        cmocka_unit_test(failed_events_have_their_own_schema),
     };
     return cmocka_run_group_tests_name("gate/route", tests, NULL, NULL);
 }

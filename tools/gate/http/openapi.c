@@ -46,6 +46,14 @@ schema_of_number(const struct wire_param *param)
 }
 
 static json_t *
+schema_of_objects(const struct wire_param *param, const char *reference)
+{
+    return packed(json_pack("{s:s, s:I, s:I, s:{s:s}}", "type", "array", "minItems",
+                            (json_int_t)param->min, "maxItems", (json_int_t)param->max, "items",
+                            "$ref", reference));
+}
+
+static json_t *
 schema_of_form(enum json_form form, const struct wire_param *param)
 {
     switch (form) {
@@ -63,9 +71,9 @@ schema_of_form(enum json_form form, const struct wire_param *param)
     case FORM_FIRST_OF:
         return packed(json_pack("{s:s}", "$ref", "#/components/schemas/FirstOf"));
     case FORM_OPERATIONS:
-        return packed(json_pack("{s:s, s:I, s:I, s:{s:s}}", "type", "array", "minItems",
-                                (json_int_t)param->min, "maxItems", (json_int_t)param->max, "items",
-                                "$ref", "#/components/schemas/Operation"));
+        return schema_of_objects(param, "#/components/schemas/Operation");
+    case FORM_FAILURES:
+        return schema_of_objects(param, "#/components/schemas/Failure");
     }
     return NULL;
 }

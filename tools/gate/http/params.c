@@ -61,6 +61,7 @@ parse_value(enum json_form form, const char *text)
     case FORM_ATTRIBUTES:
     case FORM_FIRST_OF:
     case FORM_OPERATIONS:
+    case FORM_FAILURES:
         break;
     }
     return NULL;
@@ -85,6 +86,7 @@ describe_form(enum json_form form)
     case FORM_FIRST_OF:
         return "an attribute with a list of strings, such as {\"driver_id\": [\"d-7\"]}";
     case FORM_OPERATIONS:
+    case FORM_FAILURES:
         return "a list of objects";
     }
     return "";
@@ -107,6 +109,7 @@ has_form(enum json_form form, json_t *value)
         return json_object_size(value) == 1 &&
                json_array_size(json_object_iter_value(json_object_iter(value))) > 0;
     case FORM_OPERATIONS:
+    case FORM_FAILURES:
         return json_is_array(value);
     }
     return false;

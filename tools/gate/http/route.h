@@ -79,6 +79,7 @@ enum json_form {
     FORM_ATTRIBUTES,
     FORM_FIRST_OF,
     FORM_OPERATIONS,
+    FORM_FAILURES, /* Events that a worker could not process. */
 };
 /* Returns the form of a parameter. For a list, sets `*is_list_out` and returns the form of its
  * elements. In a query `match` is a list of strings such as `customer_id=c-7`; in a body it is an

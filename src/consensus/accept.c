@@ -20,3 +20,10 @@ consensus_accept_link(struct consensus *consensus, int fd, struct tls_stream *tl
     QO_PRE(thread_is(THREAD_LOOP) && consensus->environment.links != NULL);
     links_accept(consensus->environment.links, fd, tls, already_read);
 }
+
+void
+consensus_port_opened(struct consensus *consensus)
+{
+    QO_PRE(thread_is(THREAD_LOOP) && consensus->environment.links != NULL);
+    links_port_opened(consensus->environment.links);
+}

@@ -83,6 +83,7 @@ consensus_open(const struct consensus_options *given)
         .old_secret = options.old_secret,
         .tls = options.tls,
         .tls_required = options.tls_required,
+        .waits_for_port = options.waits_for_port,
         .peer_timeout_ms = 2 * options.election_ms,
     };
     environment.links = links_open(&links_options);

@@ -216,7 +216,7 @@ take_executed_entries(void)
 }
 
 static void
-log_start(const char *address)
+on_listening(const char *address)
 {
     struct consensus_status log;
     consensus_status(node.consensus, &log);
@@ -226,6 +226,20 @@ log_start(const char *address)
              (unsigned long long)store_applied(node.store)->index,
              (unsigned long long)log.last_index, (unsigned long long)node.view->seq,
              node.options.directory);
+    consensus_port_opened(node.consensus);
+}
+
+/* Explains why the port is still closed, if the node must execute entries first. */
+static void
+log_execution(void)
+{
+    uint64_t until_index = consensus_remembered_index(node.consensus);
+    if (until_index != 0) {
+        log_line(LOG_INFO, "executes_log",
+                 "until_index=%llu text=\"this node opens its port once it has executed its log up "
+                 "to this index\"",
+                 (unsigned long long)until_index);
+    }
 }
 
 /* Opens the port once this node has executed everything that it knew to be committed before it was
@@ -236,7 +250,7 @@ listen_when_ready(void)
 {
     if (listens_later != NULL &&
         engine_applied_index(node.engine) >= consensus_remembered_index(node.consensus)) {
-        sessions_listen(&node, listens_later, log_start);
+        sessions_listen(&node, listens_later, on_listening);
         listens_later = NULL;
     }
 }
@@ -441,6 +455,7 @@ open_consensus(void)
         .old_secret = node.options.old_secret,
         .tls = node.options.tls.cert != NULL,
         .tls_required = node.options.tls_required,
+        .waits_for_port = true,
         .level = LEVEL_NEWEST,
         .client = engine_consensus_client(node.engine),
     };
@@ -514,6 +529,7 @@ loop_run(const struct node_options *options)
     start_handles();
     const char *own_address = own_address_find(&node);
     engine_start(node.engine);
+    log_execution();
     listens_later = options->listen != NULL ? options->listen : own_address;
     (void)uv_run(&node.loop, UV_RUN_DEFAULT);
     qo_fatal(FATAL_NETWORK, "the loop ended");

@@ -20,6 +20,14 @@ dial_own_address(uv_timer_t *timer)
 }
 
 void
+own_check(struct links *links)
+{
+    if (links->own.id != 0 && !links->waits_for_port) {
+        (void)uv_timer_start(&links->own.retry, dial_own_address, 0, 0);
+    }
+}
+
+void
 own_set_address(struct links *links, const char *address)
 {
     struct peer *own = &links->own;
@@ -32,7 +40,7 @@ own_set_address(struct links *links, const char *address)
     if (own->dial != NULL) {
         conn_close(own->dial);
     }
-    (void)uv_timer_start(&own->retry, dial_own_address, 0, 0);
+    own_check(links);
 }
 
 void

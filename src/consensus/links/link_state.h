@@ -134,6 +134,7 @@ struct links {
     uint32_t removed_to;   /* Any id up to this one is a current member or a removed one. */
     uint64_t random;       /* For jitter. */
     bool started, closing;
+    bool waits_for_port;   /* The port is not open yet, so this member does not dial. */
     bool verdict_reported; /* The callback `copied` or `removed` of `client` was called. */
     struct transport_client client;
     struct peer peers[QO_MEMBERS_MAX];
@@ -230,6 +231,8 @@ bool place_keeps_open(struct conn *conn, int status);
 
 /* Sets the address of this member in the configuration. Dials it if it is new. */
 void own_set_address(struct links *links, const char *address);
+/* Starts the check of this member's address, if the address is known and the port is open. */
+void own_check(struct links *links);
 /* Returns whether an accepted connection comes from this process, which has dialled its own
  * address. If so, also closes the dialling end of the connection. */
 bool own_reached(const struct conn *conn);

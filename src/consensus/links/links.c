@@ -116,7 +116,8 @@ links_retry_ms(uint32_t tries, uint64_t random)
 static void
 dial_again(struct peer *peer, uint32_t immediate)
 {
-    if (peer->id == 0 || peer->links->closing || peer->link != NULL || peer->dial != NULL) {
+    if (peer->id == 0 || peer->links->closing || peer->links->waits_for_port ||
+        peer->link != NULL || peer->dial != NULL) {
         return;
     }
     if (peer->tries < immediate) {
@@ -323,6 +324,19 @@ set_members(void *context, const struct transport_member *list, uint32_t count)
 }
 
 void
+links_port_opened(struct links *links)
+{
+    if (!links->waits_for_port || links->closing) {
+        return;
+    }
+    links->waits_for_port = false;
+    for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
+        dial_again(&links->peers[i], 1);
+    }
+    own_check(links);
+}
+
+void
 links_removed(struct links *links, uint32_t last_id)
 {
     links->removed_to = last_id;
@@ -434,6 +448,7 @@ links_open(const struct links_options *options)
     }
     links->tls = options->tls ? tls_context_unverified() : NULL;
     links->tls_required = options->tls_required;
+    links->waits_for_port = options->waits_for_port;
     links->silence_ms =
         options->peer_timeout_ms != 0 ? options->peer_timeout_ms : QO_LINK_SILENCE_MS;
     links->opening_ms = options->opening_ms != 0 ? options->opening_ms : QO_LINK_OPENING_MS;

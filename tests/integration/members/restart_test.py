@@ -115,6 +115,8 @@ class Restart(quorder.Test):
             self.cluster.kill(n)
             self.cluster.run("restart", str(n))
             self.assertEqual(self.known(n), before[n])
+            self.assertRegex(self.cluster.log(n).read_text().rsplit(" log_loaded ", 1)[1],
+                             r"(?s) executes_log .*until_index=[1-9].* started ")
             self.cluster.leader()
 
 

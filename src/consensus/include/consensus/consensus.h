@@ -249,6 +249,7 @@ struct consensus_options {
     struct bytes old_secret;
     bool tls;                       /* Encrypt the links to members that accept TLS. */
     bool tls_required;              /* Reject members that do not use TLS. */
+    bool waits_for_port;            /* Do not dial before consensus_port_opened(). */
     struct consensus_client client; /* Copied. */
 };
 
@@ -539,6 +540,8 @@ enum consensus_opening consensus_link_opening(struct bytes first);
  */
 void consensus_accept_link(struct consensus *consensus, int fd, struct tls_stream *tls,
                            struct bytes already_read);
+/* Reports that the port is open. With `waits_for_port`, this node dials only from then on. */
+void consensus_port_opened(struct consensus *consensus);
 
 /* -- Status ------------------------------------------------------------------------------------ */
 

@@ -302,6 +302,35 @@ checks_its_own_address(void **state)
     }
 }
 
+/* Member 1 has started, but its port is not open yet. */
+static void
+dials_only_after_its_port_is_open(void **state)
+{
+    static struct member one, two;
+    struct member *pair[2] = {&one, &two};
+    const struct member *members[2] = {&one, &two};
+    struct links_status status;
+    (void)state;
+    member_listen(&one, &loop, 1, "127.0.0.1", 0);
+    member_listen(&two, &loop, 2, "127.0.0.1", 0);
+    member_start(&one, (struct links_options){.waits_for_port = true});
+    member_start(&two, (struct links_options){0});
+    member_meets(&one, members, 2);
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
+    assert_true(links_status(one.links, 2, &status));
+    assert_int_equal(status.attempts, 0);
+    assert_int_equal(one.links->own.tries, 0);
+    links_port_opened(one.links);
+    assert_true(links_status(one.links, 2, &status));
+    assert_int_equal(status.attempts, 1);
+    member_meets(&two, members, 2);
+    assert_true(world_run(&loop, pair_is_up, pair));
+    assert_true(world_run(&loop, knows_of_its_address, &one));
+    assert_int_equal(one.links->own.answering, one.links->process);
+    member_stop(&one);
+    member_stop(&two);
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int
@@ -315,6 +344,7 @@ main(void)
         TEST(a_removed_member_is_notified),
         TEST(refuses_with_frames_that_every_build_knows),
         TEST(checks_its_own_address),
+        TEST(dials_only_after_its_port_is_open),
     };
     return cmocka_run_group_tests_name("consensus/links/links_place", tests, NULL, NULL);
 }

@@ -154,6 +154,7 @@ struct links_options {
      * QO_LINK_SILENCE_MS. */
     uint32_t peer_timeout_ms;
     uint32_t opening_ms; /* Timeout for a whole opening. 0 means QO_LINK_OPENING_MS. */
+    bool waits_for_port; /* Do not dial before links_port_opened(). */
 };
 
 /* Creates the object that manages all links. It carries nothing before transport.start(). */
@@ -161,6 +162,10 @@ struct links *links_open(const struct links_options *options);
 
 /* Returns the interface for the rest of consensus. Valid until links_close(). */
 struct transport links_transport(struct links *links);
+
+/* Starts dialling, if `waits_for_port` was set. While this member's port is closed, no link can
+ * pass the check of its place, and a dial of its own address fails. */
+void links_port_opened(struct links *links);
 
 /* Sets the highest id that any member has had. Ids are never used again, so an id up to `last_id`
  * that is not a member now was removed. Its connections are refused with `removed`. */

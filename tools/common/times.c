@@ -34,12 +34,12 @@ void
 time_to_text(int64_t us, char out[TIME_TEXT_SIZE])
 {
     struct tm parts;
-    int64_t fraction = (us % SECOND_US + SECOND_US) % SECOND_US;
-    time_t seconds = (us - fraction) / SECOND_US;
     if (us < YEAR_1_US || us >= YEAR_10000_US) {
         (void)snprintf(out, TIME_TEXT_SIZE, "%lld", (long long)us);
         return;
     }
+    int64_t fraction = (us % SECOND_US + SECOND_US) % SECOND_US;
+    time_t seconds = (us - fraction) / SECOND_US;
     (void)gmtime_r(&seconds, &parts);
     (void)snprintf(out, TIME_TEXT_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%06dZ", parts.tm_year + 1900,
                    parts.tm_mon + 1, parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec,

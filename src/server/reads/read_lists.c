@@ -109,11 +109,11 @@ find_first_event_from(struct reading *reading, int64_t time)
 }
 
 /* Returns the seq at which a list without a cursor begins: the list has the orders after this seq,
- * or those before it if the list is descending. `taken_over` is the seq of the last event that
+ * or those before it if the list is descending. `last_imported` is the seq of the last event that
  * imported an order. Up to that seq, the list may not be sorted by time (see the top of this
  * file). */
 static uint64_t
-find_first_position(struct reading *reading, uint64_t taken_over)
+find_first_position(struct reading *reading, uint64_t last_imported)
 {
     const struct wire_request *wire = reading->wire;
     if (!wire->descending) {
@@ -123,7 +123,7 @@ find_first_position(struct reading *reading, uint64_t taken_over)
         return UINT64_MAX;
     }
     uint64_t end = find_first_event_from(reading, wire->entered_before);
-    return end > taken_over ? end : taken_over + 1;
+    return end > last_imported ? end : last_imported + 1;
 }
 
 static bool
@@ -137,9 +137,9 @@ entered_in_range(const struct wire_request *wire, const struct order_record *rec
  * range. */
 static bool
 range_is_over(const struct wire_request *wire, const struct order_record *record,
-              uint64_t taken_over)
+              uint64_t last_imported)
 {
-    return record->entered_seq > taken_over &&
+    return record->entered_seq > last_imported &&
            (wire->descending
                 ? wire->has_entered_after && record->entered_at <= wire->entered_after
                 : wire->has_entered_before && record->entered_at >= wire->entered_before);
@@ -148,7 +148,7 @@ range_is_over(const struct wire_request *wire, const struct order_record *record
 /* Appends a page of orders and moves `*position` to the last one that was read. Returns true if no
  * orders follow. */
 static bool
-append_page(struct reading *reading, struct store_list *rows, uint64_t taken_over,
+append_page(struct reading *reading, struct store_list *rows, uint64_t last_imported,
             struct wire_list *list, uint64_t *position)
 {
     struct bytes id, encoded;
@@ -156,7 +156,7 @@ append_page(struct reading *reading, struct store_list *rows, uint64_t taken_ove
     while (store_list_next(rows, &id, &encoded)) {
         struct order_record record;
         reading_decode(id, encoded, &record);
-        if (range_is_over(reading->wire, &record, taken_over)) {
+        if (range_is_over(reading->wire, &record, last_imported)) {
             return true;
         }
         if (entered_in_range(reading->wire, &record)) {
@@ -178,15 +178,15 @@ list_by_state(struct reading *reading, struct store_listing *listing)
 {
     char cursor[QO_CURSOR_MAX + 1];
     QO_PRE(reading->wire->match.data == NULL);
-    uint64_t taken_over = store_view_last_imported(reading->view);
+    uint64_t last_imported = store_view_last_imported(reading->view);
     if (reading->wire->cursor.data == NULL) {
-        listing->behind_seq = find_first_position(reading, taken_over);
+        listing->behind_seq = find_first_position(reading, last_imported);
     }
     uint64_t position = listing->behind_seq;
     wire_put_result(reading->out, reading->wire->msgid);
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_ORDERS);
     struct store_list *rows = store_list_open(reading->view, listing);
-    bool at_end = append_page(reading, rows, taken_over, &list, &position);
+    bool at_end = append_page(reading, rows, last_imported, &list, &position);
     store_list_end(rows);
     QO_ASSERT(list.count <= reading->wire->limit);
     cursor_write(position, cursor);

@@ -328,14 +328,14 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("consumer_lag_events", "gauge",                                                              \
       "Events that a consumer has not done, without those of parked orders, up to 10,000.",        \
       sample_consumers(r, CONSUMER_GAUGE_LAG))                                                     \
-    X("consumer_lag_seconds", "gauge", "Age of the oldest of these events.",                       \
+    X("consumer_lag_seconds", "gauge", "Age of the oldest event that consumer_lag_events counts.", \
       sample_consumers(r, CONSUMER_GAUGE_SECONDS))                                                 \
     X("consumer_parked_orders", "gauge", "Orders of a consumer that wait for a retry.",            \
       sample_consumers(r, CONSUMER_GAUGE_PARKED))                                                  \
     X("consumer_dead_letters", "gauge", "Events that a consumer has given up.",                    \
       sample_consumers(r, CONSUMER_GAUGE_DEAD))                                                    \
     X("consumer_blocked", "gauge",                                                                 \
-      "1 while a consumer delivers few events, since all have failed.",                            \
+      "1 while a consumer is throttled after too many failures in a row or parked orders.",        \
       sample_consumers(r, CONSUMER_GAUGE_BLOCKED))                                                 \
     X("consumer_stopped", "gauge", "1 while a consumer is stopped.",                               \
       sample_consumers(r, CONSUMER_GAUGE_STOPPED))                                                 \

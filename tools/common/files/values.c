@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "tools/text.h"
 #include "tools/times.h"
@@ -299,12 +300,8 @@ value_read_boolean(struct bytes text, bool *boolean_out, char why[VALUE_WHY_SIZE
     } words[] = {{"true", true}, {"false", false}, {"yes", true},
                  {"no", false},  {"1", true},      {"0", false}};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        size_t at = 0;
         size_t size = strlen(words[i].word);
-        while (at < size && at < text.size && (text.data[at] | 0x20) == words[i].word[at]) {
-            at++;
-        }
-        if (at == size && text.size == size) {
+        if (text.size == size && strncasecmp((const char *)text.data, words[i].word, size) == 0) {
             *boolean_out = words[i].boolean;
             return true;
         }

@@ -13,7 +13,7 @@ db.exec(`
 const addStep = db.prepare('INSERT INTO steps VALUES (?, ?, ?, ?)');
 const setPosition = db.prepare('REPLACE INTO position VALUES (1, ?, ?)');
 
-// One transaction for the results and the position.
+// Saves the events and the feed position in one transaction, so a crash cannot lose or repeat an event.
 const take = db.transaction((/** @type {import('quorder').FeedBatch} */ batch) => {
   for (const { seq, id, event, to } of batch.events) addStep.run(seq, id, event, to);
   setPosition.run(batch.nextSeq, batch.epoch);

@@ -104,16 +104,14 @@ consumer_refuse(struct apply *apply, enum qo_error error, const char *what,
     return outcome;
 }
 
-/* Ends all leases. Also moves the positions to `from_seq`, unless it is NULL. */
+/* Ends all leases. Also moves the positions to `from_seq`, unless it is NULL. A move also saves the
+ * shards that have no row yet. This increments their `changes`, so that a command that the leader
+ * has chosen for the old position is ignored. */
 static void
 end_leases(const struct consumer *consumer, const uint64_t *from_seq)
 {
-    struct consumer_key prefix = consumer_key_of(CONSUMER_SHARD, consumer->record.number);
-    for (const struct consumer_listed *row = consumer_rows_list(consumer->apply, &prefix);
-         row != NULL; row = row->next) {
-        struct consumer_shard shard;
-        check_decoded(row->key.size == 1 && consumer_shard_decode(row->value, &shard),
-                      consumer->name);
+    for (uint32_t i = 0; i < consumer->apply->shards; i++) {
+        struct consumer_shard shard = consumer_shard_load(consumer, (uint8_t)i);
         if (!shard.leased && from_seq == NULL) {
             continue;
         }
@@ -124,7 +122,7 @@ end_leases(const struct consumer *consumer, const uint64_t *from_seq)
             shard.position = *from_seq;
             shard.suspects = 0;
         }
-        consumer_shard_save(consumer, row->key.data[0], &shard);
+        consumer_shard_save(consumer, (uint8_t)i, &shard);
     }
 }
 

@@ -215,6 +215,42 @@ a_cluster_has_a_limited_number_of_consumers(void **state)
     world_close(&world);
 }
 
+/* The leader chooses a lease for a shard that has no row yet, but a reset is executed first. */
+static void
+a_reset_cancels_a_proposed_lease(void **state)
+{
+    struct world world = world_with_machines();
+    const struct consumer_definition definition = definition_of_consumer();
+    struct consumer_command reset = {
+        .action = CONSUMER_RESET, .name = bytes_text("mail"), .from_seq = 1};
+    struct buf filters = {0};
+    (void)state;
+    assert_applied(world_create(&world, "a", "loop", "", NULL));
+    consumer_filters_encode((struct consumer_names[CONSUMER_FILTERS_COUNT]){0}, &filters);
+    const struct consumer_command put = {.action = CONSUMER_PUT,
+                                         .name = reset.name,
+                                         .definition = definition,
+                                         .filters = buf_bytes(&filters)};
+    assert_false(world_consume(&world, &put, NULL, 0).failed);
+    assert_applied(world_send(&world, "a", "go", "", NULL));
+
+    struct arena arena = {0};
+    struct choice choice;
+    struct taken chosen = {0};
+    const struct choice_request request = {.name = reset.name, .limit = 10, .now = world.time};
+    struct store_view *view = store_view_begin(world.store);
+    consumers_choose(view, &request, &arena, note_taken_event, &chosen, &choice);
+    store_view_end(view);
+    assert_taken(&chosen, "a/2*1");
+
+    assert_false(world_consume(&world, &reset, NULL, 0).failed);
+    assert_true(world_consume(&world, &choice.commands[0], NULL, 0).consumer->again);
+    ASSERT_TAKEN(world_take(&world, "mail", 10), "a/1*1 a/2*1");
+    arena_free(&arena);
+    buf_free(&filters);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -227,6 +263,7 @@ main(void)
         cmocka_unit_test(stopping_ends_leases_and_keeps_positions),
         cmocka_unit_test(reset_and_remove_leave_no_rows),
         cmocka_unit_test(a_cluster_has_a_limited_number_of_consumers),
+        cmocka_unit_test(a_reset_cancels_a_proposed_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,6 +38,7 @@ struct choosing {
     uint64_t last_seq;
     bool full; /* No room for more events. */
     struct buf events, moves, event_bytes;
+    struct buf due_ids; /* The orders of the lease's due events; see conflicts_with_lease(). */
 };
 
 /* -- Shards -------------------------------------------------------------------------------- */
@@ -249,9 +250,31 @@ add_event_by_seq(struct choosing *choosing, uint64_t seq)
     const struct definition *definition;
     struct consumer_failed failed = {0};
     (void)consumer_state_failed(&choosing->state, seq, &failed);
-    return consumer_state_event(&choosing->state, seq, &choosing->event_bytes, &event,
-                                &definition) &&
-           add_event(choosing, &event, definition, failed.attempts + 1);
+    if (!consumer_state_event(&choosing->state, seq, &choosing->event_bytes, &event, &definition) ||
+        !add_event(choosing, &event, definition, failed.attempts + 1)) {
+        return false;
+    }
+    if (choosing->state.record.letters > 0) {
+        buf_put_bytes8(&choosing->due_ids, event.id);
+    }
+    return true;
+}
+
+/* Reports whether the lease already has a due event of this order. A second event must then wait
+ * for the next lease. This happens only if one of the two is a retried dead letter that the order
+ * has passed (`skip_dead`). If the first event failed, the worker would skip the second one, and
+ * nothing would deliver it again, because such a letter neither parks its order nor waits for it.
+ */
+static bool
+conflicts_with_lease(const struct choosing *choosing, struct bytes id)
+{
+    struct cursor ids = cursor_of(buf_bytes(&choosing->due_ids));
+    while (ids.at != ids.end) {
+        if (bytes_equal(cursor_bytes8(&ids), id)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 struct resuming {
@@ -315,6 +338,9 @@ add_due_events(struct choosing *choosing)
         if (row.shard != choosing->shard) {
             continue;
         }
+        if (conflicts_with_lease(choosing, row.id)) {
+            break;
+        }
         if (!row.resumes) {
             (void)add_event_by_seq(choosing, row.seq);
             continue;
@@ -339,7 +365,8 @@ add_streamed_event(void *context, const struct event_record *event,
         is_parked(choosing, event->id)) {
         return true;
     }
-    return has_room(choosing) && add_event(choosing, event, definition, 1);
+    return has_room(choosing) && !conflicts_with_lease(choosing, event->id) &&
+           add_event(choosing, event, definition, 1);
 }
 
 static void
@@ -515,4 +542,5 @@ consumers_choose(struct store_view *view, const struct choice_request *request, 
     buf_free(&choosing.events);
     buf_free(&choosing.moves);
     buf_free(&choosing.event_bytes);
+    buf_free(&choosing.due_ids);
 }

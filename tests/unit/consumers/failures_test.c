@@ -141,6 +141,42 @@ events_behind_a_dead_letter_are_delivered_again(void **state)
     world_close(&world);
 }
 
+/* Takes a lease with the expected events, and reports that the first one has failed. */
+static void
+fail_first(struct world *world, const char *expected)
+{
+    struct taken taken = world_take(world, "mail", 10);
+    assert_taken(&taken, expected);
+    assert_false(world_done(world, "mail", taken.lease, taken.events[0].seq).failed);
+}
+
+/* If the letter failed again, the worker would skip the other event but count it as done. */
+static void
+a_retried_letter_shares_no_lease_with_its_order(void **state)
+{
+    struct consumer_definition definition = definition_of_consumer();
+    definition.skip_dead = true;
+    definition.retries_count = 0;
+    struct world world = world_with_definition(&definition);
+    (void)state;
+    assert_applied(world_create(&world, "a", "loop", "", NULL));
+    assert_applied(world_send(&world, "a", "go", "", NULL));
+    fail_first(&world, "a/1*1 a/2*1");
+    /* The order is parked, and its next event is due. */
+    assert_int_equal(world_act(&world, CONSUMER_RETRY, "mail").consumer->count, 1);
+    fail_first(&world, "a/1*1");
+    fail_first(&world, "a/2*1");
+    /* The order has two letters, and a new event in the stream. */
+    assert_int_equal(world_act(&world, CONSUMER_RETRY, "mail").consumer->count, 2);
+    assert_applied(world_create(&world, "h", "loop", "", NULL));
+    assert_applied(world_send(&world, "a", "back", "", NULL));
+    fail_first(&world, "a/1*1 h/1*1");
+    fail_first(&world, "a/2*1");
+    ASSERT_TAKEN(world_take(&world, "mail", 10), "a/3*1");
+    assert_int_equal(world_consumer(&world, "mail").dead, 2);
+    world_close(&world);
+}
+
 static void
 events_of_an_expired_lease_are_delivered_one_by_one(void **state)
 {
@@ -391,6 +427,7 @@ main(void)
         cmocka_unit_test(a_dead_letter_waits_for_an_operator),
         cmocka_unit_test(orders_pass_dead_letters_if_the_consumer_skips_them),
         cmocka_unit_test(events_behind_a_dead_letter_are_delivered_again),
+        cmocka_unit_test(a_retried_letter_shares_no_lease_with_its_order),
         cmocka_unit_test(events_of_an_expired_lease_are_delivered_one_by_one),
         cmocka_unit_test(an_outage_leaves_few_dead_letters),
         cmocka_unit_test(events_follow_dead_letters_in_order),

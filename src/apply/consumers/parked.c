@@ -377,6 +377,21 @@ fail_streamed(struct consumer *consumer, uint64_t seq, const struct consumer_fai
     }
 }
 
+/* Counts an event in the stream as a success, unless an earlier event in the same report has parked
+ * its order. In that case, the worker has probably skipped the event. */
+static void
+count_streamed(struct consumer *consumer, uint64_t seq)
+{
+    struct reported event;
+    struct consumer_order order;
+    if (consumer->record.failures == 0) {
+        return; /* A success changes nothing, so the event need not be read. */
+    }
+    if (!read_event(consumer, seq, &event) || !load_order(consumer, event.id, &order)) {
+        count_success(consumer);
+    }
+}
+
 void
 consumer_settle(struct consumer *consumer, const struct consumer_report *report)
 {
@@ -387,7 +402,7 @@ consumer_settle(struct consumer *consumer, const struct consumer_report *report)
         } else if (report->failures[i] != NULL) {
             fail_streamed(consumer, report->seqs[i], report->failures[i]);
         } else {
-            count_success(consumer);
+            count_streamed(consumer, report->seqs[i]);
         }
     }
 }

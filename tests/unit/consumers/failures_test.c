@@ -233,6 +233,24 @@ an_outage_leaves_few_dead_letters(void **state)
     world_close(&world);
 }
 
+static void
+an_event_behind_a_failed_one_is_not_a_success(void **state)
+{
+    struct consumer_definition definition = definition_of_consumer();
+    definition.max_failures = 2;
+    struct world world = world_with_definition(&definition);
+    (void)state;
+    assert_applied(world_create(&world, "a", "loop", "", NULL));
+    assert_applied(world_send(&world, "a", "go", "", NULL));
+    fail_first(&world, "a/1*1 a/2*1");
+    assert_int_equal(world_consumer(&world, "mail").failures, 1);
+    assert_applied(world_create(&world, "h", "loop", "", NULL));
+    assert_applied(world_send(&world, "h", "go", "", NULL));
+    fail_first(&world, "h/1*1 h/2*1");
+    assert_true(world_consumer(&world, "mail").blocked);
+    world_close(&world);
+}
+
 /* -- Random workers ------------------------------------------------------------------------ */
 
 enum { ORDERS = 12, STEPS = 3000 };
@@ -430,6 +448,7 @@ main(void)
         cmocka_unit_test(a_retried_letter_shares_no_lease_with_its_order),
         cmocka_unit_test(events_of_an_expired_lease_are_delivered_one_by_one),
         cmocka_unit_test(an_outage_leaves_few_dead_letters),
+        cmocka_unit_test(an_event_behind_a_failed_one_is_not_a_success),
         cmocka_unit_test(events_follow_dead_letters_in_order),
         cmocka_unit_test(no_event_is_lost_or_overtakes_another),
         cmocka_unit_test(the_last_element_of_a_list_is_checked),

@@ -248,8 +248,10 @@ void
 consumer_stop(struct consumer *consumer, struct bytes reason)
 {
     end_leases(consumer, NULL);
-    consumer->record.stopped = reason;
-    consumer->changed = true;
+    if (!consumer_has_lost_position(consumer)) {
+        consumer->record.stopped = reason;
+        consumer->changed = true;
+    }
 }
 
 static void

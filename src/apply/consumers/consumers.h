@@ -62,7 +62,8 @@ void consumer_shard_free(const struct consumer *consumer, struct consumer_shard 
 struct outcome *consumer_refuse(struct apply *apply, enum qo_error error, const char *what,
                                 struct command_result *result);
 
-/* Stops the consumer: all its leases end, and it gets no more events. */
+/* Stops the consumer: all its leases end, and it gets no more events. If it has lost its position,
+ * it keeps that reason, which makes consumer.start fail until a reset. */
 void consumer_stop(struct consumer *consumer, struct bytes reason);
 
 /* -- Removed events: removal.c ------------------------------------------------------------- */

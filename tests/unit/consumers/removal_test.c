@@ -76,6 +76,20 @@ a_consumer_that_misses_an_event_stops(void **state)
 }
 
 static void
+another_stop_does_not_hide_a_lost_position(void **state)
+{
+    struct world world = world_with_jobs("job");
+    (void)state;
+    finish_job(&world, "a");
+    remove_jobs(&world);
+    assert_false(world_act(&world, CONSUMER_STOP, "mail").failed);
+    struct command_result start = world_act(&world, CONSUMER_START, "mail");
+    assert_true(start.failed);
+    assert_string_equal(error_code(start.outcomes[0].error), "position_lost");
+    world_close(&world);
+}
+
+static void
 removed_events_of_others_stop_no_consumer(void **state)
 {
     struct world world = world_with_jobs("loop");
@@ -255,6 +269,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_consumer_that_misses_an_event_stops),
+        cmocka_unit_test(another_stop_does_not_hide_a_lost_position),
         cmocka_unit_test(removed_events_of_others_stop_no_consumer),
         cmocka_unit_test(events_that_are_done_stop_no_consumer),
         cmocka_unit_test(older_events_of_other_machines_remain),

@@ -246,6 +246,26 @@ class Webhooks(gate.GateTest):
             self.assertTrue(self.other.requests.empty())
             client.call("consumer.remove", name="allowed")
 
+    def test_name_is_used_again(self):
+        """The URL of a removed consumer gets no events of a new consumer with the same name."""
+        self.put()
+        self.create()
+        self.receiver.next()
+        with self.cluster.client() as client:
+            # The changes bypass the gateway, whose request for a lease is still waiting.
+            with self.cluster.connect(self.cluster.leader()) as connection:
+                requests = [("consumer.remove", {"name": self.name}),
+                            ("consumer.put", {"name": self.name, "machines": ["bench"]})]
+                for request in connection.send_many(requests):
+                    connection.wait(request)
+            self.create(f"{self.name}-worker")
+            client.call("consumer.put", name="later", machines=["bench"], url=f"{self.receiver.origin}/")
+            self.addCleanup(self.hooks.ask, "DELETE", "/consumers/later")
+            self.create(f"{self.name}-later")
+            self.assertEqual(json.loads(self.receiver.next()[1])["data"]["id"], f"{self.name}-later")
+            quorder.eventually(lambda: self.status()["leases"] == [], what="the return of the leases")
+            self.assertEqual(self.status()["lag"], 2)
+
     def test_certificates_are_verified(self):
         self.put(url=f"{self.secure.origin}/", retry_ms=[3_600_000])
         self.create()

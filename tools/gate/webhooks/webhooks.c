@@ -31,6 +31,9 @@ struct subscriber {
     bool gone;   /* The URL has answered 410 Gone. The next request for a lease clears this. */
     int64_t pause_until_us; /* No lease is requested before this time. */
     uint32_t leases;
+    /* The name of a lease that belongs to a consumer with this `url`, or empty if no such lease is
+     * known. See is_confirmed(). */
+    char confirmed[QO_REQUEST_ID_MAX + 1];
 };
 
 struct lease {
@@ -212,6 +215,21 @@ waits_for_failed(const struct lease *lease, const char *id)
     return false;
 }
 
+/* Reports whether the lease is known to belong to a consumer with the subscriber's URL. Leases are
+ * requested by name, and a new consumer may have taken the name since the last consumer.list. The
+ * name of a lease is EPOCH-CONSUMER-SHARD-NUMBER (consumer_lease_print()), and the number CONSUMER
+ * is never used again. So one confirmation covers all leases with the same first two parts. */
+static bool
+is_confirmed(const struct lease *lease)
+{
+    const char *first = strchr(lease->id, '-');
+    const char *second = first == NULL ? NULL : strchr(first + 1, '-');
+    size_t size = second == NULL ? sizeof lease->id : (size_t)(second + 1 - lease->id);
+    return strncmp(lease->id, lease->subscriber->confirmed, size) == 0;
+}
+
+static void confirm_lease(struct webhooks *webhooks, struct lease *lease);
+
 /* Posts the next event of the lease to the consumer's URL. If no event is left or the lease must
  * end early, reports the results to the cluster instead. */
 static void
@@ -227,6 +245,10 @@ continue_lease(struct webhooks *webhooks, struct lease *lease)
     if (lease->handled == lease->count || subscriber->gone || late || !subscriber->listed ||
         atomic_load(&webhooks->ending)) {
         report_lease(webhooks, lease);
+        return;
+    }
+    if (!is_confirmed(lease)) {
+        confirm_lease(webhooks, lease);
         return;
     }
     const struct post_options options = {.key = &webhooks->key,
@@ -394,7 +416,8 @@ find_subscriber(struct webhooks *webhooks, const char *name)
     return subscriber;
 }
 
-static void
+/* Returns false if the consumer has no URL to which this gateway may deliver. */
+static bool
 update_subscriber(struct webhooks *webhooks, json_t *consumer)
 {
     const char *name = json_string_value(json_object_get(consumer, "name"));
@@ -402,10 +425,13 @@ update_subscriber(struct webhooks *webhooks, json_t *consumer)
     enum target target = url == NULL ? TARGET_REFUSED : targets_find(&webhooks->targets, url);
     if (name == NULL || strlen(name) > QO_NAME_MAX || target == TARGET_REFUSED ||
         strlen(url) > QO_CONSUMER_URL_MAX) {
-        return;
+        return false;
     }
     struct subscriber *subscriber = find_subscriber(webhooks, name);
     json_t *delays = json_object_get(consumer, "retry_ms");
+    if (strcmp(subscriber->url, url) != 0) {
+        subscriber->confirmed[0] = '\0';
+    }
     (void)snprintf(subscriber->url, sizeof subscriber->url, "%s", url);
     subscriber->listed = true;
     subscriber->target = target;
@@ -418,6 +444,54 @@ update_subscriber(struct webhooks *webhooks, json_t *consumer)
     }
     for (size_t i = 0; i < subscriber->retries_count; i++) {
         subscriber->retry_ms[i] = (uint64_t)json_integer_value(json_array_get(delays, i));
+    }
+    return true;
+}
+
+/* Reports whether a consumer in the result of consumer.list has this lease. */
+static bool
+has_lease(json_t *consumer, const struct lease *lease)
+{
+    json_t *leases = json_object_get(consumer, "leases");
+    for (size_t i = 0; i < json_array_size(leases); i++) {
+        const char *id = json_string_value(json_object_get(json_array_get(leases, i), "lease"));
+        if (id != NULL && strcmp(id, lease->id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+handle_confirmation(struct webhooks *webhooks, void *subject, struct qo_result *result)
+{
+    struct lease *lease = subject;
+    struct subscriber *subscriber = lease->subscriber;
+    json_t *consumers =
+        qo_result_code(result) == QO_CODE_OK ? json_of_key(result, "consumers") : NULL;
+    json_t *consumer = json_array_get(consumers, 0);
+    if (has_lease(consumer, lease) && update_subscriber(webhooks, consumer)) {
+        memcpy(subscriber->confirmed, lease->id, sizeof subscriber->confirmed);
+        continue_lease(webhooks, lease);
+    } else {
+        subscriber->listed = false; /* Takes no more leases, unless the next list has a URL. */
+        report_lease(webhooks, lease);
+    }
+    json_decref(consumers);
+    finish_call(webhooks, lease, result);
+}
+
+/* Reads the current definition of the lease's consumer. Then continues the lease, or returns its
+ * remaining events if they are not for this gateway. */
+static void
+confirm_lease(struct webhooks *webhooks, struct lease *lease)
+{
+    struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
+    (void)qo_request_set_text(list, "name", lease->subscriber->name);
+    if (call_cluster(webhooks, list, handle_confirmation, lease)) {
+        lease->calls++;
+    } else {
+        report_lease(webhooks, lease);
     }
 }
 
@@ -434,7 +508,7 @@ handle_list(struct webhooks *webhooks, void *subject, struct qo_result *result)
         }
         json_array_foreach(consumers, index, consumer)
         {
-            update_subscriber(webhooks, consumer);
+            (void)update_subscriber(webhooks, consumer);
         }
         json_decref(consumers);
     } else if (code != webhooks->list_code && code != QO_CODE_CLOSED) {

@@ -57,11 +57,13 @@ struct denial {
 };
 
 /* A consumer gets events of all machines, so a principal that is limited to some machines must not
- * read a consumer's events. */
+ * read a consumer's events. Because it cannot take a lease, it must not renew or end one either:
+ * consumer.list shows the leases of all workers. */
 static bool
 uses_all_machines(enum wire_method method)
 {
-    return method == WIRE_CONSUMER_TAKE || method == WIRE_CONSUMER_PARKED;
+    return method == WIRE_CONSUMER_TAKE || method == WIRE_CONSUMER_PARKED ||
+           method == WIRE_CONSUMER_RENEW || method == WIRE_CONSUMER_DONE;
 }
 
 /* Checks whether the identity may call the method. `impersonates` means that the request names an

@@ -75,24 +75,55 @@ has_event(const struct execution *execution)
     return execution->until.seq > 0 && apply_applied(execution->apply)->seq >= execution->until.seq;
 }
 
-/* Executes the commands of an entry one by one, until the requested event exists. */
+static bool
+is_removal(const struct command *command)
+{
+    return command->kind == COMMAND_KEEP && command->keep->action == KEEP_REMOVE;
+}
+
+/* Reports whether the commands have the same results when each is in an entry of its own.
+ * Forgetting and removing both skip orders that the same entry has changed (apply/forget.c,
+ * apply/keep.c). A removal affects only ended orders, so only an amendment matters to it. */
+static bool
+can_split(struct execution *execution, const struct entry_header *header, struct cursor commands)
+{
+    struct command command;
+    bool forgets = false, removes = false, amends = false;
+    arena_reset(&execution->commands);
+    for (uint32_t i = 0; i < header->count; i++) {
+        if (!entry_next(&commands, &execution->commands, &command)) {
+            return true; /* execute_commands() reports the damage. */
+        }
+        forgets = forgets || command.kind == COMMAND_FORGET;
+        removes = removes || is_removal(&command);
+        for (uint32_t at = 0; at < command.operations_count; at++) {
+            amends = amends || command.operations[at].kind == OPERATION_AMEND;
+        }
+    }
+    return !forgets && !(removes && amends);
+}
+
+/* Executes commands of an entry one by one, until the requested event exists. If `removals` is set,
+ * executes only the removals; otherwise only the other commands. */
 static void
 execute_commands(struct execution *execution, const struct journal_entry *entry,
-                 const struct entry_header *header, struct cursor *commands)
+                 const struct entry_header *header, struct cursor commands, bool removals)
 {
     struct entry_header alone = *header;
     struct command command;
     alone.count = 1;
     arena_reset(&execution->commands);
     for (uint32_t i = 0; i < header->count && !has_event(execution); i++) {
-        if (!entry_next(commands, &execution->commands, &command)) {
+        if (!entry_next(&commands, &execution->commands, &command)) {
             execution->damaged = true;
             return;
         }
-        entry_begin(&execution->one);
-        entry_add(&execution->one, &command);
-        entry_end(&execution->one, &alone);
-        execute_step(execution, entry->index, entry->term, buf_bytes(&execution->one));
+        if (is_removal(&command) == removals) {
+            entry_begin(&execution->one);
+            entry_add(&execution->one, &command);
+            entry_end(&execution->one, &alone);
+            execute_step(execution, entry->index, entry->term, buf_bytes(&execution->one));
+        }
     }
 }
 
@@ -116,8 +147,11 @@ execute_entry(void *context, const struct journal_entry *entry)
     if (execution->until.time > 0 && header.time > execution->until.time) {
         return false;
     }
-    if (execution->until.seq > 0 && seq + NEAR_EVENTS > execution->until.seq) {
-        execute_commands(execution, entry, &header, &commands);
+    if (execution->until.seq > 0 && seq + NEAR_EVENTS > execution->until.seq &&
+        can_split(execution, &header, commands)) {
+        /* A removal takes effect at the end of its entry, wherever it is listed (apply/keep.c). */
+        execute_commands(execution, entry, &header, commands, false);
+        execute_commands(execution, entry, &header, commands, true);
     } else {
         execute_step(execution, entry->index, entry->term, entry->bytes);
     }

@@ -5,7 +5,8 @@
  * Normally an entry is executed as a whole, as in the original cluster. But shortly before the
  * requested event, each command of an entry is executed on its own, so that the restored state can
  * end between two commands. This is correct because each command succeeds or fails as a whole,
- * independently of the others in its entry. Thread: main.
+ * independently of the others in its entry. The exceptions are commands that forget or remove
+ * orders: if their results can depend on the rest of the entry, it is not split. Thread: main.
  */
 #ifndef SERVER_BACKUP_EXECUTE_H
 #define SERVER_BACKUP_EXECUTE_H

@@ -11,6 +11,7 @@ set(node PkgConfig::UV qo_tls qo_engine qo_consensus qo_store qo_machine qo_wire
 qo_unit_test(server/audit LINKS ${node})
 qo_unit_test(server/config LINKS ${node})
 qo_unit_test(server/encrypted LINKS ${node})
+qo_unit_test(server/execute LINKS qo_backup ${node})
 qo_unit_test(server/health LINKS ${node})
 qo_unit_test(server/own_address LINKS ${node})
 target_include_directories(server_own_address_test PRIVATE "${PROJECT_SOURCE_DIR}/src/consensus"

@@ -129,7 +129,8 @@ read_orders_to_forget(struct reading *reading)
         reading_fail_field(reading, "cursor", "`cursor` must come from an order.forget response.");
     } else if (machine < 0) {
         reading_fail_not_found(reading, "machine");
-    } else if (matching_begin(&matching, reading, (uint16_t)machine, &place)) {
+    } else if (reading_admits(reading, wire->machine) &&
+               matching_begin(&matching, reading, (uint16_t)machine, &place)) {
         job->failed = !matching.complete;
         if (job->failed) {
             fail_incomplete(reading);

@@ -21,6 +21,9 @@ struct subscription {
     int64_t sent_us;
     bool reading; /* A job on a reader thread is reading events for this subscription. */
     bool ended;   /* Ended while a job was in progress; send_events() will free it. */
+    /* The last job found no removed events, although first_position() is past `wire.from_seq`, and
+     * there was no credit for its result. See send_more(). */
+    bool spared;
     struct subscription *next_of_session;
     struct subscription *next, *previous; /* In the list of all subscriptions. */
 };
@@ -216,6 +219,16 @@ send_lost(struct node *node, struct subscription *subscription, struct bytes not
     free_subscription(node, subscription);
 }
 
+/* Sends an empty feed.events, which shows that the feed is alive and reports its position. */
+static void
+send_heartbeat(struct node *node, struct subscription *subscription, struct buf *out)
+{
+    struct wire_list list = wire_begin_feed_events(out, subscription->id);
+    wire_end_list(&list, (struct wire_page){.next_seq = subscription->wire.from_seq,
+                                            .high_seq = node->view->seq});
+    subscription->sent_us = node_now_us(node);
+}
+
 static void
 send_events(struct node *node, struct read_job *job)
 {
@@ -237,6 +250,14 @@ send_events(struct node *node, struct read_job *job)
     }
     bool moved = job->next_seq > subscription->wire.from_seq;
     bool due = node_now_us(node) - subscription->sent_us >= (int64_t)QO_FEED_HEARTBEAT_MS * 1000;
+    subscription->spared = subscription->credit == 0;
+    if (subscription->spared) { /* The job only had to look for removed events. */
+        if (due) {
+            send_heartbeat(node, subscription, out);
+        }
+        readers_free_job(node, job);
+        return;
+    }
     QO_ASSERT(job->events_count <= subscription->credit);
     if (job->events_count > 0 || due) {
         buf_append(out, job->out.data, job->out.size);
@@ -255,21 +276,20 @@ send_events(struct node *node, struct read_job *job)
 static void
 send_more(struct node *node, struct subscription *subscription, bool heartbeat)
 {
-    bool lost = subscription->wire.from_seq > 1 &&
-                subscription->wire.from_seq < first_position(node, &subscription->wire);
+    /* Only the job can confirm a loss, because it ignores machines that the client may not see. If
+     * it has found none, the check is repeated only with each heartbeat. */
+    bool may_be_lost = (heartbeat || !subscription->spared) && subscription->wire.from_seq > 1 &&
+                       subscription->wire.from_seq < first_position(node, &subscription->wire);
     bool news = subscription->wire.from_seq <= node->view->seq &&
-                (subscription->credit > 0 || lost) &&
+                (subscription->credit > 0 || may_be_lost) &&
                 !session_is_backlogged(node, subscription->session);
     if (subscription->reading || subscription->ended || (!news && !heartbeat)) {
         return;
     }
-    if (!news) { /* An empty feed.events shows that the feed is alive, and reports its position. */
+    if (!news) {
         struct buf *out = session_output(node, subscription->session);
         if (out != NULL) {
-            struct wire_list list = wire_begin_feed_events(out, subscription->id);
-            wire_end_list(&list, (struct wire_page){.next_seq = subscription->wire.from_seq,
-                                                    .high_seq = node->view->seq});
-            subscription->sent_us = node_now_us(node);
+            send_heartbeat(node, subscription, out);
         }
         return;
     }

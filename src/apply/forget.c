@@ -30,6 +30,15 @@ struct forgetting {
     uint64_t next_version;
 };
 
+/* Reports whether the leader has proposed the command for an order that no longer waits. The order
+ * may have been removed since the leader's scan, and its id may belong to a new order. Only the
+ * leader's commands have no reason. */
+static bool
+is_outdated(const struct forgetting *forgetting)
+{
+    return !forgetting->waits && forgetting->reason.data == NULL;
+}
+
 /* -- Personal attributes ------------------------------------------------------------------- */
 
 /* Returns the index of `name` in the personal attributes, or the index at which to insert it. */
@@ -274,6 +283,9 @@ erase_order(struct apply *apply, struct forgetting *forgetting, struct order_rec
     if (record->seq >= apply->first_seq || room == 0) {
         return FORGET_CONTINUES;
     }
+    if (is_outdated(forgetting)) {
+        return FORGET_DONE;
+    }
     uint32_t count = left < room ? (uint32_t)left : room;
     struct sha256 chain = erase_versions(apply, forgetting, record, count);
     apply->erased += count;
@@ -312,7 +324,7 @@ forget_order(struct apply *apply, struct forgetting *forgetting, uint64_t *seq_o
     struct order_record *record = &apply->record;
     find_personal(apply, forgetting);
     if (!machine_state_final(forgetting->definition->machine, record->state)) {
-        if (!forgetting->waits) {
+        if (!forgetting->waits && !is_outdated(forgetting)) {
             const struct store_waiting waiting = {
                 .next_version = 1, .actor = forgetting->actor, .reason = forgetting->reason};
             store_put_waiting(apply->store, forgetting->id, &waiting);

@@ -13,6 +13,7 @@
  * command of the same entry would still find it there. */
 #include "common/assert.h"
 #include "state.h"
+#include "store/forget.h"
 
 /* -- Holds --------------------------------------------------------------------------------- */
 
@@ -127,6 +128,19 @@ release_hold(struct apply *apply, uint32_t number, const struct keep *command,
 
 /* -- Removal ------------------------------------------------------------------------------- */
 
+/* Deletes the row of an order that waits to be forgotten, so that it cannot apply to a new order
+ * with the same id. Avoids deleting rows that do not exist, because the leader's scan of these rows
+ * would have to skip each deletion. If this entry has erased events, it may have written a row that
+ * the store does not return yet. */
+static void
+remove_waiting(struct apply *apply, struct bytes id)
+{
+    struct store_waiting waiting;
+    if (apply->erased > 0 || store_get_waiting(apply->store, id, &apply->fetched, &waiting)) {
+        store_delete_waiting(apply->store, id);
+    }
+}
+
 /* Deletes an ended order. It has no unique values, resources or timeout that must be released. */
 static void
 remove_order(struct apply *apply, const struct definition *definition, struct bytes id,
@@ -136,6 +150,7 @@ remove_order(struct apply *apply, const struct definition *definition, struct by
     QO_PRE(record->deadline == 0);
     store_delete_indexes(apply->store, definition, id, record);
     request_ids_drop(apply, id, prepared.shard, record);
+    remove_waiting(apply, id);
     store_remove_listed(apply->store, definition->machine_number,
                         definition->state_numbers[record->state], record->entered_seq);
     cache_drop(apply->cache, id, prepared.hash);

@@ -438,15 +438,19 @@ timer(const struct command *command, struct model_result *result)
 }
 
 /* Erases the personal data from the events of an ended order, as far as the limit for one entry
- * allows. Once all its events are erased, adds the event EVENT_FORGET. */
+ * allows. Once all its events are erased, adds the event EVENT_FORGET. If `begins` is false, the
+ * command is the leader's, and only continues an erasure. */
 static enum forget_progress
-erase(uint32_t number, size_t events_before)
+erase(uint32_t number, size_t events_before, bool begins)
 {
     struct order *order = &orders[number];
     uint64_t next = order->waits ? order->next_version : 1, left = order->version + 1 - next;
     uint32_t room = store_replaced_max() - erased_now;
     if (order->seq > events_before || room == 0) {
         return FORGET_CONTINUES;
+    }
+    if (!begins && !order->waits) {
+        return FORGET_DONE;
     }
     uint64_t end = next + (left < room ? left : room);
     for (size_t i = 0; i < events_before; i++) {
@@ -468,6 +472,7 @@ static void
 forget(const struct command *command, size_t events_before, struct model_result *result)
 {
     uint32_t number = model_number_of(command->forget->id);
+    bool begins = command->forget->reason.data != NULL;
     struct order *order = &orders[number];
     result->count = 1;
     if (!order->exists) {
@@ -475,12 +480,12 @@ forget(const struct command *command, size_t events_before, struct model_result 
         result->outcomes[0].error = QO_NOT_FOUND;
     } else if (live(order)) {
         order->next_version = order->waits ? order->next_version : 1;
-        order->waits = true;
+        order->waits = order->waits || begins;
         result->outcomes[0].forget = FORGET_WAITS;
     } else if (events[order->seq - 1].event == EVENT_FORGET) {
         result->outcomes[0].forget = FORGET_DONE;
     } else {
-        result->outcomes[0].forget = erase(number, events_before);
+        result->outcomes[0].forget = erase(number, events_before, begins);
     }
 }
 

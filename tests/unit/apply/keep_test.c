@@ -387,6 +387,48 @@ removes_an_order_that_a_migration_has_ended(void **state)
     world_close(&world);
 }
 
+/* Creates and ends a new order "o". Before and after its end, executes the command that the leader
+ * may still propose for the removed order "o". The new order must not be forgotten. */
+static void
+check_new_order_is_not_forgotten(struct world *world)
+{
+    assert_false(exists(world, "o"));
+    assert_applied(world_create(world, "o", "job", "who=1", NULL));
+    (void)forget(world, "o", NULL);
+    assert_applied(world_send(world, "o", "lose", "", NULL));
+    assert_int_equal(forget(world, "o", NULL).forget, FORGET_DONE);
+    assert_int_equal(world_numbers(world, "o").version, 2);
+    remove_all_events(world);
+}
+
+static void
+does_not_forget_a_new_order_with_the_id_of_a_removed_one(void **state)
+{
+    struct world world;
+    (void)state;
+    open_world(&world);
+    assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+    assert_int_equal(forget(&world, "o", "GDPR").forget, FORGET_WAITS);
+    assert_applied(world_send(&world, "o", "lose", "", NULL));
+    remove_all_events(&world);
+    check_new_order_is_not_forgotten(&world);
+
+    /* One entry begins to forget a long order, and removes it. */
+    assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+    assert_applied(world_send(&world, "o", "start", "", NULL));
+    add_page_of_notes(&world);
+    assert_applied(world_send(&world, "o", "finish", "", NULL));
+    const struct forget order = {.id = bytes_text("o"), .reason = bytes_text("GDPR")};
+    const struct keep keep = {
+        .action = KEEP_REMOVE, .machine = bytes_text("job"), .has_seq = true, .seq = UINT32_MAX};
+    const struct command commands[] = {{.kind = COMMAND_FORGET, .forget = &order},
+                                       {.kind = COMMAND_KEEP, .keep = &keep}};
+    assert_int_equal(world_submit(&world, commands, 2).commands->outcomes->forget,
+                     FORGET_CONTINUES);
+    check_new_order_is_not_forgotten(&world);
+    world_close(&world);
+}
+
 /* -- Holds --------------------------------------------------------------------------------- */
 
 /* Sets the hold `name`, which prevents the removal of the events after `seq`. */
@@ -615,6 +657,7 @@ main(void)
         cmocka_unit_test(remembers_a_request_id_that_is_used_again),
         cmocka_unit_test(refuses_a_reused_request_id_of_a_partly_removed_batch),
         cmocka_unit_test(removes_an_order_that_a_migration_has_ended),
+        cmocka_unit_test(does_not_forget_a_new_order_with_the_id_of_a_removed_one),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),

@@ -4,9 +4,9 @@
  *
  * order.forget erases the personal data of an order. The erasure has to wait if the order has not
  * reached a final state, or if it has more events than one log entry may rewrite. The store has one
- * row for an order while its erasure waits, and another row once the order is forgotten. These rows
- * remain when the order is removed, and a new order may then get the same id. So readers must check
- * in the order's record that a row belongs to the current order.
+ * row for an order while its erasure waits, and another row once the order is forgotten. The second
+ * row remains when the order is removed, and a new order may then get the same id. So readers must
+ * check in the order's record that this row belongs to the current order.
  *
  * Thread: see each function.
  */

@@ -11,6 +11,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "state.h"
+#include "wire/reader.h"
 #include "wire/writer.h"
 
 /* -- Overlays with undo -------------------------------------------------------------------- */
@@ -234,6 +235,16 @@ note_refused_effect(struct apply *apply, struct changes *changes, struct change 
     parent->not_done_count++;
 }
 
+/* Returns the id of a refused effect's order, for the outcome. The id comes from an attribute, so
+ * it may be longer than the 255 bytes that a stored refusal can hold (refusals.c). A dry run stores
+ * no refusal, and older releases return the whole id for it. */
+static struct bytes
+refused_id(struct apply *apply, const struct cause *root, struct bytes id)
+{
+    bool whole = root->dry_run && apply->applied.level < LEVEL_5;
+    return arena_copy(apply->results, whole ? id : wire_cut_text(id, UINT8_MAX));
+}
+
 static bool
 run_effects(struct apply *apply, struct changes *changes, struct reach *reach,
             struct change *change, struct outcome *outcome)
@@ -252,7 +263,7 @@ run_effects(struct apply *apply, struct changes *changes, struct reach *reach,
             continue;
         }
         if (own.order.data == NULL) { /* If set, it names the order of a nested effect. */
-            own.order = arena_copy(apply->results, effect->order);
+            own.order = refused_id(apply, reach->root, effect->order);
         }
         if (claims_settled(apply, change, outcome)) {
             *outcome = own;

@@ -164,6 +164,7 @@ group_decide(struct apply *apply, struct group *group, uint32_t index)
         .reason = operation->reason,
         .since = operation->since,
         .limited = true,
+        .dry_run = command->dry_run,
         .content = alone ? command->content : request_event_content(apply, command, operation),
         .operation = (uint16_t)index,
         .operations = (uint16_t)command->operations_count,

@@ -151,7 +151,7 @@ struct cause {
     struct content_digest content;
     uint16_t event; /* RECORD_NONE for a creation. */
     uint16_t operation, operations;
-    bool timer;
+    bool timer, dry_run;
     int64_t since;         /* When an imported order entered its state, or 0 for now. */
     struct bytes cause_id; /* For an effect: the order whose event caused it. */
     uint64_t cause_seq;    /* For an effect: the seq of that event. */

@@ -7,6 +7,7 @@
  */
 #include "support/test.h"
 
+#include "apply/refusals.h"
 #include "common/level.h"
 #include "support.h"
 #include "wire/writer.h"
@@ -334,6 +335,71 @@ below_level_5_effects_free_nothing_for_their_order(void **state)
     world_close(&world);
 }
 
+static struct world
+world_with_parcels_at(uint8_t level)
+{
+    struct world world = world_with_parcels();
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
+    assert_int_equal(world_outcome(&world, &raise)->level, level);
+    return world;
+}
+
+/* Returns a list with one attribute, and frees `value`. */
+static struct bytes
+one_attribute(struct arena *arena, const char *name, enum value_type type, struct buf *value)
+{
+    struct buf attributes = {0};
+    struct attributes_builder builder = attributes_build(&attributes);
+    attributes_append(&builder, bytes_text(name), type, buf_bytes(value));
+    struct bytes copy = arena_copy(arena, attributes_built(&builder));
+    buf_free(value);
+    buf_free(&attributes);
+    return copy;
+}
+
+/* Returns the newest stored refusal, which is valid until the next entry. */
+static struct refusal
+last_refusal(struct world *world)
+{
+    struct buf buf = {0};
+    struct refusal refusal;
+    uint64_t number;
+    struct store_view *view = store_view_begin(world->store);
+    assert_true(store_view_get_refusal(view, UINT64_MAX, &number, &buf));
+    store_view_end(view);
+    assert_true(refusal_decode(arena_copy(&world->arena, buf_bytes(&buf)),
+                               store_registry(world->store), &world->arena, &refusal));
+    buf_free(&buf);
+    return refusal;
+}
+
+/* Released versions store up to 255 bytes of the id, so only longer ones may be cut. */
+static void
+a_refusal_cuts_a_very_long_id(void **state)
+{
+    static const struct {
+        const char *id;
+        size_t size, kept;
+    } cases[] = {{"p", 255, 255}, {"q", 256, 255}, {"r", 16000, 255}};
+    struct world world = world_with_parcels_at(LEVEL_4);
+    struct arena arena = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf value = {0};
+        char *text = memset(arena_alloc(&arena, cases[i].size), 'x', cases[i].size);
+        wire_put_text(&value, bytes_make(text, cases[i].size));
+        struct operation create =
+            create_of(cases[i].id, "parcel", one_attribute(&arena, "payment", VALUE_TEXT, &value));
+        assert_false(submit_group(&world, &create, 1, NULL).failed);
+        const struct outcome *outcome = world_send(&world, cases[i].id, "arrive", "", NULL);
+        assert_int_equal(outcome->error, QO_NOT_FOUND);
+        assert_true(bytes_equal(outcome->order, bytes_make(text, cases[i].kept)));
+        assert_true(bytes_equal(last_refusal(&world).outcome.order, outcome->order));
+    }
+    arena_free(&arena);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -347,6 +413,7 @@ main(void)
         cmocka_unit_test(an_order_gets_what_its_own_effects_free),
         cmocka_unit_test(an_order_is_refused_if_its_effects_free_something_else),
         cmocka_unit_test(below_level_5_effects_free_nothing_for_their_order),
+        cmocka_unit_test(a_refusal_cuts_a_very_long_id),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

@@ -163,7 +163,8 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
     supplied = supplied < room ? supplied : room; /* Caps the capacity at QO_COUNT_MAX. */
     record.capacity += supplied;
     bool is_owed = more > 0 && more > free_capacity(&record);
-    if (is_owed && !claims_may_owe(apply, step)) {
+    /* All operations of a group may owe units at the same time, so their sum can overflow. */
+    if (is_owed && (!claims_may_owe(apply, step) || more > INT64_MAX - record.held)) {
         return refuse_claim(apply, claim, &record, outcome);
     }
     record.held += more;

@@ -400,6 +400,46 @@ a_refusal_cuts_a_very_long_id(void **state)
     world_close(&world);
 }
 
+/* Each creation may exceed the capacity until its effects have run. Together they claim 2^63. */
+static void
+the_claims_of_a_group_do_not_overflow(void **state)
+{
+    static const char *const source =
+        "machine: cart\n"
+        "version: 1\n"
+        "initial: OPEN\n"
+        "attributes: {items: {type: counts}, old: {type: string}}\n"
+        "resources: {stock: items}\n"
+        "states: {OPEN: {holds: [stock]}, OVER: {final: true}}\n"
+        "events:\n"
+        "  create: {then: [{order: old, event: end, optional: true}]}\n"
+        "  end: {from: OPEN, to: OVER}\n";
+    struct world world = world_with_parcels_at(LEVEL_5);
+    struct arena arena = {0};
+    struct buf counts = {0}, all = {0};
+    (void)state;
+    assert_true(world_define(&world, source)->changed);
+    wire_put_map(&counts, 1);
+    wire_put_key(&counts, "mug");
+    wire_put_integer(&counts, QO_COUNT_MAX);
+    attributes_merge(&all, one_attribute(&arena, "items", VALUE_MAP, &counts),
+                     list_of(&arena, "old=none"));
+    struct operation *creates = arena_alloc(&arena, QO_OPERATIONS_MAX * sizeof creates[0]);
+    for (uint32_t i = 0; i < QO_OPERATIONS_MAX; i++) {
+        char *id = arena_alloc(&arena, 16);
+        (void)snprintf(id, 16, "c-%u", i);
+        creates[i] = create_of(id, "cart", buf_bytes(&all));
+    }
+    struct command_result result = submit_group(&world, creates, QO_OPERATIONS_MAX, NULL);
+    assert_true(result.failed);
+    assert_int_equal(result.outcomes[0].error, QO_INSUFFICIENT);
+    assert_int_equal(result.outcomes[0].available, 0);
+    assert_int_equal(version_of(&world, "c-0"), 0);
+    buf_free(&all);
+    arena_free(&arena);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -414,6 +454,7 @@ main(void)
         cmocka_unit_test(an_order_is_refused_if_its_effects_free_something_else),
         cmocka_unit_test(below_level_5_effects_free_nothing_for_their_order),
         cmocka_unit_test(a_refusal_cuts_a_very_long_id),
+        cmocka_unit_test(the_claims_of_a_group_do_not_overflow),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

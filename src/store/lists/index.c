@@ -8,7 +8,8 @@
  * that the order no longer has. After a restart, late.c derives the unwritten late rows from recent
  * events, and these rows may be stale too. Stale rows do no harm, since readers check the order's
  * record. But when order.forget has erased an order's personal values, they must not stay in any
- * row, so delete_erased() deletes such rows.
+ * row, so delete_erased() deletes such rows. It also deletes the rows of orders that retention has
+ * removed.
  *
  * A row in `meta` describes an index that is still being filled:
  *   'X' machine:be16 attribute:be16   next_seq:le64 last_seq:le64
@@ -249,6 +250,7 @@ index_defined(struct store *store, const struct definition *definition)
 /* A row that was added to a new index, for delete_erased(). */
 struct filled {
     struct key key;
+    int64_t created_at;
     uint8_t id_size, id[QO_ID_MAX];
 };
 
@@ -264,7 +266,8 @@ put_index_row(struct batch *batch, struct buf *filled, struct store_indexed *row
         row->id = id;
         struct key key = key_indexed(row);
         batch_put(batch, FAMILY_INDEX, &key, bytes_make(&format, 1));
-        struct filled one = {.key = key, .id_size = (uint8_t)id.size};
+        struct filled one = {
+            .key = key, .created_at = row->created_at, .id_size = (uint8_t)id.size};
         memcpy(one.id, id.data, id.size);
         buf_append(filled, &one, sizeof one);
     }
@@ -321,10 +324,12 @@ fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled
     return next;
 }
 
-/* Deletes the rows in `filled` whose orders have lost the attribute since their record was read. If
- * an order loses it later, the state thread deletes the row. */
+/* Deletes the rows in `filled` whose orders were removed since their record was read. If
+ * `erased` is set, also deletes those whose orders have lost the attribute. If either happens
+ * later, the state thread deletes the row. */
 static void
-delete_erased(struct store *store, const struct store_indexed *of, const struct buf *filled)
+delete_erased(struct store *store, const struct store_indexed *of, const struct buf *filled,
+              bool erased)
 {
     struct store_view *view = store_view_begin(store);
     struct bytes name = index_name(view, of->machine, of->attribute);
@@ -338,7 +343,8 @@ delete_erased(struct store *store, const struct store_indexed *of, const struct 
         buf_clear(&encoded);
         if (!store_view_get_order(view, bytes_make(one.id, one.id_size), &encoded) ||
             !order_record_decode(buf_bytes(&encoded), &record) ||
-            !attributes_find(record.attributes, name, &attribute)) {
+            record.created_at != one.created_at ||
+            (erased && !attributes_find(record.attributes, name, &attribute))) {
             batch_delete(&batch, FAMILY_INDEX, &one.key);
         }
     }
@@ -369,9 +375,11 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
     rocks_write(store->rocks, &batch);
     /* `erased.since` is nonzero from the moment data is erased until a cleaning (store/clean.h) has
      * removed it from the files. This check cannot miss data that was erased after `view` began,
-     * because the cleaning waits until older views, including this one, have ended. */
-    if (atomic_load(&store->erased.since) != 0) {
-        delete_erased(store, &row, &filled);
+     * because the cleaning waits until older views, including this one, have ended. `removes` is
+     * set before the first removal is written, and stays set. */
+    bool erased = atomic_load(&store->erased.since) != 0;
+    if (erased || atomic_load(&store->removes)) {
+        delete_erased(store, &row, &filled, erased);
     }
     buf_free(&filled);
     batch_free(&batch);

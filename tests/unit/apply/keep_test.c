@@ -429,6 +429,65 @@ does_not_forget_a_new_order_with_the_id_of_a_removed_one(void **state)
     world_close(&world);
 }
 
+void __real_store_events_end(struct store_events *events);
+void __wrap_store_events_end(struct store_events *events);
+
+static struct world *interrupted;
+
+/* store_fill_indexes() calls this function after it has read the orders, and before it writes their
+ * rows. If `interrupted` is set, the orders are removed at this moment. */
+void
+__wrap_store_events_end(struct store_events *events)
+{
+    struct world *world = interrupted;
+    interrupted = NULL;
+    __real_store_events_end(events);
+    if (world != NULL) {
+        remove_all_events(world);
+        assert_applied(world_create(world, "reused", "job", "size=2", NULL));
+    }
+}
+
+static void
+leaves_no_index_row_of_an_order_that_is_removed_during_filling(void **state)
+{
+    struct world world;
+    const uint8_t size = 1;
+    (void)state;
+    open_world(&world);
+    assert_applied(world_create(&world, "gone", "job", "size=1", NULL));
+    assert_applied(world_send(&world, "gone", "lose", "", NULL));
+    assert_applied(world_create(&world, "reused", "job", "size=1", NULL));
+    assert_applied(world_send(&world, "reused", "lose", "", NULL));
+    assert_applied(world_create(&world, "live", "job", "size=1", NULL));
+    assert_true(world_define(&world, "machine: job\n"
+                                     "version: 2\n"
+                                     "keep: 10s\n"
+                                     "initial: OPEN\n"
+                                     "attributes: {size: {type: integer, indexed: true}}\n"
+                                     "states: {OPEN: {}, LOST: {final: true}}\n"
+                                     "events: {lose: {from: OPEN, to: LOST}}\n")
+                    ->changed);
+    interrupted = &world;
+    store_fill_indexes(world.store, 100);
+    assert_false(exists(&world, "gone"));
+
+    struct store_view *view = store_view_begin(world.store);
+    const struct machine_indexes *indexes =
+        registry_indexes(store_registry(world.store), REGISTRY_PUBLISHED, 0);
+    const struct store_indexed place = {.attribute = indexes->items[1].number,
+                                        .value = bytes_make(&size, 1)};
+    struct store_matches *matches = store_matches_begin(view, &place, false);
+    struct bytes id, record;
+    uint32_t looks = 10; /* Each row costs one look, even a stale one. */
+    assert_true(store_matches_next(matches, &looks, &id, &record));
+    assert_false(store_matches_next(matches, &looks, &id, &record));
+    assert_int_equal(looks, 9);
+    store_matches_end(matches);
+    store_view_end(view);
+    world_close(&world);
+}
+
 /* -- Holds --------------------------------------------------------------------------------- */
 
 /* Sets the hold `name`, which prevents the removal of the events after `seq`. */
@@ -658,6 +717,7 @@ main(void)
         cmocka_unit_test(refuses_a_reused_request_id_of_a_partly_removed_batch),
         cmocka_unit_test(removes_an_order_that_a_migration_has_ended),
         cmocka_unit_test(does_not_forget_a_new_order_with_the_id_of_a_removed_one),
+        cmocka_unit_test(leaves_no_index_row_of_an_order_that_is_removed_during_filling),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),

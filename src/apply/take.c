@@ -42,6 +42,36 @@ front_of_queue(struct apply *apply, uint16_t machine, uint16_t state)
     return front;
 }
 
+/* The memory in use at one point of a take. An entry can make millions of attempts, so their memory
+ * must be released before the entry ends. */
+struct memory_mark {
+    struct arena_mark scratch, results;
+    uint32_t taken, resources;
+};
+
+static struct memory_mark
+mark_memory(const struct apply *apply, const struct taking *taking)
+{
+    return (struct memory_mark){arena_mark(&apply->scratch), arena_mark(apply->results),
+                                taking->result->outcomes_count, apply->resources.count};
+}
+
+/* Releases the memory that was allocated since the mark, unless an order was taken. Scratch memory
+ * is also kept if resource_load() has cached a resource there, which happens once per resource and
+ * entry. Nothing else outlives a refused attempt. */
+static void
+release_unused_memory(struct apply *apply, const struct taking *taking,
+                      const struct memory_mark *mark)
+{
+    if (taking->result->outcomes_count != mark->taken) {
+        return;
+    }
+    arena_rewind(apply->results, mark->results);
+    if (apply->resources.count == mark->resources) {
+        arena_rewind(&apply->scratch, mark->scratch);
+    }
+}
+
 /* Sends the event to one order. Returns false if it was refused. */
 static bool
 send_take_event(struct apply *apply, const struct take *take, const struct caller *caller,
@@ -112,12 +142,16 @@ take_from_front(struct apply *apply, struct taking *taking)
     uint64_t after = taking->front->empty_to;
     uint32_t count = ROWS;
     while (count == ROWS && may_continue(taking)) {
+        const struct memory_mark before_rows = mark_memory(apply, taking);
         count = store_get_listed(apply->store, taking->machine, taking->state, after,
                                  &apply->scratch, rows, ROWS);
         for (uint32_t i = 0; i < count && may_continue(taking); i++) {
+            const struct memory_mark before_attempt = mark_memory(apply, taking);
             take_row(apply, taking, &rows[i]);
+            release_unused_memory(apply, taking, &before_attempt);
             after = rows[i].entered_seq;
         }
+        release_unused_memory(apply, taking, &before_rows);
     }
 }
 

@@ -260,35 +260,34 @@ rules_create(const struct machine *machine, const struct machine_command *comman
 {
     static const struct definition_rule none;
     const struct definition *definition = &machine->definition;
-    struct decision *decision = arena_zalloc(command->arena, sizeof *decision);
     uint16_t rules[QO_ENTRIES_OF_EVENT_MAX];
     QO_PRE(definition->creations_count <= QO_ENTRIES_OF_EVENT_MAX);
-    *decision = (struct decision){.machine = machine,
-                                  .command = command,
-                                  .rule = &none,
-                                  .creates = true,
-                                  .refusal = refusal_out};
+    struct decision decision = {.machine = machine,
+                                .command = command,
+                                .rule = &none,
+                                .creates = true,
+                                .refusal = refusal_out};
     *step_out = (struct machine_step){.to = definition->initial, .rule = MACHINE_NO_RULE};
     for (uint32_t i = 0; i < definition->creations_count; i++) {
         rules[i] = definition->creations[i].rule;
     }
-    if (!read_held_and_brought(decision)) {
+    if (!read_held_and_brought(&decision)) {
         return refusal_out->error;
     }
     if (definition->creations_count > 0) {
-        int32_t selected = select_rule(decision, rules, definition->creations_count);
+        int32_t selected = select_rule(&decision, rules, definition->creations_count);
         if (selected < 0) {
             return refusal_out->error;
         }
         step_out->to = definition->creations[selected].to;
         step_out->rule = rules[selected];
-        decision->rule = &definition->rules[rules[selected]];
+        decision.rule = &definition->rules[rules[selected]];
     }
-    if (!roles_admit(definition, decision->rule, command, refusal_out)) {
+    if (!roles_admit(definition, decision.rule, command, refusal_out)) {
         return QO_FORBIDDEN;
     }
-    decision->to = step_out->to;
-    return apply_rule(decision, step_out) ? QO_OK : refusal_out->error;
+    decision.to = step_out->to;
+    return apply_rule(&decision, step_out) ? QO_OK : refusal_out->error;
 }
 
 enum qo_error
@@ -298,30 +297,29 @@ rules_transition(const struct machine *machine, const struct machine_command *co
 {
     const struct definition *definition = &machine->definition;
     const struct definition_edge *end = definition->edges + definition->edges_count;
-    struct decision *decision = arena_zalloc(command->arena, sizeof *decision);
     uint16_t rules[QO_ENTRIES_OF_EVENT_MAX];
     uint32_t count = 0;
-    *decision = (struct decision){.machine = machine, .command = command, .refusal = refusal_out};
+    struct decision decision = {.machine = machine, .command = command, .refusal = refusal_out};
     for (const struct definition_edge *edge = edges;
          edge < end && edge->from == edges->from && edge->event == edges->event; edge++) {
         QO_ASSERT(count < QO_ENTRIES_OF_EVENT_MAX);
         rules[count++] = edge->rule;
     }
-    if (!read_held_and_brought(decision)) {
+    if (!read_held_and_brought(&decision)) {
         return refusal_out->error;
     }
-    int32_t selected = select_rule(decision, rules, count);
+    int32_t selected = select_rule(&decision, rules, count);
     if (selected < 0) {
         return refusal_out->error;
     }
-    decision->rule = &definition->rules[rules[selected]];
-    if (!roles_admit(definition, decision->rule, command, refusal_out)) {
+    decision.rule = &definition->rules[rules[selected]];
+    if (!roles_admit(definition, decision.rule, command, refusal_out)) {
         return QO_FORBIDDEN;
     }
     *step_out = (struct machine_step){.to = edges[selected].to,
                                       .rule = rules[selected],
                                       .stays = edges[selected].to == command->state,
-                                      .restart = decision->rule->restart};
-    decision->to = step_out->to;
-    return apply_rule(decision, step_out) ? QO_OK : refusal_out->error;
+                                      .restart = decision.rule->restart};
+    decision.to = step_out->to;
+    return apply_rule(&decision, step_out) ? QO_OK : refusal_out->error;
 }

@@ -9,6 +9,7 @@
  */
 #include "support/test.h"
 
+#include "state.h"
 #include "support.h"
 #include "support/seed.h"
 
@@ -237,6 +238,53 @@ sweeping_does_not_change_the_result(void **state)
     world_close(&other);
 }
 
+/* Every second order is refused by a condition. The others are refused because their tool is taken.
+ * The entry caches that resource in scratch memory, and later attempts read it from there. */
+static void
+refused_attempts_keep_no_memory(void **state)
+{
+    enum { ORDERS = 200, TAKES = 100 };
+    static const char *const source =
+        "machine: task\n"
+        "version: 1\n"
+        "initial: OPEN\n"
+        "attributes: {size: {type: integer}, tool: {type: string}}\n"
+        "resources: {tool: tool}\n"
+        "states: {OPEN: {}, TAKEN: {holds: [tool]}, DONE: {final: true}}\n"
+        "events:\n"
+        "  take: {from: OPEN, to: TAKEN, when: size < 5}\n"
+        "  finish: {from: TAKEN, to: DONE}\n";
+    const struct take take = {.machine = bytes_text("task"),
+                              .state = bytes_text("OPEN"),
+                              .event = bytes_text("take"),
+                              .limit = 1};
+    struct command takes[TAKES];
+    struct world world;
+    (void)state;
+    world_open(&world, 0);
+    assert_true(world_define(&world, source)->changed);
+    assert_applied(world_create(&world, "first", "task", "size=1,tool=saw", NULL));
+    assert_applied(world_send(&world, "first", "take", "", NULL));
+    for (uint32_t i = 0; i < ORDERS; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof id, "t%u", i);
+        assert_applied(
+            world_create(&world, id, "task", i % 2 == 0 ? "size=9" : "size=1,tool=saw", NULL));
+    }
+    assert_applied(world_create(&world, "last", "task", "size=1,tool=axe", NULL));
+    for (uint32_t i = 0; i < TAKES; i++) {
+        takes[i] = (struct command){.kind = COMMAND_TAKE, .take = &take};
+    }
+    struct apply_results results = world_submit(&world, takes, TAKES);
+    ASSERT_TOOK(results.commands[0], "last");
+    for (uint32_t i = 1; i < TAKES; i++) {
+        assert_int_equal(results.commands[i].outcomes_count, 0);
+    }
+    assert_in_range(arena_capacity(&world.apply->scratch), 1, QO_KIB(128u));
+    assert_in_range(arena_capacity(&world.arena), 1, QO_KIB(128u));
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -246,6 +294,7 @@ main(void)
         cmocka_unit_test(a_refused_take_moves_no_order),
         cmocka_unit_test(takes_no_more_than_one_answer_can_hold),
         cmocka_unit_test(sweeping_does_not_change_the_result),
+        cmocka_unit_test(refused_attempts_keep_no_memory),
     };
     return cmocka_run_group_tests_name("apply/take", tests, NULL, NULL);
 }

@@ -41,6 +41,28 @@ void *arena_zalloc(struct arena *arena, size_t size) __attribute__((returns_nonn
 /* Copies `bytes`. BYTES_NONE stays BYTES_NONE. */
 struct bytes arena_copy(struct arena *arena, struct bytes bytes);
 
+/* A position in an arena. It is valid until the arena is reset or rewound to an earlier mark. */
+struct arena_mark {
+    struct arena_chunk *current;
+    uint8_t *at;
+    size_t left;
+};
+
+static inline struct arena_mark
+arena_mark(const struct arena *arena)
+{
+    return (struct arena_mark){arena->current, arena->at, arena->left};
+}
+
+/* Releases everything that was allocated after the mark. Keeps the chunks for the next use. */
+static inline void
+arena_rewind(struct arena *arena, struct arena_mark mark)
+{
+    arena->current = mark.current;
+    arena->at = mark.at;
+    arena->left = mark.left;
+}
+
 void arena_reset(struct arena *arena);            /* Keeps the chunks for the next use. */
 void arena_free(struct arena *arena);             /* Frees the chunks. */
 size_t arena_capacity(const struct arena *arena); /* Size of all chunks. */

@@ -89,14 +89,40 @@ count_targets(struct value value)
     return value.type == VALUE_NIL ? 0 : value.type == VALUE_LIST ? wire_read_array(&reader) : 1;
 }
 
-/* Adds an effect for each order id in `target`, which is one id or a list of ids. A list item that
- * is not a string becomes an empty id, which no order has. */
+/* A list can have thousands of ids, but only a few of them can influence the result, because an
+ * operation reaches at most QO_EFFECTS_OF_OPERATION_MAX other orders (apply/effects.c).
+ *
+ * Among the first TARGETS_FIRST ids, enough are refused to fill the event's list of refused
+ * effects. After them, only an effect that succeeds matters, and it needs a valid id that is not a
+ * repeat. Once TARGETS_MAX ids are collected, the operation has reached its limit: the later ones
+ * include QO_EFFECTS_OF_OPERATION_MAX distinct ids besides that of the operation's own order. */
+enum {
+    TARGETS_FIRST = 2 * QO_EFFECTS_OF_OPERATION_MAX,
+    TARGETS_MAX = TARGETS_FIRST + QO_EFFECTS_OF_OPERATION_MAX + 1,
+};
+
+/* Reports whether `id` can influence the result, after `count` effects from the same list. */
+static bool
+target_matters(struct bytes id, const struct machine_effect *earlier, uint32_t count)
+{
+    if (count < TARGETS_FIRST) {
+        return true;
+    }
+    bool matters = id.size >= 1 && id.size <= QO_ID_MAX;
+    for (uint32_t i = 0; i < count && matters; i++) {
+        matters = !bytes_equal(earlier[i].order, id);
+    }
+    return matters;
+}
+
+/* Adds an effect for each order id in `target` that matters. `target` is one id or a list of ids. A
+ * list item that is not a string becomes an empty id, which no order has. */
 static void
 collect_effect(struct evaluation *evaluation, const struct definition_effect *effect,
                struct value target, struct machine_effect *effects, uint32_t *count)
 {
     struct wire_reader reader = wire_reader_of(target.encoded);
-    uint32_t targets = count_targets(target);
+    uint32_t targets = count_targets(target), first = *count;
     struct machine_effect made = {.optional = effect->optional,
                                   .event =
                                       effect->creates ? bytes_text(EVENT_RESERVED) : effect->name,
@@ -107,15 +133,18 @@ collect_effect(struct evaluation *evaluation, const struct definition_effect *ef
     if (target.type == VALUE_LIST) {
         (void)wire_read_array(&reader);
     }
-    for (uint32_t i = 0; i < targets; i++) {
+    for (uint32_t i = 0; i < targets && *count - first < TARGETS_MAX; i++) {
         struct wire_reader at = reader;
         struct wire_token token;
         bool read = wire_next(&at, &token) && wire_skip(&reader, NULL);
         QO_ASSERT(read);
+        struct bytes id = token.kind == WIRE_STR ? token.bytes : bytes_make("", 0);
+        if (!target_matters(id, &effects[first], *count - first)) {
+            continue;
+        }
         /* The id is copied, since it may point into the record of the order that sends the effect.
          * This record may be overwritten before the effect is executed. */
-        made.order = token.kind == WIRE_STR ? arena_copy(evaluation->command->arena, token.bytes)
-                                            : bytes_make("", 0);
+        made.order = arena_copy(evaluation->command->arena, id);
         effects[(*count)++] = made;
     }
 }
@@ -128,7 +157,8 @@ effects_collect(struct evaluation *evaluation, const struct definition_rule *rul
         evaluation->machine->definition.effects + rule->effects;
     uint32_t room = 0;
     for (uint32_t i = 0; i < rule->effects_count; i++) {
-        room += count_targets(after->of[written[i].attribute]);
+        uint32_t targets = count_targets(after->of[written[i].attribute]);
+        room += targets < TARGETS_MAX ? targets : TARGETS_MAX;
     }
     struct machine_effect *effects =
         room == 0 ? NULL : arena_alloc(evaluation->command->arena, room * sizeof effects[0]);

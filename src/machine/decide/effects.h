@@ -20,7 +20,8 @@ void effects_name_orders(const struct machine *machine, const struct definition_
 
 /* Fills the effects of `step_out`. The attributes that an effect sends are computed with
  * `evaluation`, which must have the values from before the rule's `set`. `after` has the values
- * after the rule, and provides the ids of the orders that receive the effects. */
+ * after the rule, and provides the ids of the orders that receive the effects. Ids in a long list
+ * that cannot influence the result are omitted. */
 void effects_collect(struct evaluation *evaluation, const struct definition_rule *rule,
                      const struct attribute_values *after, struct machine_step *step_out);
 

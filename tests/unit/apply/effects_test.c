@@ -9,6 +9,7 @@
 
 #include "apply/refusals.h"
 #include "common/level.h"
+#include "state.h"
 #include "support.h"
 #include "wire/writer.h"
 
@@ -440,6 +441,38 @@ the_claims_of_a_group_do_not_overflow(void **state)
     world_close(&world);
 }
 
+/* The list has thousands of invalid and repeated ids, and then more payments than one operation may
+ * reach. */
+static void
+a_long_list_of_effects_needs_little_memory(void **state)
+{
+    enum { USELESS = 8000, PAYMENTS = 3 * QO_EFFECTS_OF_OPERATION_MAX };
+    struct world world = world_with_parcels();
+    struct arena arena = {0};
+    struct buf list = {0};
+    char ids[PAYMENTS][16];
+    (void)state;
+    wire_put_array(&list, USELESS + PAYMENTS);
+    for (uint32_t i = 0; i < USELESS; i++) {
+        wire_put_text(&list, bytes_text(i % 2 == 0 ? "" : "p"));
+    }
+    for (uint32_t i = 0; i < PAYMENTS; i++) {
+        (void)snprintf(ids[i], sizeof ids[i], "x-%u", i);
+        wire_put_text(&list, bytes_text(ids[i]));
+        assert_applied(world_create(&world, ids[i], "payment", "", NULL));
+    }
+    struct operation create =
+        create_of("p", "parcel", one_attribute(&arena, "others", VALUE_LIST, &list));
+    assert_false(submit_group(&world, &create, 1, NULL).failed);
+    assert_applied(world_send(&world, "p", "tell", "", NULL));
+    for (uint32_t i = 0; i < PAYMENTS; i++) {
+        assert_int_equal(version_of(&world, ids[i]), i < QO_EFFECTS_OF_OPERATION_MAX ? 2 : 1);
+    }
+    assert_in_range(arena_capacity(&world.apply->scratch), 1, QO_KIB(256u));
+    arena_free(&arena);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -455,6 +488,7 @@ main(void)
         cmocka_unit_test(below_level_5_effects_free_nothing_for_their_order),
         cmocka_unit_test(a_refusal_cuts_a_very_long_id),
         cmocka_unit_test(the_claims_of_a_group_do_not_overflow),
+        cmocka_unit_test(a_long_list_of_effects_needs_little_memory),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

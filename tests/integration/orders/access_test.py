@@ -36,6 +36,15 @@ states: {BOOKED: {holds: [seat]}, OVER: {final: true}}
 initial: BOOKED
 events: {leave: {from: BOOKED, to: OVER}}
 """
+LETTER = """
+machine: letter
+version: 1
+keep: 1s
+attributes: {to: {type: string, personal: true, indexed: true}}
+states: {SENT: {}, READ: {final: true}}
+initial: SENT
+events: {read: {from: SENT, to: READ}}
+"""
 QUORDERD = quorder.BUILD / "src" / "server" / "quorderd"
 EVERYTHING = ["read", "write", "amend", "operate", "admin"]
 
@@ -63,7 +72,7 @@ class Connection(quorder.Connection):
 
 
 class Access(quorder.Test):
-    machines = (quorder.TOGGLE, TICKET, VISIT)
+    machines = (quorder.TOGGLE, TICKET, VISIT, LETTER)
 
     @classmethod
     def setUpClass(cls):
@@ -213,6 +222,9 @@ class Access(quorder.Test):
         for token, needs in (stranger, "machine"), (author, "amend"):
             with self.shown(token) as client:
                 self.assertEqual(self.refused(103, client.call, "order.forget", **forget)["needs"], needs)
+                details = self.refused(103, client.call, "order.forget", machine="letter",
+                                       match={"to": "unknown"}, reason="a guess")
+                self.assertEqual(details["needs"], needs)
         with self.shown(stranger) as client:
             self.assertEqual(client.call("order.forgotten")["orders"], [])
         with self.root() as root:
@@ -302,6 +314,26 @@ class Access(quorder.Test):
                 with self.subTest(name):
                     self.assertTrue(feed.read_to_end()[1])
                     self.assertEqual([page for _, [page] in feed.notifications if page["events"]], [])
+
+    def test_a_subscription_without_credit_survives_removal_in_other_machines(self):
+        token = self.put("waiting", may=["read"], machines=["ticket"])
+        self.turn_on()
+        with self.shown(token) as reader, self.root() as root:
+            subscription = reader.call("feed.subscribe", credit=1)["subscription"]
+            for ticket in "first", "second":
+                root.call("order.create", id=ticket, machine="ticket")
+            seq = root.call("order.create", id="letter", machine="letter")["seq"]
+            quorder.eventually(
+                lambda: root.call("keep.status", machine="letter")["machines"][0]["first_seq"] > seq,
+                what="the removal of the letter's event")
+            reader.call("ping")
+            reader.call("feed.credit", subscription=subscription, credit=1)
+            received = []
+            while len(received) < 2:
+                _, [page] = reader.wait_notification(quorder.HANG)
+                self.assertNotIn("error", page)
+                received += [event["id"] for event in page["events"]]
+            self.assertEqual(received, ["first", "second"])
 
     def test_restore_without_tokens(self):
         token = self.put("keeper", may=["read", "write"])

@@ -278,7 +278,11 @@ effects_decide(struct apply *apply, struct changes *changes, struct change *chan
                const struct cause *cause, struct outcome *outcome)
 {
     struct reach reach = {.root = cause, .count = 1, .orders = {change->id}};
-    return run_effects(apply, changes, &reach, change, outcome);
+    if (run_effects(apply, changes, &reach, change, outcome)) {
+        return true;
+    }
+    outcome->origin = outcome->order.data != NULL ? change->definition : NULL;
+    return false;
 }
 
 /* -- Events with refused effects ----------------------------------------------------------- */

@@ -3,7 +3,7 @@
  * decoding: any. In the format below, bytes8 and bytes16 are strings preceded by their length in 8
  * or 16 bits.
  *
- *   refusal  at:le64 id:bytes8 event:bytes8 actor:bytes16 request_id:bytes8 outcome
+ *   refusal  at:le64 id:bytes8 event:bytes8 actor:bytes16 request_id:bytes8 outcome origin:le16?
  *   outcome  error:le32 definition:le16 state:le16 event:le16 why:u8 version:le64 seq:le64
  *            available:le64 limit:le64 at:le64
  *            what:bytes8 state:bytes8 event:bytes8 attribute:bytes16 when:bytes16 held_by:bytes8
@@ -13,6 +13,9 @@
  * decoded as absent. For all other fields, the empty string is not a valid value. If the error is
  * request_id_reused, the outcome's numbers `definition`, `event` and `at` describe the first use of
  * the request id.
+ *
+ * If another order has refused an effect, the outcome describes that order. From LEVEL_5 on,
+ * `origin` then has the number of the definition of the order `id`.
  */
 #include "apply/refusals.h"
 
@@ -75,6 +78,9 @@ refusal_keep(struct apply *apply, const struct operation *operation, struct byte
     buf_put_bytes16(out, operation->actor);
     buf_put_bytes8(out, request_id);
     encode_outcome(out, outcome);
+    if (outcome->origin != NULL && apply->applied.level >= LEVEL_5) {
+        buf_put_le16(out, outcome->origin->number);
+    }
     store_put_refusal(apply->store, ++apply->refusals, buf_bytes(out));
 }
 
@@ -158,17 +164,27 @@ refusal_decode(struct bytes encoded, const struct registry *registry, struct are
     refusal->actor = present_or_none(cursor_bytes16(&cursor));
     refusal->request_id = present_or_none(cursor_bytes8(&cursor));
     decode_outcome(&cursor, registry, arena, &refusal->outcome);
-    refusal->definition = refusal->outcome.of;
+    struct outcome *outcome = &refusal->outcome;
+    if (!cursor.failed && cursor.at < cursor.end) {
+        outcome->origin = registry_get(registry, REGISTRY_PUBLISHED, cursor_le16(&cursor));
+    }
+    bool by_effect = outcome->origin != NULL || outcome->order.data != NULL;
+    refusal->definition = by_effect ? outcome->origin : outcome->of;
     return cursor_done(&cursor);
 }
 
 bool
 refusal_is_of_removed(struct store_view *view, const struct refusal *refusal)
 {
+    const struct store_keep *keep = store_view_keep(view);
+    bool by_effect = refusal->outcome.order.data != NULL;
     bool existed = !bytes_equal(refusal->event, bytes_text("create")) ||
-                   refusal->outcome.error == QO_ALREADY_EXISTS;
-    if (refusal->definition == NULL || !existed ||
-        keep_first(store_view_keep(view), refusal->definition->machine_number) == 0) {
+                   (refusal->outcome.error == QO_ALREADY_EXISTS && !by_effect);
+    /* If the record of a refused effect has no `origin`, the order may be of any machine. */
+    bool may_be_removed = refusal->definition != NULL
+                              ? keep_first(keep, refusal->definition->machine_number) != 0
+                              : by_effect && keep->machines_count > 0;
+    if (!existed || !may_be_removed) {
         return false;
     }
     struct buf record = {0};

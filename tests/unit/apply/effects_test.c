@@ -473,6 +473,30 @@ a_long_list_of_effects_needs_little_memory(void **state)
     world_close(&world);
 }
 
+/* The definition of a refusal decides which clients see it, and when it is removed. Below level 5,
+ * the record has only the definition of the payment, which must not be used for this. */
+static void
+a_refused_effect_belongs_to_the_machine_of_the_command(void **state)
+{
+    (void)state;
+    for (uint8_t level = LEVEL_4; level <= LEVEL_5; level++) {
+        struct world world = world_with_parcels_at(level);
+        const struct definition *payment =
+            world_create(&world, "money", "payment", "", NULL)->receipt.definition;
+        const struct definition *parcel =
+            world_create(&world, "p", "parcel", "payment=money", NULL)->receipt.definition;
+        assert_applied(world_create(&world, "q", "parcel", "payment=none", NULL));
+        assert_applied(world_send(&world, "money", "pay", "", NULL));
+        assert_int_equal(world_send(&world, "p", "arrive", "", NULL)->error, QO_INVALID_TRANSITION);
+        struct refusal refusal = last_refusal(&world);
+        assert_ptr_equal(refusal.definition, level == LEVEL_5 ? parcel : NULL);
+        assert_ptr_equal(refusal.outcome.of, payment);
+        assert_int_equal(world_send(&world, "q", "arrive", "", NULL)->error, QO_NOT_FOUND);
+        assert_ptr_equal(last_refusal(&world).definition, level == LEVEL_5 ? parcel : NULL);
+        world_close(&world);
+    }
+}
+
 int
 main(void)
 {
@@ -489,6 +513,7 @@ main(void)
         cmocka_unit_test(a_refusal_cuts_a_very_long_id),
         cmocka_unit_test(the_claims_of_a_group_do_not_overflow),
         cmocka_unit_test(a_long_list_of_effects_needs_little_memory),
+        cmocka_unit_test(a_refused_effect_belongs_to_the_machine_of_the_command),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

@@ -96,6 +96,9 @@ struct outcome {
     /* If the command failed because another order refused one of its effects, this is the id of
      * that order. Otherwise `data` is NULL. */
     struct bytes order;
+    /* If `order` is set, `of` belongs to that order, and this is the definition of the operation's
+     * own order. Otherwise NULL. */
+    const struct definition *origin;
     int64_t capacity, held; /* COMMAND_RESOURCE, also with version_conflict */
     struct bytes record;    /* COMMAND_TAKE, dry run: the order after the command */
     /* For request_id_reused, the seq of the event that has the id. For COMMAND_KEEP, the seq of the

@@ -17,7 +17,8 @@ struct refusal {
     /* `event` is `create` for a creation, `@amend` for an amendment. */
     struct bytes id, event;
     struct bytes actor, request_id; /* `data` is NULL if the value is unknown. */
-    /* The definition that was applied, or NULL if the order or the machine does not exist. */
+    /* The definition of the order `id`. NULL if the order or the machine does not exist, or if
+     * another order has refused an effect below LEVEL_5. */
     const struct definition *definition;
     /* The outcome that the client received. render_failure() turns it into an error. */
     struct outcome outcome;
@@ -29,8 +30,8 @@ bool refusal_decode(struct bytes encoded, const struct registry *registry, struc
                     struct refusal *refusal_out);
 
 /* Returns whether the order of the refusal has been removed because its machine keeps ended orders
- * for a limited time (`keep`). A refused creation has an order only if the error was
- * `already_exists`; with any other error, the result is false. */
+ * for a limited time (`keep`). A refused creation has an order only if its own id
+ * caused `already_exists`; with any other error, the result is false. */
 bool refusal_is_of_removed(struct store_view *view, const struct refusal *refusal);
 
 #endif

@@ -47,7 +47,8 @@ close_oldest_spare(struct sessions *sessions)
             oldest = session;
         }
     }
-    QO_ASSERT(oldest != NULL && oldest->state == SESSION_OPEN);
+    /* The session may already be ending, after an HTTP response or a failed TLS handshake. */
+    QO_ASSERT(oldest != NULL && oldest->state != SESSION_CLOSING);
     session_close_now(oldest);
 }
 

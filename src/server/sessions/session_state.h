@@ -100,7 +100,7 @@ struct sessions {
     struct session **slots; /* SLOTS_MAX pointers. Each session is allocated on first use. */
     uint32_t slots_used;
     uint32_t count;       /* Slots that are not free. */
-    uint32_t spare_count; /* Open sessions that are spare. */
+    uint32_t spare_count; /* Spare sessions, including those that are ending. */
     struct session *to_flush;
     struct handshakes handshakes;
     struct log_limit refused_log, defect_log;

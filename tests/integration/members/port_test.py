@@ -172,6 +172,15 @@ class Port(quorder.Test):
             self.assertIn("clock", connection.call("ping"))
         self.assertIn("connections_full", self.cluster.log(1).read_text(errors="replace"))
 
+    def test_answered_health_checks_make_room(self):
+        """A connection above the limit stays open for a moment after its HTTP response. The node must be
+        able to close it for a newer one."""
+        self.fill()
+        for _ in range(SPARE + 1):
+            check = self.connect()
+            check.send_bytes(b"GET /livez HTTP/1.1\r\n\r\n")
+            self.assertTrue(check.socket.recv(1 << 16).startswith(b"HTTP/1.1 200"))
+
     def accepts_a_client(self):
         try:
             return self.connect().call("ping")

@@ -357,10 +357,13 @@ method_dispatch_forwarded(struct node *node, struct request *request, int64_t de
     struct wire_refusal refusal;
     int64_t latest_us = node_now_us(node) + QO_TIMEOUT_MS_MAX * INT64_C(1000);
     request->core.deadline_us = deadline_us < latest_us ? deadline_us : latest_us;
-    if (records_accept(node, request, message)) {
+    /* Only links authenticate members. Any client can send a peer.forward (sessions/old_peers.h),
+     * so its message must contain neither an audit record nor an identity. */
+    bool from_link = request->core.origin.member != 0;
+    if (from_link && records_accept(node, request, message)) {
         return;
     }
-    request->identity = identity_take(&message);
+    request->identity = from_link ? identity_take(&message) : NULL;
     node->decoder.level = node->view->level;
     bool decoded = wire_decode_request(&node->decoder, message, &node->arena, &wire, &refusal);
     if (decoded && (wire.class == WIRE_CLASS_WRITE || wire.class == WIRE_CLASS_LINEARIZABLE)) {

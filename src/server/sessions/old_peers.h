@@ -5,8 +5,12 @@
  * because the followers express deadlines as times on that clock. The response to a peer.forward
  * contains the response to the client (request.c).
  *
- * A cluster has such members only below level 4 (include/PROTOCOL.md, "Level"). This file can be
- * removed once upgrades directly from the first release are no longer supported. Thread: loop.
+ * A cluster has such members only below level 4 (include/PROTOCOL.md, "Level"). At that level,
+ * sessions_expire() ends their sessions. The protocol does not authenticate members, so a forwarded
+ * request never has a principal.
+ *
+ * This file can be removed once upgrades directly from the first release are no longer supported.
+ * Thread: loop.
  */
 #ifndef SERVER_SESSIONS_OLD_PEERS_H
 #define SERVER_SESSIONS_OLD_PEERS_H

@@ -86,7 +86,7 @@ sessions_close_if_not(struct node *node,
     struct sessions *sessions = node->sessions;
     for (uint32_t i = 0; i < sessions->slots_used; i++) {
         struct session *session = sessions->slots[i];
-        if (session->state != SESSION_OPEN || session->peer) {
+        if (session->state != SESSION_OPEN) {
             continue;
         }
         session_identify_late(session);

@@ -173,7 +173,8 @@ void sessions_close_reset(struct node *node);
 /* Sends the output of this loop iteration. Called at the end of each iteration. */
 void sessions_flush(struct node *node);
 /* Closes sessions that have waited too long for the rest of a message, for a TLS handshake, or for
- * their shutdown to complete. Called on every tick. */
+ * their shutdown to complete. From cluster level 4 on, also ends sessions that use the protocol of
+ * old_peers.h. Called on every tick. */
 void sessions_expire(struct node *node, int64_t now_us);
 
 #endif

@@ -11,6 +11,7 @@ acknowledged versions.
 import subprocess
 import threading
 
+import msgpack
 import quorder
 import updates
 from quorder import BUILD, eventually, toggle_event
@@ -55,10 +56,15 @@ class Update(Updates):
                 self.restart_with(n, BUILD)
             self.refused(100, self.cluster.call, 1, "order.create", **note)
             self.check_level_4_is_rejected()
+            peers = [self.connect_as_old_follower(n) for n in self.cluster.all()]
+            for peer in peers:
+                self.check_only_client_messages_are_accepted(peer)
             upgraded = eventually(self.upgrade, what="an upgrade of the level")
             self.assertEqual(upgraded, {"level": LEVEL, "changed": True})
             self.assertEqual(eventually(self.upgrade), {"level": LEVEL, "changed": False})
             self.refused(101, self.cluster.call, 1, "peer.hello", cluster_id="any", node_id=3)
+            for peer in peers:
+                self.assertTrue(peer.read_to_end()[1], "a connection of the old protocol stays open")
             # Every member must accept the request, even one that has not received the new level
             # yet.
             for n in self.cluster.all():
@@ -77,6 +83,22 @@ class Update(Updates):
             for name, version in acknowledged.items():
                 events = self.cluster.history(n, name, consistency="local")
                 self.assertEqual([e["version"] for e in events], list(range(1, version + 1)))
+
+    def connect_as_old_follower(self, n):
+        peer = self.cluster.connect(n)
+        self.addCleanup(peer.close)
+        peer.call("peer.hello", cluster_id=peer.call("hello")["cluster_id"], node_id=n % 3 + 1)
+        return peer
+
+    def check_only_client_messages_are_accepted(self, peer):
+        """The old protocol does not authenticate members, so it must carry neither an identity nor an
+        audit record."""
+        read = peer.encode(1, "order.get", {"id": "w-0"})
+        for name, message in ("identity", b"\xc1\x01\x04root" + read), ("record", b"\xc0\x00\x01x\x00"):
+            with self.subTest(name):
+                response = peer.call("peer.forward", origin=3, deadline_us=2**62, message=message)
+                error = msgpack.unpackb(response)[2]
+                self.assertEqual(error and error[0], 100)
 
     def check_upgrade_is_too_early(self, _):
         leader = self.cluster.leader()

@@ -200,6 +200,9 @@ hello_answer(struct node *node, struct request *request, const struct wire_reque
     (void)snprintf(hello->client, sizeof hello->client, "%.*s",
                    BYTES_FORMAT(wire_cut_text(wire->client, QO_NAME_MAX)));
     waiting = hello;
+    /* A short `timeout_ms` must not end the wait: a wrong token would then be neither delayed nor
+     * rejected. `until_us` limits the wait instead. */
+    request->core.deadline_us = INT64_MAX;
     session_pause(node, request->session, true);
 }
 

@@ -140,6 +140,14 @@ class Access(quorder.Test):
                 self.assertGreaterEqual(time.monotonic() - begun, 0.1)
             self.assertRaises(quorder.Gone, connection.call, "ping")
 
+    def test_a_wrong_token_is_rejected_despite_a_short_timeout(self):
+        self.turn_on()
+        with self.root() as connection:
+            with self.assertRaises(quorder.Refused) as caught:
+                connection.wait(connection.send("hello", {"token": "wrong", "timeout_ms": 1}))
+            self.assertEqual(caught.exception.number, 102)
+            self.refused(102, connection.call, "access.list")
+
     def test_a_token_can_be_shown_before_it_is_added(self):
         """A service may connect before an administrator adds its token."""
         token = secrets.token_hex(16)

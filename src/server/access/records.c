@@ -144,6 +144,16 @@ propose_record(struct node *node, struct request *request, struct bytes message)
     return true;
 }
 
+/* Keeps the request until the next tick. The engine must not expire it meanwhile, because that
+ * would free its record while it is in `waiting`. write_record() enforces the time limit. */
+static void
+wait_for_tick(struct request *request)
+{
+    request->core.deadline_us = INT64_MAX;
+    request->record->next = waiting;
+    waiting = request;
+}
+
 /* Proposes the record if this node leads, and otherwise sends it to the leader. Takes ownership of
  * the request. */
 static void
@@ -151,14 +161,14 @@ write_record(struct node *node, struct request *request)
 {
     struct pending_record *record = request->record;
     request->core.write = true;
+    request->core.deadline_us = record->until_us;
     if (engine_leads(node->engine, true)) {
         bool valid = propose_record(node, request, buf_bytes(&record->message));
         QO_ASSERT(valid);
     } else if (engine_can_forward(node->engine)) {
         engine_forward(node->engine, &request->core, buf_bytes(&record->message));
     } else if (node_now_us(node) < record->until_us && request->method != WIRE_BACKUP_BEGIN) {
-        record->next = waiting;
-        waiting = request;
+        wait_for_tick(request);
     } else {
         finish(node, request);
         request_release(node, request);
@@ -188,7 +198,6 @@ records_take(struct node *node, struct request *request, struct bytes response)
     record->origin = again->core.origin;
     record->until_us = node_now_us(node) + QO_RECORD_MS * INT64_C(1000);
     again->core.origin = (struct engine_origin){0};
-    again->core.deadline_us = record->until_us;
     write_record(node, again);
     return true;
 }
@@ -210,9 +219,7 @@ records_failed(struct node *node, struct request *request)
         finish(node, request);
         return;
     }
-    again->core.deadline_us = again->record->until_us;
-    again->record->next = waiting;
-    waiting = again;
+    wait_for_tick(again);
 }
 
 void

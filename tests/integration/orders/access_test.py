@@ -460,5 +460,26 @@ class Access(quorder.Test):
                          [("member.join", str(member)), ("member.change", str(member))])
 
 
+class LostQuorum(quorder.Test):
+    def transfer_without_followers(self):
+        """Returns None if the leader has stepped down before the request arrives."""
+        leader = self.cluster.leader()
+        followers = self.cluster.others(leader)
+        self.cluster.suspend(followers)
+        try:
+            return self.cluster.call(leader, "leader.transfer", to=leader)
+        except quorder.Refused as refused:
+            self.assertIn(refused.number, quorder.UNSETTLED)
+            return None
+        finally:
+            self.cluster.resume(followers)
+
+    def test_a_request_is_answered_if_no_leader_writes_its_audit_record(self):
+        """A transfer to the leader itself succeeds without a quorum, but its audit record needs one."""
+        self.cluster.caught_up()
+        quorder.eventually(self.transfer_without_followers, what="a transfer")
+        self.cluster.caught_up()
+
+
 if __name__ == "__main__":
     quorder.main()

@@ -253,6 +253,17 @@ class Access(quorder.Test):
             self.assertEqual(details["needs"], "write")
             self.assertEqual(client.call("consumer.done", **done)["results"], [])
 
+    def test_a_principal_with_machines_cannot_use_the_lease_of_a_worker(self):
+        limited = self.put("limited", may=["read"], machines=["toggle"])
+        self.turn_on()
+        with self.root() as root, self.shown(limited) as client:
+            root.call("consumer.put", name="billing", machines=["ticket"])
+            root.call("order.create", id="billed", machine="ticket")
+            lease = {"name": "billing", "lease": root.call("consumer.take", name="billing")["lease"]}
+            for method in "consumer.renew", "consumer.done":
+                self.assertEqual(self.refused(103, client.call, method, **lease)["needs"], "machine")
+            self.assertFalse(root.call("consumer.done", **lease)["replayed"])
+
     def test_roles_machines_and_actors(self):
         clerk = self.put("clerk", may=["read", "write"], roles=["clerk"], machines=["ticket"])
         guest = self.put("guest", may=["read", "write", "impersonate"])

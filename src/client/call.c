@@ -215,6 +215,13 @@ was_done(const struct call *call, size_t index)
 static enum verdict
 judge_result(struct call *call, const struct qo_result *result)
 {
+    for (size_t i = 0; i < result->items_count; i++) {
+        if (result->items_facts[i].code == QO_CODE_OK) {
+            call->done_in_part = true;
+        } else if (was_done(call, i)) {
+            call->doubt = true; /* An earlier answer reported success for this operation. */
+        }
+    }
     const struct call_facts state = {.is_write = call->request.is_write,
                                      .is_recognised = call->request.is_recognised,
                                      .doubt = call->doubt,
@@ -225,11 +232,6 @@ judge_result(struct call *call, const struct qo_result *result)
         struct answer_facts facts = result->items_facts[i];
         verdict = judge_worse(verdict, judge_answer(facts, state));
         doubtful = doubtful || judge_doubtful(facts);
-        if (facts.code == QO_CODE_OK) {
-            call->done_in_part = true;
-        } else if (was_done(call, i)) {
-            call->doubt = true; /* An earlier answer reported success for this operation. */
-        }
     }
     if (doubtful) {
         doubt_copy(call);
@@ -316,6 +318,9 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
         cluster_learn_leader(call->calls->cluster, bytes_text(result->failure->leader));
     }
     uint32_t retry_after_ms = result->failure == NULL ? 0 : result->failure->retry_after_ms;
+    if (verdict == VERDICT_UNKNOWN && result->failure == NULL) {
+        result_fail_as_unknown(result);
+    }
     keep_result(call, result);
     act_on(verdict, call, node, retry_after_ms);
     return NULL;

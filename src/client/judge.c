@@ -24,7 +24,8 @@ judge_answer(struct answer_facts facts, struct call_facts call)
     if (!refused && !broken) {
         return VERDICT_AGAIN;
     }
-    if (call.is_write && call.doubt && !call.is_recognised) {
+    bool denied = facts.code == QO_CODE_UNAUTHORIZED || facts.code == QO_CODE_FORBIDDEN;
+    if (call.is_write && call.doubt && (!call.is_recognised || denied)) {
         return VERDICT_UNKNOWN;
     }
     return call.is_write && call.live ? VERDICT_AGAIN_LATE
@@ -45,7 +46,6 @@ judge_doubtful(struct answer_facts facts)
 enum verdict
 judge_worse(enum verdict a, enum verdict b)
 {
-    QO_PRE(a != VERDICT_UNKNOWN && b != VERDICT_UNKNOWN);
     if (a == VERDICT_REDIRECTED || b == VERDICT_REDIRECTED) {
         return VERDICT_AGAIN; /* A redirection of one operation does not apply to the batch. */
     }

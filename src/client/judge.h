@@ -19,7 +19,9 @@
  *
  * The cluster cannot recognise a repeat of a write without a request id, such as resource.put.
  * If an earlier copy of such a write is in doubt, a refusal proves nothing: the earlier copy may
- * have had its effect, and this effect may be the reason for the refusal.
+ * have had its effect, and this effect may be the reason for the refusal. The errors
+ * `unauthorized` and `forbidden` prove nothing either, because nodes check rights before they look
+ * up the request id.
  *
  * Thread: any.
  */
@@ -64,8 +66,7 @@ bool judge_doubtful(struct answer_facts facts);
 
 /* Combines the verdicts on two operations of a batch: returns the one that comes later in enum
  * verdict, or VERDICT_AGAIN if either is VERDICT_REDIRECTED. So the batch is repeated if either
- * operation must be repeated. Neither verdict can be VERDICT_UNKNOWN, because each operation has a
- * request id. */
+ * operation must be repeated, unless the other one ends the call with VERDICT_UNKNOWN. */
 enum verdict judge_worse(enum verdict a, enum verdict b);
 
 /* Returns when a copy that is in doubt since `since_us` ceases to be live. `timeout_ms` is the

@@ -258,6 +258,31 @@ class Core(unittest.TestCase):
         error, copies = self.put_capacity(loses_first_answer=False)
         self.assertEqual((type(error), copies), (errors.VersionConflict, 1))
 
+    def send_without_rights(self, details, loses_first_answer):
+        """Sends a write with a request id, which is refused with `details`. Returns the error."""
+        world, ends, copies = World(1), [], []
+
+        def answer(link, method, _):
+            if method == "hello":
+                return None, {"protocol": 1, "cluster_id": "c", "epoch": 1, "leader": world.leader}
+            copies.append(link)
+            if loses_first_answer and len(copies) == 1:
+                link.lose("reset")
+            return [103 if "needs" in details else 102, "No.", {**details, "applied": False}], None
+
+        world.answer = answer
+        world.core.begin(core.Call(Request("order.transition", {}), to=core.LEADER, copy_timeout=5.0,
+                                   done=lambda *end: ends.append(end), deadline=30.0, is_write=True,
+                                   request_ids=["r"]))
+        world.run(until=40.0)
+        return ends[0][1]
+
+    def test_lost_rights_after_a_lost_answer_leave_the_outcome_unknown(self):
+        """Nodes check rights before the request id, so the first copy may have been executed."""
+        for details in ({"code": "unauthorized"}, {"code": "forbidden", "needs": "write"}):
+            self.assertIsInstance(self.send_without_rights(details, True), errors.UnknownOutcome)
+            self.assertIsInstance(self.send_without_rights(details, False), errors.Refused)
+
     def test_waiting_for_a_leader_is_logged_once(self):
         world, ends = World(1), []
         leader, world.leader = world.leader, None

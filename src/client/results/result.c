@@ -381,6 +381,15 @@ reword_as_unknown(struct arena *arena, const struct qo_failure *last)
 }
 
 void
+result_fail_as_unknown(struct qo_result *result)
+{
+    QO_PRE(result->failure == NULL && result->items_count > 0);
+    result->facts.code = QO_CODE_UNKNOWN_OUTCOME;
+    result->failure = decode_own_failure(&result->arena, QO_CODE_UNKNOWN_OUTCOME,
+                                         "The outcome of an operation is unknown.");
+}
+
+void
 result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copies, bool doubt)
 {
     QO_PRE(result->copies == 0 && result->outcome == QO_OUTCOME_FAILED); /* Not completed yet. */

@@ -47,6 +47,10 @@ struct qo_result *result_of_failure(const struct prepared *request, const char *
                                     enum qo_code code, const char *message);
 /* Makes the result (bad_request) of a request that cannot be sent. */
 struct qo_result *result_of_invalid_request(const struct prepared *request);
+/* Gives the answer to a batch the error unknown_outcome. Used if the node has answered each
+ * operation, but the answers do not show whether an earlier copy was executed. */
+void result_fail_as_unknown(struct qo_result *result);
+
 /* Sets the fields that are known only at the end of the call. `copies` is the number of times that
  * the request was sent. `doubt` is true if the effect of one of these transmissions is unknown
  * (judge.h). */

@@ -137,6 +137,26 @@ reports_operations_without_effect(void **state)
     }
 }
 
+/* Nodes check rights before request ids. So these errors do not show whether an earlier copy was
+ * executed, be it one with an unknown outcome or one with a receipt. */
+static void
+lost_rights_leave_the_outcome_unknown(void **state)
+{
+    static const enum qo_error firsts[][2] = {{QO_UNKNOWN_OUTCOME, QO_UNKNOWN_OUTCOME},
+                                              {QO_OK, QO_OVERLOADED}};
+    (void)state;
+    world_open(1, (struct qo_options){.timeout_ms = COPY_MS});
+    for (size_t i = 2; i-- > 0;) {
+        struct test_call *call = start_call(&batch);
+        answer_batch(peer_next(), firsts[i]);
+        answer_batch(peer_next(), (const enum qo_error[]){QO_UNAUTHORIZED, QO_UNAUTHORIZED});
+        const struct qo_item *items = items_of(call, QO_OUTCOME_UNKNOWN);
+        assert_int_equal(items[0].outcome, QO_OUTCOME_UNKNOWN);
+        assert_int_equal(qo_result_code(assert_ends(call, QO_OUTCOME_UNKNOWN)),
+                         QO_CODE_UNKNOWN_OUTCOME);
+    }
+}
+
 int
 main(void)
 {
@@ -145,6 +165,7 @@ main(void)
         cmocka_unit_test(reports_the_known_part_of_an_expired_batch),
         cmocka_unit_test(keeps_receipts_when_later_copies_fail),
         cmocka_unit_test(reports_operations_without_effect),
+        cmocka_unit_test(lost_rights_leave_the_outcome_unknown),
     };
     return cmocka_run_group_tests_name("client/batch", tests, NULL, world_end);
 }

@@ -202,7 +202,7 @@ export class Call {
     if (last.applied === null) this.doubt();
     if (last instanceof errors.PositionLost && !this.cluster.knowsEpoch()) return 'again';
     const unrecognised = this.#doubt && !this.frame.ids?.length && !this.frame.isRecognised;
-    const verdict = judge(last, this.frame.isWrite, this.#sentLive, unrecognised);
+    const verdict = judge(last, this.frame.isWrite, this.#sentLive, unrecognised, this.#doubt);
     // An earlier answer had receipts for some operations, so this refusal is not the outcome of the batch.
     return verdict === 'final' && this.#isDoneInPart() ? 'again' : verdict;
   }
@@ -222,7 +222,7 @@ export class Call {
       const error = errors.explain(errors.errorOf(answer), this.params, i);
       error.outcome = error.number < 500 ? 'refused' : 'failed';
       if (error.applied === null) this.doubt();
-      verdicts.push(judge(error, true, this.#sentLive));
+      verdicts.push(judge(error, true, this.#sentLive, false, this.#doubt));
       this.#last = error;
       return { error };
     });

@@ -25,18 +25,21 @@ import { LATE_MARGIN } from './limits.js';
  * @param {boolean} isWrite the call may have an effect
  * @param {boolean} live an earlier copy was live when this one was sent
  * @param {boolean} [unrecognised] an earlier copy is in doubt, and the cluster does not recognise a repeat
+ * @param {boolean} [doubt] an earlier copy is in doubt
  * @returns {Verdict}
  */
-export function judge(error, isWrite, live, unrecognised = false) {
+export function judge(error, isWrite, live, unrecognised = false, doubt = false) {
   if (error.number === 300 && error.leader) return 'redirected';
   const undecided = error.number >= 300 && error.number < 500;
   if (undecided || error.applied === null) return 'again';
-  if (isWrite && unrecognised) return 'unknown';
+  // Nodes check rights before they look up the request id, so `unauthorized` and `forbidden` prove nothing.
+  const denied = error.number === 102 || error.number === 103;
+  if (isWrite && (unrecognised || (doubt && denied))) return 'unknown';
   return isWrite && live ? 'again late' : 'final';
 }
 
 /** @type {Verdict[]} */
-const BY_REMAINING_WORK = ['done', 'final', 'again', 'again late'];
+const BY_REMAINING_WORK = ['done', 'final', 'again', 'again late', 'unknown'];
 
 /**
  * Combines the verdicts on the operations of a batch, and returns the one that comes last in

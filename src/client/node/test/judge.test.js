@@ -41,6 +41,16 @@ test('answers are judged', () => {
   assert.equal(judgeAll(['again', 'again late', 'final']), 'again late');
 });
 
+test('lost rights leave the outcome of a copy in doubt unknown', () => {
+  for (const number of [102, 103]) {
+    const error = /** @type {any} */ ({ applied: false, number });
+    assert.equal(judge(error, true, false, false, true), 'unknown');
+    assert.equal(judge(error, true, false, false, false), 'final');
+  }
+  assert.equal(judge({ applied: false, number: 202 }, true, false, false, true), 'final');
+  assert.equal(judgeAll(['unknown', 'again late']), 'unknown');
+});
+
 test('an unknown error without `applied` may have had an effect', () => {
   const applied = (/** @type {number} */ number, details = {}) => errorOf([number, 'New.', details]).applied;
   assert.equal(applied(250), false);

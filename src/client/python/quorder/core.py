@@ -332,7 +332,8 @@ class Core:
         if isinstance(error, _NOT_LEADING):
             self.suspect(node)
         call.error = error or next((one for one in errors if one), None)
-        unrecognised = call.is_write and call.doubt and not call.is_recognised
+        recognised = call.is_recognised and not any(judge.is_denied(one) for one in errors)
+        unrecognised = call.is_write and call.doubt and not recognised
         verdict = max(judge.judge(one, live, unrecognised) for one in errors)
         if isinstance(error, PositionLost) and not self.knows_epoch():
             self.rest_a_while(call, error)

@@ -19,7 +19,7 @@ effect may be the reason for the refusal.
 import enum
 from typing import Optional
 
-from .errors import Internal, NotLeader, QuorderError, Refused, UnknownOutcome
+from .errors import Forbidden, Internal, NotLeader, QuorderError, Refused, Unauthorized, UnknownOutcome
 
 LATE_MARGIN = 0.1  # Seconds added to a copy's timeout, because clocks run at different speeds.
 
@@ -47,6 +47,12 @@ def judge(error: Optional[QuorderError], live: bool, unrecognised: bool = False)
     if isinstance(error, NotLeader) and error.details.get("leader"):
         return Verdict.REDIRECTED
     return Verdict.AGAIN
+
+
+def is_denied(error: Optional[QuorderError]) -> bool:
+    """Whether the client is missing a right. Nodes check rights before they look up the request id, so they
+    do not recognise a repeat in this case."""
+    return isinstance(error, (Unauthorized, Forbidden))
 
 
 def is_doubtful(error: Optional[QuorderError]) -> bool:

@@ -80,6 +80,14 @@ class Rest(gate.GateTest):
         self.assertEqual([e["event"] for e in history["events"]], ["create", "pay"])
         self.assertEqual(history["events"][1]["actor"], "till")
 
+    def test_a_generated_request_id_repeats_the_creation(self):
+        """A response with status 504 has this request id, and advises the client to repeat with it."""
+        body = {"machine": "bench"}
+        receipt = self.gate.ask("POST", "/orders", body).json
+        [event] = self.gate.ask("GET", f"/orders/{receipt['id']}/history").json["events"]
+        again = self.gate.ask("POST", "/orders", body, Idempotency_Key=event["request_id"])
+        self.assertEqual(again.json, {**receipt, "replayed": True})
+
     def test_ids(self):
         made = self.create(None).json["id"]
         self.assertEqual(uuid.UUID(made).version, 7)

@@ -22,9 +22,24 @@ format_uuid(uint8_t bytes[16], uint8_t version)
     return id;
 }
 
+struct order_key
+id_new_key(int64_t now_us)
+{
+    struct order_key key;
+    (void)snprintf(key.text, sizeof key.text, ID_KEY_PREFIX "%s", id_new(now_us).text);
+    return key;
+}
+
 struct order_id
 id_from_key(const char *key)
 {
+    struct order_id id;
+    size_t prefix = strlen(ID_KEY_PREFIX);
+    if (strncmp(key, ID_KEY_PREFIX, prefix) == 0 && strlen(key + prefix) == sizeof id.text - 1 &&
+        strspn(key + prefix, "0123456789abcdef-") == sizeof id.text - 1) {
+        memcpy(id.text, key + prefix, sizeof id.text);
+        return id;
+    }
     struct sha256 hash = hash_sha256(bytes_text(key));
     return format_uuid(hash.bytes, 8);
 }

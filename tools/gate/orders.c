@@ -39,8 +39,12 @@ enum MHD_Result
 order_create(struct exchange *exchange)
 {
     if (param_text(exchange, "id") == NULL) {
-        const char *key = param_text(exchange, "request_id");
-        struct order_id id = key != NULL ? id_from_key(key) : id_new(clock_wall_us());
+        /* If the outcome is unknown, the client repeats the request with the key from the response.
+         * So a generated key must also determine the id. */
+        if (param_text(exchange, "request_id") == NULL) {
+            json_set(exchange->given, "request_id", json_string(id_new_key(clock_wall_us()).text));
+        }
+        struct order_id id = id_from_key(param_text(exchange, "request_id"));
         json_set(exchange->given, "id", json_string(id.text));
     }
     return named_call(exchange);

@@ -204,6 +204,14 @@ events: {leave: {from: HERE, to: GONE}}
         both["operations"][0]["id"] = "b-1"
         self.expect(self.gate.ask("POST", "/batch", both), 409, "already_exists", index=0)
 
+    def test_a_batch_cannot_place_orders(self):
+        schema = self.gate.ask("GET", "/openapi.json").json["components"]["schemas"]["Operation"]
+        for key, value in (("state", "PAID"), ("created_at", 1767225600000000)):
+            create = {"op": "create", "id": "placed", "machine": "order", "attributes": gate.SHOP, key: value}
+            answer = self.gate.ask("POST", "/batch", {"atomic": True, "operations": [create]})
+            self.expect(answer, 400, "bad_request", field=f"operations[0].{key}")
+            self.assertNotIn(key, schema["properties"])
+
     def test_resources(self):
         ask = self.gate.ask
         put = ask("PUT", "/machines", """

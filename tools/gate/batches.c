@@ -44,6 +44,12 @@ make_attributes(json_t *given)
     return attributes;
 }
 
+bool
+batch_supports(const char *name)
+{
+    return strcmp(name, "state") != 0 && strcmp(name, "created_at") != 0;
+}
+
 /* Validates the operation `object` and copies its members to `given`, with times converted to
  * microseconds. Sets `*creates_out` to whether its `op` is `create`. */
 static bool
@@ -55,6 +61,15 @@ read_operation(json_t *object, json_t *given, bool *creates_out, struct param_er
     }
     if (op == NULL) {
         return param_fail(error, "op", "`op` is missing.");
+    }
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(object, name, value)
+    {
+        if (!batch_supports(name)) {
+            return param_fail(error, name, "A batch does not support `%s`. Use POST /orders.",
+                              name);
+        }
     }
     *creates_out = strcmp(op, "create") == 0;
     /* /openapi.json has one schema for creations and transitions, so every operation may have the

@@ -10,4 +10,8 @@
  * retries each operation separately. */
 enum MHD_Result order_batch(struct exchange *exchange);
 
+/* Reports whether an operation of a batch can have the protocol's parameter `name`. struct
+ * qo_operation has no fields for the parameters that place an order from another system. */
+bool batch_supports(const char *name);
+
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "batches.h"
 #include "builtin.h"
 #include "common/assert.h"
 #include "gate.h"
@@ -193,7 +194,9 @@ schema_of_operation(void)
     for (size_t kind = 0; kind < 2; kind++) {
         struct wire_params params = wire_operation_params(kinds[kind]);
         for (uint32_t i = 0; i < params.count; i++) {
-            add_property(properties, &params.items[i]);
+            if (batch_supports(params.items[i].name)) {
+                add_property(properties, &params.items[i]);
+            }
         }
     }
     return packed(json_pack("{s:s, s:[s, s], s:o}", "type", "object", "required", "op", "id",

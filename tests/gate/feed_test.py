@@ -7,6 +7,7 @@ and the leader are stopped and killed. The received events are compared with the
 
 import json
 import subprocess
+import threading
 import urllib.parse
 
 import gate
@@ -245,9 +246,115 @@ class Feed(gate.GateTest):
             connection.close()
 
 
-class Restored(gate.GateTest):
+class RideTest(gate.GateTest):
+    """Helpers for streams that have a token and `match`. Access control is off, so any token is valid."""
+
     nodes = 1
     machines = ("bench",)
+
+    def setUp(self):
+        self.assertEqual(self.gate.ask("PUT", "/machines", RIDE).status, 200)
+
+    def follow(self, driver, more=""):
+        stream = gate.Stream(self.gate, f"?machine=ride&match=driver={driver}{more}", token="any")
+        self.addCleanup(stream.close)
+        eventually(lambda: stream.opened.is_set() or not self.gate.is_up(), what="an open stream")
+        return stream
+
+    def create(self, order, driver):
+        body = {"id": order, "machine": "ride", "attributes": {"driver": driver}}
+        answer = self.gate.ask("POST", "/orders", body)
+        self.assertEqual(answer.status, 201, answer)
+        return answer.json["seq"]
+
+    def check_ends(self, streams, orders, driver):
+        """Ends the orders, and checks that each stream receives all these events."""
+        ends = [{"op": "transition", "id": order, "event": "end"} for order in orders]
+        self.assertEqual(self.gate.ask("POST", "/batch", {"atomic": False, "operations": ends}).status, 200)
+        self.create(f"{driver}-last", driver)
+        for stream in streams:
+            ended = []
+            while (event := stream.next()[2]).get("id") != f"{driver}-last":
+                if event.get("event") == "end":
+                    ended.append(event["id"])
+            self.assertEqual(ended, orders)
+
+
+class Tokens(RideTest):
+    def test_streams_with_the_same_match_are_independent(self):
+        """The second stream reads a later event before the first stream reads an earlier one."""
+        first = self.follow("ann")
+        self.create("ann-0", "ann")
+        first.next()  # The stream now pauses for a second.
+        self.create("ann-1", "ann")
+        seq = self.create("ann-2", "ann")
+        self.assertEqual(self.follow("ann", f"&from_seq={seq}").next()[2]["id"], "ann-2")
+        self.check_ends([first], ["ann-0", "ann-1", "ann-2"], "ann")
+
+    def test_orders_that_are_created_while_a_stream_opens(self):
+        orders, opened = [], threading.Event()
+
+        def create_orders():
+            while not opened.is_set() and len(orders) < 900:
+                orders.append(f"bob-{len(orders)}")
+                self.create(orders[-1], "bob")
+
+        thread = threading.Thread(target=create_orders)
+        thread.start()
+        streams = [self.follow("bob") for _ in range(10)]
+        opened.set()
+        thread.join()
+        self.check_ends(streams, orders, "bob")
+
+
+class Restored(RideTest):
+    def back_up(self, name):
+        backup = self.cluster.directory / f"{name}.tar"
+        ctl = quorder.BUILD / "tools" / "ctl" / "quorderctl"
+        subprocess.run([ctl, "-e", self.cluster.address(1), "backup", "create", backup], check=True)
+        return backup
+
+    def restore(self, backup):
+        data, quorderd = self.cluster.data(1), quorder.BUILD / "src" / "server" / "quorderd"
+        self.cluster.kill(1)
+        data.rename(data.with_name(f"lost-{backup.stem}"))
+        subprocess.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
+                        f"--member=1={self.cluster.address(1)}"], check=True)
+        self.cluster.restart(1)
+
+    def test_a_match_with_a_token_continues_after_a_restore(self):
+        backup = self.back_up("match")
+        for n in range(5):
+            self.create(f"gone-{n}", "other")
+        stream = self.follow("cem")
+        self.restore(backup)
+        self.assertEqual(stream.next()[0], "position_lost")
+        orders = [f"cem-{n}" for n in range(5)]
+        for order in orders:
+            self.create(order, "cem")
+        self.check_ends([stream], orders, "cem")
+
+    def test_a_match_ignores_the_window_from_before_a_restore(self):
+        """The gateway's buffer of events begins 8,192 events before the end of the lost feed."""
+        self.assertEqual(self.gate.stop(), 0)  # Empties the buffer.
+        self.gate.start()
+        backup = self.back_up("window")
+        for part in range(9):
+            creates = [{"op": "create", "id": f"w-{part}-{n}", "machine": "bench"} for n in range(920)]
+            answer = self.gate.ask("POST", "/batch", {"atomic": False, "operations": creates})
+            self.assertEqual(answer.status, 200, answer)
+        anonymous = self.gate.connect()
+        anonymous.request("GET", "/feed")
+        with anonymous.getresponse() as response:
+            self.create("filled", "other")
+            while b'"filled"' not in response.readline():
+                pass
+        anonymous.close()
+        for n in range(5):  # The gateway notices the closed connection when it writes an event.
+            self.create(f"unread-{n}", "other")
+        self.restore(backup)
+        self.create("dan-0", "dan")
+        self.check_ends([self.follow("dan")], ["dan-0"], "dan")
 
     def test_a_stream_misses_nothing_after_a_restore(self):
         """The restored cluster has lost events that clients have seen, and reuses their numbers."""
@@ -256,17 +363,10 @@ class Restored(gate.GateTest):
                 answer = self.gate.ask("POST", "/orders", {"id": f"{name}-{n}", "machine": "bench"})
                 self.assertEqual(answer.status, 201, answer)
 
-        backup, data = self.cluster.directory / "backup.tar", self.cluster.data(1)
-        ctl = quorder.BUILD / "tools" / "ctl" / "quorderctl"
-        quorderd = quorder.BUILD / "src" / "server" / "quorderd"
         make("kept", 5)
-        subprocess.run([ctl, "-e", self.cluster.address(1), "backup", "create", backup], check=True)
+        backup = self.back_up("plain")
         make("lost", 50)
-        self.cluster.kill(1)
-        data.rename(data.with_name("lost"))
-        subprocess.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
-                        f"--member=1={self.cluster.address(1)}"], check=True)
-        self.cluster.restart(1)
+        self.restore(backup)
         make("first", 1)
         stream = gate.Stream(self.gate)
         self.assertTrue(stream.opened.wait(60))

@@ -101,7 +101,8 @@ class Gate:
 class Stream:
     """Reads /feed like a browser: stores the last id and reconnects with it."""
 
-    def __init__(self, gate, query="", last_id=None):
+    def __init__(self, gate, query="", last_id=None, token=None):
+        self.headers = {"Authorization": f"Bearer {token}"} if token else {}
         self.gate, self.query, self.last_id = gate, query, last_id
         self.events = queue.Queue()
         self.ending = threading.Event()
@@ -121,7 +122,7 @@ class Stream:
     def follow(self):
         connection = self.gate.connect()
         headers = {"Last-Event-ID": self.last_id} if self.last_id else {}
-        connection.request("GET", f"/feed{self.query}", headers=headers)
+        connection.request("GET", f"/feed{self.query}", headers={**self.headers, **headers})
         response = connection.getresponse()
         if response.status != 200:
             connection.close()

@@ -106,6 +106,9 @@ add_filter(struct filters *filters, struct filter *filter)
         (*list)->previous = filter;
     }
     *list = filter;
+    if (filter->is_private) {
+        return;
+    }
     index_add(&filters->by_key, filter->key, filter);
     filters->general_count += has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
@@ -131,6 +134,10 @@ remove_filter(struct filters *filters, struct filter *filter)
     *place = filter->next;
     if (filter->next != NULL) {
         filter->next->previous = filter->previous;
+    }
+    if (filter->is_private) {
+        match_free(filter->match, &filters->by_id, filter);
+        return;
     }
     index_remove(&filters->by_key, filter->key, filter);
     filters->general_count -= has_ids_or_match(filter) ? 0 : 1;
@@ -160,12 +167,12 @@ machine_of(const json_t *wanted)
     return json_object_iter_key(json_object_iter(json_object_get(wanted, "machines")));
 }
 
-struct filter *
-filter_join(struct filters *filters, const json_t *given)
+static struct filter *
+join_filter(struct filters *filters, const json_t *given, bool is_private)
 {
     json_t *wanted = filter_read_query(given);
     char *key = json_dumps(wanted, JSON_SORT_KEYS | JSON_COMPACT);
-    const struct index_entry *known = index_find(&filters->by_key, key);
+    const struct index_entry *known = is_private ? NULL : index_find(&filters->by_key, key);
     const json_t *ids = json_object_get(wanted, "ids");
     const json_t *match = json_object_get(wanted, "match");
     bool full = ids != NULL || match != NULL
@@ -177,7 +184,7 @@ filter_join(struct filters *filters, const json_t *given)
         json_decref(wanted);
     } else {
         filter = mem_zalloc(sizeof *filter);
-        *filter = (struct filter){.key = key, .wanted = wanted};
+        *filter = (struct filter){.key = key, .wanted = wanted, .is_private = is_private};
         if (match != NULL) {
             filter->match = match_new(machine_of(wanted), match);
         }
@@ -187,6 +194,19 @@ filter_join(struct filters *filters, const json_t *given)
         filter->streams_count++;
     }
     return filter;
+}
+
+struct filter *
+filter_join(struct filters *filters, const json_t *given)
+{
+    return join_filter(filters, given, false);
+}
+
+struct filter *
+filter_join_private(struct filters *filters, const json_t *given)
+{
+    QO_PRE(json_object_get(given, "match") != NULL);
+    return join_filter(filters, given, true);
 }
 
 void
@@ -246,7 +266,7 @@ learn_event(struct filters *filters, const struct frame *frame)
     for (; entry != NULL; entry = index_next(entry)) {
         /* The filter was found through `by_id`, so it already tracks this order. Therefore
          * match_learn() does not change `by_id` while this loop iterates over it. */
-        if (entry->filter->match != NULL) {
+        if (entry->filter->match != NULL && !entry->filter->is_private) {
             match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
                         latest_seq);
         }
@@ -276,7 +296,7 @@ begin_epoch(struct filters *filters, uint64_t epoch)
     filters->latest_seq = 0;
     for (struct filter *filter = filters->named; filter != NULL && !is_first;
          filter = filter->next) {
-        if (filter->match != NULL) {
+        if (filter->match != NULL && !filter->is_private) {
             filter->match->known_seq = 0;
         }
     }

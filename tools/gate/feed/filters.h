@@ -4,10 +4,10 @@
  * such as `customer_id=c-7`, which selects the orders that have this value in this attribute
  * (match.h).
  *
- * Streams with the same filter share one `struct filter`. For each event, an index finds the
- * filters that name its order or a value of its attributes. Only filters without `id` and `match`
- * are compared with every event. So the cost of an event does not grow if thousands of customers
- * each have a stream for their own orders.
+ * Streams with the same filter share one `struct filter`, except for private ones. For each event,
+ * an index finds the filters that name its order or a value of its attributes. Only filters without
+ * `id` and `match` are compared with every event. So the cost of an event does not grow if
+ * thousands of customers each have a stream for their own orders.
  *
  * Thread: any, one at a time (under the mutex of streams.c).
  */
@@ -28,6 +28,7 @@ struct filter {
     json_t *wanted;      /* See filter_read_query(). */
     char *key;           /* `wanted` as a string, by which filters are compared. */
     struct match *match; /* NULL without `match`. */
+    bool is_private;     /* See filter_join_private(). */
     uint32_t streams_count;
     struct stream *waiting; /* Streams that have read all buffered events (window.h). */
     uint64_t found_seq;     /* The first matching event since these streams began to wait, or 0. */
@@ -58,6 +59,9 @@ struct qo_request *filter_make_request(const json_t *wanted, uint32_t limit);
  * Creates the filter if no other stream uses it. Returns NULL if there are too many filters, or too
  * many ids in all filters. */
 struct filter *filter_join(struct filters *filters, const json_t *given);
+/* Like filter_join(), for a query with `match` whose stream reads all events itself. A match must
+ * learn events in sequence, so the filter is not shared, and filters_find() does not update it. */
+struct filter *filter_join_private(struct filters *filters, const json_t *given);
 /* Removes a stream from its filter, and frees the filter if no other stream uses it. */
 void filter_leave(struct filters *filters, struct filter *filter);
 

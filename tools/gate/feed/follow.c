@@ -81,14 +81,18 @@ respond_head(struct exchange *exchange)
 /* Initializes a new filter that selects orders by the value of an attribute (`match`). `found`
  * lists the orders in which search_orders() found that value. The events since that search are then
  * applied from the window, the gateway's buffer of recent events (window.h). Returns false if the
- * window no longer has all of them. */
+ * window no longer has all of them. A private filter does not use the window. */
 static bool
 begin_match(struct streams *streams, struct filter *filter, const json_t *found)
 {
     const struct window *window = &streams->window;
     uint64_t seq = (uint64_t)json_integer_value(json_object_get(found, "seq")) + 1;
     filter_set_orders(&streams->filters, filter, json_object_get(found, "ids"), seq - 1);
-    bool complete = streams->feed == NULL || seq >= window->first_seq;
+    /* Without a subscription, the window is outdated. It may even be from before a restore. */
+    if (filter->is_private || streams->feed == NULL) {
+        return true;
+    }
+    bool complete = seq >= window->first_seq;
     for (; complete && seq < window->next_seq; seq++) {
         const struct frame *frame = window_at(window, seq);
         complete = frame != NULL;
@@ -108,8 +112,10 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
     struct streams *streams = gate->streams;
     const struct qo_page *page =
         exchange_succeeded(exchange) ? qo_result_page(exchange->result) : NULL;
-    struct filter *filter =
-        streams->ending ? NULL : filter_join(&streams->filters, exchange->given);
+    bool is_private = exchange->caller != NULL && json_object_get(exchange->given, "match") != NULL;
+    struct filter *filter = streams->ending ? NULL
+                            : is_private ? filter_join_private(&streams->filters, exchange->given)
+                                         : filter_join(&streams->filters, exchange->given);
     if (filter == NULL) {
         return NULL;
     }
@@ -132,6 +138,11 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
                               .epoch = seq == 0 && page != NULL ? page->epoch : epoch,
                               .next_seq = seq != 0 ? seq : next,
                               .send_alive = true};
+    if (is_private && stream->next_seq > filter->match->known_seq + 1) {
+        /* The filter must learn the events between the search and the start of the stream. */
+        stream->start_seq = stream->next_seq;
+        stream->next_seq = filter->match->known_seq + 1;
+    }
     streams->count++;
     return stream;
 }

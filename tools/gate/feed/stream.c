@@ -93,12 +93,12 @@ put_alive(struct stream *stream, struct room *room)
 {
     char text[96];
     int size = 0;
+    uint64_t next_seq = stream->next_seq > stream->start_seq ? stream->next_seq : stream->start_seq;
     if (stream->epoch == 0 || stream->next_seq == 0) {
         size = snprintf(text, sizeof text, ": here\n\n");
     } else {
-        size =
-            snprintf(text, sizeof text, ": here\nid: %llu-%llu\n\n",
-                     (unsigned long long)stream->epoch, (unsigned long long)(stream->next_seq - 1));
+        size = snprintf(text, sizeof text, ": here\nid: %llu-%llu\n\n",
+                        (unsigned long long)stream->epoch, (unsigned long long)(next_seq - 1));
     }
     put_text(stream, room, text, (size_t)size);
     stream->send_alive = false;
@@ -116,6 +116,10 @@ put_lost(struct stream *stream, struct room *room, const struct qo_failure *fail
     put_text(stream, room, head, (size_t)size);
     put_text(stream, room, data, strlen(data));
     put_text(stream, room, "\n\n", 2);
+    if (stream->filter->is_private && stream->epoch != failure->epoch) {
+        stream->filter->match->known_seq = 0; /* A restored cluster reuses sequence numbers. */
+    }
+    stream->start_seq = 0;
     stream->epoch = failure->epoch;
     stream->next_seq = first;
     free(data);
@@ -224,9 +228,11 @@ put_page(struct stream *stream, struct room *room)
         struct frame *frame = frame_make(&events[stream->page_next++]);
         struct filters *filters = &stream->streams->filters;
         if (stream->filter->match != NULL) { /* The cluster cannot filter events by `match`. */
-            filter_learn(filters, stream->filter, frame, filters->latest_seq);
+            filter_learn(filters, stream->filter, frame,
+                         stream->filter->is_private ? 0 : filters->latest_seq);
         }
-        if (stream->filter->match == NULL || filter_matches(stream->filter, frame)) {
+        if (frame->seq >= stream->start_seq &&
+            (stream->filter->match == NULL || filter_matches(stream->filter, frame))) {
             put_frame(stream, room, frame);
         }
         stream->next_seq = frame->seq + 1;

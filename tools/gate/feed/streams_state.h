@@ -22,6 +22,9 @@ struct stream {
                               reads pages with the rights of the token. */
     bool iso;
     uint64_t epoch, next_seq; /* `epoch` is 0 until the first event determines it. */
+    /* The client's start position, if the stream reads earlier events to update its private filter.
+     * These events are not sent. Otherwise 0. */
+    uint64_t start_seq;
 
     /* Text that did not fit into the buffer of libmicrohttpd. */
     struct buf rest;

@@ -303,6 +303,24 @@ series_walk(const struct series *series, uint64_t epoch, uint64_t index, series_
     return ends || check_series_end(series, epoch, index, why_out);
 }
 
+bool
+series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, char *why_out)
+{
+    for (uint32_t i = 0; i < series->segments_count; i++) {
+        /* The number of an epoch is the time at which it began, in seconds (apply/level.c). */
+        uint64_t later = series->segments[i].epoch;
+        if (later > epoch && (time == 0 || later <= (uint64_t)time / 1000000)) {
+            (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                           "%.400s has log entries of epoch %" PRIu64
+                           ", but no state from which to execute them: the cluster was restored or "
+                           "recovered, and no backup was completed %s",
+                           series->directory, later, time == 0 ? "since" : "before that time");
+            return false;
+        }
+    }
+    return true;
+}
+
 uint64_t
 series_log_size(const struct series *series)
 {
@@ -349,5 +367,6 @@ series_verify(const struct series *series, char *why_out)
         return right;
     }
     const struct manifest *newest = &series->states[series->states_count - 1].manifest;
-    return series_walk(series, newest->epoch, newest->index + 1, ignore_entry, NULL, why_out);
+    return series_walk(series, newest->epoch, newest->index + 1, ignore_entry, NULL, why_out) &&
+           series_check_epoch(series, newest->epoch, 0, why_out);
 }

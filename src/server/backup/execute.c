@@ -187,8 +187,8 @@ check_reached(const struct execution *execution, const struct series *series, ch
     return false;
 }
 
-/* Adds a hint to the error message: the value of --until that restores everything before the damage
- * or the gap in the log. */
+/* Adds a hint to the error message: the value of --until that restores everything before the
+ * damage, the gap in the log, or the next epoch. */
 static void
 append_last_event(const struct execution *execution, char *why_out)
 {
@@ -206,9 +206,13 @@ execute_log(struct store *store, const struct series *series, struct restore_unt
 {
     struct execution execution = {.until = until, .index = store_applied(store)->index};
     execution.apply = apply_open(store, NULL);
-    bool right = has_event(&execution) ||
-                 series_walk(series, store_applied(store)->epoch, execution.index + 1,
-                             execute_entry, &execution, why_out);
+    uint64_t epoch = store_applied(store)->epoch;
+    bool right = has_event(&execution) || series_walk(series, epoch, execution.index + 1,
+                                                      execute_entry, &execution, why_out);
+    if (right && until.seq == 0 && until.index == 0) {
+        /* An event or an entry is a position in this epoch. A time, or the end, may be later. */
+        right = series_check_epoch(series, epoch, until.time, why_out);
+    }
     if (!right) {
         append_last_event(&execution, why_out);
     }

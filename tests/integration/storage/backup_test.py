@@ -74,7 +74,7 @@ class SmallDisk:
 class NewCluster:
     """A running cluster that was restored from a backup."""
 
-    def __init__(self, cluster, path, size, *words):
+    def __init__(self, cluster, path, size, *words, name="again"):
         self.addresses = [f"127.0.0.1:{cluster.base + FIRST_PORT + n}" for n in range(size)]
         members = [f"--member={n}={address}" for n, address in enumerate(self.addresses, 1)]
         self.processes = []
@@ -82,7 +82,7 @@ class NewCluster:
         for n in range(1, size + 1):
             data = cluster.directory / f"restored-{os.path.basename(path)}-{size}-{n}"
             result = subprocess.run([QUORDERD, "restore", "--from", path, "--data", data, "--id", str(n),
-                                     "--cluster", "again", *members, *words],
+                                     "--cluster", name, *members, *words],
                                     capture_output=True, text=True, timeout=quorder.HANG, check=False)
             assert result.returncode == 0, result.stderr
             self.outputs.append(result.stdout)
@@ -487,10 +487,10 @@ class Follows(WithBackups):
     def acknowledged(self, receipt):
         self.seqs.append((now(), receipt["seq"]))
 
-    def follow(self):
+    def follow(self, *words, prefix=()):
         with open(f"{self.directory}.log", "a", encoding="utf-8") as log:
-            follower = subprocess.Popen([CTL, "-e", ",".join(self.cluster.addresses()), "backup",
-                                         "follow", str(self.directory)], stdout=log, stderr=log,
+            follower = subprocess.Popen([*prefix, CTL, "-e", ",".join(self.cluster.addresses()), "backup",
+                                         "follow", str(self.directory), *words], stdout=log, stderr=log,
                                         # The process inherits Python's setting, which ignores SIGXFSZ.
                                         restore_signals=False)
         self.addCleanup(follower.kill)
@@ -578,6 +578,32 @@ class Follows(WithBackups):
         finally:
             ends.set()
             writer.join()
+
+    def follow_without_a_state(self, *words):
+        """Runs `backup follow` until the log is up to date. A limit on the size of files makes each new
+        state fail."""
+        follower = self.follow(*words, prefix=("prlimit", "--fsize=4096"))
+        for _ in range(2):  # A hold is moved after the mark is written.
+            moment = now()
+            quorder.eventually(lambda moment=moment: self.followed_until(self.directory) > moment,
+                               what="a log that is up to date")
+        follower.kill()
+        follower.wait()
+
+    def test_new_epoch_without_a_state_is_reported(self):
+        with self.cluster.client() as client:
+            last = client.call("order.create", id="of-the-old-epoch", machine="toggle")
+            name = client.call("hello")["cluster_id"]
+        self.directory.mkdir()
+        self.ctl("backup", "create", str(self.directory))
+        with NewCluster(self.cluster, self.directory, 1, name=name) as client:
+            new = client.call("order.create", id="of-the-new-epoch", machine="toggle")
+            self.follow_without_a_state("-e", client.addresses[0])
+        result = self.ctl("backup", "verify", str(self.directory), status=1)
+        self.assertIn(f"log entries of epoch {new['epoch']}, but no state", result.stderr)
+        self.assertEqual(self.restored_seq(), 0)
+        self.assertEqual(self.restored_seq("--until", self.followed_until(self.directory)), 0)
+        self.assertEqual(self.restored_seq("--until", str(last["seq"])), last["seq"])
 
     def restore_one_of_two(self, n):
         """Restores member n of a cluster with two members. Returns the last event and the output."""

@@ -64,9 +64,13 @@ typedef bool (*series_fn)(void *context, const struct journal_entry *entry);
  * missing or damaged. */
 bool series_walk(const struct series *series, uint64_t epoch, uint64_t index, series_fn each,
                  void *context, char *why_out);
+/* Returns false if the directory has a segment of an epoch after `epoch` that had begun at `time`,
+ * or at any time if that is 0. A restore that starts from a state of `epoch` cannot reach it. */
+bool series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, char *why_out);
 /* Returns the size of all segments in bytes. */
 uint64_t series_log_size(const struct series *series);
-/* Reads all entries, and checks that none is missing after the last state. */
+/* Reads all entries, and checks that none is missing after the last state, and that no later epoch
+ * has begun. */
 bool series_verify(const struct series *series, char *why_out);
 
 /* -- Writing ----------------------------------------------------------------------------------- */

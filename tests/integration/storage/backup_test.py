@@ -590,6 +590,15 @@ class Follows(WithBackups):
         follower.kill()
         follower.wait()
 
+    def test_hold_moves_only_with_a_state(self):
+        with self.cluster.client() as client:
+            client.call("order.create", id="held", machine="toggle")
+            self.follow_without_a_state("--hold", "backup")
+            self.assertEqual(client.call("keep.status")["holds"], [])
+            self.follow("--hold", "backup")
+            quorder.eventually(lambda: client.call("keep.status")["holds"], what="the hold")
+            self.assertTrue(list(self.directory.glob("*.tar")))
+
     def test_new_epoch_without_a_state_is_reported(self):
         with self.cluster.client() as client:
             last = client.call("order.create", id="of-the-old-epoch", machine="toggle")

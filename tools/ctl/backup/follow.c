@@ -136,11 +136,14 @@ update_point(struct follow *follow)
 }
 
 /* Moves the hold of --hold to the last event that is durable in the directory, so that the cluster
- * removes no event before the backup has it. A failure is retried with the next entries. */
+ * removes no event before the backup has it. At the start and after a gap in the log, the backup
+ * has the earlier events only when a new state is complete. A failure is retried with the next
+ * entries. */
 static void
 move_hold(struct follow *follow)
 {
-    if (follow->ctl->hold == NULL || follow->point_seq <= follow->held_seq) {
+    if (follow->ctl->hold == NULL || !follow->keep.is_restorable ||
+        follow->point_seq <= follow->held_seq) {
         return;
     }
     struct qo_request *request = qo_request_new("keep.hold", QO_EFFECT_WRITE);
@@ -197,6 +200,7 @@ start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
         return false;
     }
     segment_place(&follow->segment, follow->directory, follow->cluster_id, epoch, first);
+    follow->keep.is_restorable = false;
     follow->updated_us = 0;
     follow->point = 0;
     follow->point_us = 0;

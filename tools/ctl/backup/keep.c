@@ -217,6 +217,8 @@ keep_update(struct keep *keep, const struct segment *segment)
         fprintf(stderr, "quorderctl: %s.\n", why);
         return;
     }
+    keep->is_restorable = series.states_count > 0 &&
+                          is_continued(&series, &series.states[series.states_count - 1], segment);
     if (keep->creator == 0 && clock_monotonic_us() >= keep->next_us && is_due(&series, segment)) {
         start_creator(keep, segment->directory);
     }

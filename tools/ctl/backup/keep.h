@@ -22,6 +22,8 @@ struct keep {
     int64_t span_us; /* Any moment up to this long ago must be restorable. */
     pid_t creator;   /* The process that creates a state, or 0. */
     int64_t next_us; /* After a failure, the earliest time to try again (monotonic clock). */
+    /* At the last keep_update(), the log continued the newest state without a gap. */
+    bool is_restorable;
 };
 
 /* Reads --keep. Returns false after printing what is wrong with it. */

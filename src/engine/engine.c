@@ -235,14 +235,18 @@ first_level(const struct engine *engine)
 
 /* The first command of a new cluster sets its level. The first command of a recovered cluster
  * starts a new epoch. This tells clients that events may have been lost, and that new events will
- * reuse the numbers of lost ones. */
+ * reuse the numbers of lost ones.
+ *
+ * A recovered cluster keeps its level. A member has `recovered` set until it first leads, which may
+ * be during a later update, while a member of the previous release is down. */
 static void
 propose_level(struct engine *engine)
 {
     bool recovered = engine->identity->recovered;
     if (engine->view.epoch == 0 || recovered) {
         const struct command command = {.kind = COMMAND_LEVEL,
-                                        .level = first_level(engine),
+                                        .level =
+                                            recovered ? engine->view.level : first_level(engine),
                                         .ends_epoch = ended_epoch(engine->identity)};
         writes_add_own(engine, &command, 1, level_executed);
     }

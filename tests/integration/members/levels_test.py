@@ -7,6 +7,8 @@ Method: build the release from the project's history. Update two of its three no
 lead, and compare the digests (state hashes) of the members.
 """
 
+import shutil
+
 import updates
 from quorder import BUILD, Client, eventually
 from updates import LEVEL, SINCE, TABLES, old_build
@@ -80,6 +82,35 @@ class Levels(updates.Updates):
         self.assertEqual(client.call("order.get", id=name)["state"], "SEATED")
         client.call("order.amend", id=name, reason="r", state="LEFT")
         self.assertEqual(client.call("order.get", id=name)["created_at"], SINCE)
+
+
+class Restored(updates.Updates):
+    release = RELEASE
+
+    def test_update_does_not_raise_the_level(self):
+        """The former followers of a restored cluster are updated while the third member is down."""
+        programs, backup = old_build(RELEASE), self.cluster.directory / "backup.tar"
+        updates.run(programs / "tools/ctl/quorderctl", "-e", self.cluster.address(1), "backup", "create",
+                    backup)
+        name = self.cluster.call(1, "hello")["cluster_id"]
+        members = [f"--member={n}={self.cluster.address(n)}" for n in self.cluster.all()]
+        self.cluster.stop()
+        for n in self.cluster.all():
+            shutil.rmtree(self.cluster.data(n))
+            updates.run(programs / "src/server/quorderd", "restore", "--from", backup, "--data",
+                        self.cluster.data(n), "--id", str(n), "--cluster", name, *members)
+        self.cluster.start()
+        with self.cluster.client() as client:
+            client.call("machine.put", source=TABLES)
+        self.cluster.digests()
+        old = self.cluster.leader()
+        self.cluster.kill_at_once(self.cluster.all())
+        updated = self.cluster.others(old)
+        for n in updated:
+            self.cluster.run("restart", str(n), environment={"QUORDER_BUILD": str(BUILD)})
+        leader = self.cluster.at(self.cluster.leader(updated))
+        leader.call("order.create", id="guest", machine="table", attributes={"guest": "g"})
+        self.assertEqual(leader.call("cluster.status")["level"], RELEASE_LEVEL)
 
 
 if __name__ == "__main__":

@@ -10,11 +10,24 @@
 #include "links/incarnations.h"
 #include "links/links.h"
 #include "log/log_disk.h"
+#include "members/address_book.h"
 #include "start/discarded_state.h"
 #include "start/install.h"
 #include "start/install_steps.h"
 #include "start/node_directory.h"
 #include "state.h"
+
+/* Returns the number of members that decides whether a damaged log is replaced. The identity has
+ * only the members from when the directory was created, so the address book is preferred. But a
+ * first member with one partner keeps its log and store: the partner may be a non-voter without
+ * the latest writes, and the two could not end the abstention anyway (decision 0016). */
+static uint32_t
+count_members(const struct consensus_environment *environment)
+{
+    struct transport_member known[QO_MEMBERS_MAX];
+    uint32_t count = address_book_read(environment->directory, known);
+    return count == 0 || count == 2 ? environment->identity.members_count : count;
+}
 
 /* Opens the log. Returns NULL if it is damaged but the member can recover by fetching the state of
  * another member. Ends the process on other failures. */
@@ -36,8 +49,8 @@ open_io(struct consensus_environment *environment, const struct consensus_option
         .host = environment->host,
     };
     struct io *io = io_open(&io_options, &failure);
-    if (io == NULL && !install_can_replace_log(log_disk_table(disk),
-                                               environment->identity.members_count, &failure)) {
+    if (io == NULL &&
+        !install_can_replace_log(log_disk_table(disk), count_members(environment), &failure)) {
         qo_fatal(failure.reason, "%s: %s", path, failure.text);
     }
     if (io == NULL) {

@@ -133,16 +133,17 @@ class OnRequest(Short):
         client.close()
 
 
-class DamagedLog(Short):
-    def flip(self, n):
-        """Flips a bit in one of the first entries of the log, which were synced long ago."""
-        segment = min((self.cluster.data(n) / "log").glob("segment-*"))
-        with open(segment, "r+b") as file:
-            file.seek(4096 + 40)
-            byte = file.read(1)[0]
-            file.seek(4096 + 40)
-            file.write(bytes([byte ^ 16]))
+def damage_log(data):
+    """Flips a bit in one of the first entries of the log, which were synced long ago."""
+    segment = min((data / "log").glob("segment-*"))
+    with open(segment, "r+b") as file:
+        file.seek(4096 + 40)
+        byte = file.read(1)[0]
+        file.seek(4096 + 40)
+        file.write(bytes([byte ^ 16]))
 
+
+class DamagedLog(Short):
     def test_abstains_until_the_rebuild_is_complete(self):
         client = self.cluster.client(self.rng)
         client.call("order.create", id="d", machine="toggle", request_id="d/1")
@@ -150,7 +151,7 @@ class DamagedLog(Short):
         leader = self.cluster.leader()
         damaged, rest = self.cluster.others(leader)
         self.cluster.kill(damaged)
-        self.flip(damaged)
+        damage_log(self.cluster.data(damaged))
         # The damaged member abstains, that is, it does not vote, until a majority has confirmed the
         # leader. Killing `rest` prevents such a majority, so the member keeps abstaining.
         self.cluster.kill(rest)
@@ -175,6 +176,23 @@ class DamagedLog(Short):
         self.cluster.digests()
         self.assertEqual(self.cluster.history(damaged, "d"), self.cluster.history(leader, "d"))
         client.close()
+
+
+class DamagedLogOfFirstMember(Short):
+    nodes = 1
+
+    def test_members_that_joined_later_are_counted(self):
+        for n in 2, 3:
+            self.cluster.join(n)
+        quorder.eventually(lambda: [m["role"] for m in self.cluster.members().values()] == ["voter"] * 3,
+                           what="three voters")
+        self.cluster.digests()
+        self.cluster.kill(1)
+        damage_log(self.cluster.data(1))
+        self.cluster.restart(1)
+        quorder.eventually(lambda: " counts_again " in self.cluster.log(1).read_text(),
+                           what="the end of the rebuild")
+        self.cluster.digests()
 
 
 class DamagedStore(Short):

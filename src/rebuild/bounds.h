@@ -31,4 +31,7 @@ enum {
 };
 #endif
 
+/* Fetched files are removed if the leader has not asked for a rebuild for this time. */
+enum { UNUSED_MS = 2 * PAUSE_MS };
+
 #endif

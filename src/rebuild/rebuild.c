@@ -58,7 +58,7 @@ rebuild_parcel(struct rebuild *rebuild, uint32_t from, struct bytes body)
         break;
     case REBUILD_AGAIN:
         if (consensus_abstain(rebuild->consensus)) {
-            receiver_begin(&rebuild->receiver, 1);
+            receiver_begin_requested(&rebuild->receiver);
         }
         break;
     }

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/assert.h"
 #include "common/log.h"
@@ -53,7 +54,8 @@ check_receiver(const struct receiver *receiver)
     /* A transfer fetches the listing or one file. Between two transfers, no request for a piece may
      * be pending, because its answer could be mistaken for a piece of the next transfer. */
     QO_ASSERT(QO_IMPLIES(receiver_has_pieces(receiver, PIECE_REQUESTED), transfers));
-    QO_ASSERT(receiver->working == (state == RECEIVER_FINISHING || state == RECEIVER_CHECKING) ||
+    QO_ASSERT(receiver->working == (state == RECEIVER_FINISHING || state == RECEIVER_CHECKING ||
+                                    state == RECEIVER_REMOVING) ||
               state == RECEIVER_COMPARING);
     QO_ASSERT(receiver->round <= QO_REBUILD_ROUNDS_MAX);
 }
@@ -131,6 +133,8 @@ pause_after_error(struct receiver *receiver, const char *action, int error)
     log_line(LOG_ERROR, "rebuild_failed", "what=\"%s\" error=\"%s\"", action, strerror(error));
     cancel_pieces(receiver);
     receiver->state = RECEIVER_IDLE;
+    receiver->has_files = true;
+    receiver->needed_ms = receiver_now_ms(receiver);
     receiver->retry_ms = receiver_now_ms(receiver) + PAUSE_MS;
 }
 
@@ -146,6 +150,13 @@ receiver_begin(struct receiver *receiver, uint64_t first_index)
         ask_sender(receiver, choose_sender(receiver));
     }
     check_receiver(receiver);
+}
+
+void
+receiver_begin_requested(struct receiver *receiver)
+{
+    receiver->is_requested = true;
+    receiver_begin(receiver, 1);
 }
 
 /* Returns whether a message belongs to the current session. Those of earlier sessions may still
@@ -529,6 +540,47 @@ fetch_next_file(struct receiver *receiver)
     }
 }
 
+/* -- Between rebuilds -------------------------------------------------------------------------- */
+
+static void
+run_removing(struct host_work *work)
+{
+    struct receiver *receiver = work->owner;
+    char store[sizeof receiver->incoming + sizeof "/store"];
+    (void)snprintf(store, sizeof store, "%s/store", receiver->incoming);
+    receiver->worked = files_remove_all(receiver->database) &&
+                       files_remove_all(receiver->checked) && files_remove_all(store) &&
+                       files_remove_all(receiver->incoming);
+    receiver->error = errno;
+}
+
+static void
+files_removed(struct host_work *work)
+{
+    struct receiver *receiver = work->owner;
+    receiver->working = false;
+    if (!receiver->worked) {
+        pause_after_error(receiver, "removing unused files", receiver->error);
+        return;
+    }
+    receiver->state = RECEIVER_IDLE;
+    receiver->has_files = false;
+}
+
+/* Removes the files of an unfinished rebuild if the member turns out not to need them. They may
+ * contain personal data that is erased later, and `keep.clean` does not reach them. */
+static void
+remove_unused_files(struct receiver *receiver)
+{
+    struct consensus_status status;
+    consensus_status(receiver->options.consensus, &status);
+    if (status.leader_id == 0 || receiver_has_pieces(receiver, PIECE_WRITING)) {
+        receiver->needed_ms = receiver_now_ms(receiver);
+    } else if (receiver_now_ms(receiver) - receiver->needed_ms > UNUSED_MS) {
+        start_receiver_work(receiver, RECEIVER_REMOVING, run_removing, files_removed);
+    }
+}
+
 void
 receiver_tick(struct receiver *receiver)
 {
@@ -550,6 +602,14 @@ receiver_tick(struct receiver *receiver)
         }
         break;
     case RECEIVER_IDLE:
+        if (receiver->is_requested) {
+            /* The member abstains until it is rebuilt, and the leader does not ask again. */
+            receiver_begin_requested(receiver);
+        } else if (receiver->has_files) {
+            remove_unused_files(receiver);
+        }
+        break;
+    case RECEIVER_REMOVING:
     case RECEIVER_FINISHING:
     case RECEIVER_CHECKING:
     case RECEIVER_READY:
@@ -567,6 +627,8 @@ receiver_open(struct receiver *receiver, const struct rebuild_options *options)
         .self = consensus_identity(options->consensus)->node_id,
     };
     consensus_incoming_path(options->directory, receiver->incoming);
+    receiver->has_files = access(receiver->incoming, F_OK) == 0;
+    receiver->needed_ms = receiver_now_ms(receiver);
     int size = snprintf(receiver->database, sizeof receiver->database, "%s/store/" STORE_DATABASE,
                         receiver->incoming);
     QO_ASSERT(size > 0 && (size_t)size < sizeof receiver->database);
@@ -581,7 +643,7 @@ struct rebuild_progress
 receiver_progress(const struct receiver *receiver)
 {
     struct rebuild_progress progress = {0};
-    if (receiver->state != RECEIVER_IDLE) {
+    if (receiver->state != RECEIVER_IDLE && receiver->state != RECEIVER_REMOVING) {
         uint64_t took_ms = receiver_now_ms(receiver) - receiver->began_ms;
         progress.from = receiver->from;
         progress.bytes = receiver->bytes;

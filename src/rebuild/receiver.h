@@ -16,6 +16,7 @@ enum receiver_state {
     RECEIVER_FINISHING, /* Makes the fetched file durable. */
     RECEIVER_CHECKING,  /* Opens the complete state to check it against the sender's offer. */
     RECEIVER_READY,     /* The process restarts and installs the state. */
+    RECEIVER_REMOVING,  /* Removes the files of a rebuild that is no longer needed. */
 };
 
 enum piece_state { PIECE_FREE, PIECE_REQUESTED, PIECE_WRITING };
@@ -41,6 +42,11 @@ struct receiver {
     /* Three paths: DIRECTORY/incoming (consensus/start/fetched_state.h), the database in it, and
      * the temporary name that the database has while it is being checked. */
     char incoming[QO_PATH_MAX + 1], database[QO_PATH_MAX + 1], checked[QO_PATH_MAX + 1];
+    bool is_requested; /* An operator has requested a rebuild. */
+    /* `incoming` may contain files of an unfinished rebuild. `needed_ms` is the last time at which
+     * the member needed them, or had no leader that could report this. */
+    bool has_files;
+    uint64_t needed_ms;
     uint64_t least; /* The state must include this entry of the log. */
     uint32_t from;  /* The sender. */
     uint32_t turn;  /* Counts the senders that were asked. */
@@ -78,6 +84,8 @@ struct receiver {
 
 void receiver_open(struct receiver *receiver, const struct rebuild_options *options);
 void receiver_begin(struct receiver *receiver, uint64_t first_index);
+/* Begins a rebuild that an operator has requested, and retries it until it succeeds. */
+void receiver_begin_requested(struct receiver *receiver);
 
 /* These three functions handle REBUILD_OFFER, REBUILD_REFUSE and REBUILD_PIECE from a sender. */
 void receiver_offered(struct receiver *receiver, uint32_t from, uint64_t session,

@@ -10,8 +10,10 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "receiver.h"
+#include "support/folder.h"
 
 enum { PIECES = 3, REQUESTS_MAX = 16, STEPS_MAX = 500, SENDER = 2 };
 
@@ -30,6 +32,8 @@ static struct {
     bool asks; /* The last message asks for a state. */
     bool full; /* The disk is full. */
     bool written[PIECES], finished;
+    uint32_t leader;
+    bool removed; /* The directory of the fetched database was removed. */
 } world;
 
 /* -- The functions that the receiver calls ----------------------------------------------------- */
@@ -81,6 +85,7 @@ __wrap_consensus_status(const struct consensus *consensus, struct consensus_stat
 {
     (void)consensus;
     *out = (struct consensus_status){.members_count = 2, .members = {{.id = 1}, {.id = SENDER}}};
+    out->leader_id = world.leader;
 }
 
 bool __wrap_consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t kind,
@@ -125,7 +130,7 @@ bool __wrap_files_remove_all(const char *directory);
 bool
 __wrap_files_remove_all(const char *directory)
 {
-    (void)directory;
+    world.removed = world.removed || strstr(directory, "/incoming/store/") != NULL;
     return true;
 }
 
@@ -249,6 +254,57 @@ a_file_is_complete_after_the_disk_was_full(void **state)
     assert_true(world.finished);
 }
 
+static void
+pass_time(struct receiver *receiver, uint64_t ms)
+{
+    for (uint64_t end_ms = world.now_ms + ms; world.now_ms < end_ms; world.now_ms += QO_TICK_MS) {
+        receiver_tick(receiver);
+        run_works();
+    }
+}
+
+/* The leader does not repeat an operator's request, because the member is not behind. */
+static void
+a_requested_rebuild_is_retried(void **state)
+{
+    static struct receiver receiver;
+    const struct rebuild_options options = {.directory = "node"};
+    (void)state;
+    memset(&world, 0, sizeof world);
+    receiver_open(&receiver, &options);
+    receiver_begin_requested(&receiver);
+    world.full = true;
+    run_transfer(&receiver, 1, 1);
+    pass_time(&receiver, PAUSE_MS / 2);
+    assert_int_equal(receiver.state, RECEIVER_IDLE);
+    pass_time(&receiver, PAUSE_MS);
+    assert_int_equal(receiver.state, RECEIVER_ASKING);
+}
+
+static void
+unused_files_are_removed(void **state)
+{
+    static struct receiver receiver;
+    char directory[] = "/tmp/quorder-receiver-XXXXXX", incoming[QO_PATH_MAX + 1];
+    const struct rebuild_options options = {.directory = directory};
+    (void)state;
+    memset(&world, 0, sizeof world);
+    folder_make(directory);
+    consensus_incoming_path(directory, incoming);
+    assert_int_equal(mkdir(incoming, 0700), 0);
+    receiver_open(&receiver, &options);
+    assert_int_equal(rmdir(incoming), 0);
+    folder_remove(directory);
+    /* Without a leader, the member cannot know whether it needs the files. */
+    pass_time(&receiver, 4 * PAUSE_MS);
+    world.leader = SENDER;
+    pass_time(&receiver, PAUSE_MS);
+    assert_false(world.removed);
+    pass_time(&receiver, 2 * PAUSE_MS);
+    assert_true(world.removed);
+    assert_int_equal(receiver.state, RECEIVER_IDLE);
+}
+
 /* Lets the receiver request the listing of files, and returns the session. */
 static uint64_t
 begin_listing(struct receiver *receiver, const struct buf *listing)
@@ -327,6 +383,8 @@ main(void)
         cmocka_unit_test(a_file_is_complete_after_the_disk_was_full),
         cmocka_unit_test(answers_of_an_earlier_session_are_ignored),
         cmocka_unit_test(an_invalid_listing_is_rejected),
+        cmocka_unit_test(a_requested_rebuild_is_retried),
+        cmocka_unit_test(unused_files_are_removed),
     };
     LEAKS_IGNORE();
     return cmocka_run_group_tests_name("rebuild/receiver", tests, NULL, NULL);

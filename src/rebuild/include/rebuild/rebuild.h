@@ -23,7 +23,8 @@
  *           that both members need.
  * Failures  A message may be lost: the receiver repeats its request, and after a while asks another
  *           sender. Complete files stay on the disk, even across a restart, and are reused if they
- *           are in the next listing.
+ *           are in the next listing. If the member turns out not to need a rebuild, they are
+ *           removed after a minute.
  * Thread    The loop. Files are read and written on other threads (consensus/host.h).
  */
 #ifndef REBUILD_REBUILD_H

@@ -19,8 +19,9 @@
  *          is decided, change.c writes to the store's write batch, the cache and the overlays. So a
  *          refused group changes no order, and only its outcome is recorded.
  * Memory   `scratch` lives until the end of the entry, `results` as long as the caller chooses.
- *          Both keep their memory for the next entry, so usually nothing is allocated. take.c
- *          releases the memory of a refused attempt at once, so nothing may keep pointers into it.
+ *          Both keep their memory for the next entry, so usually nothing is allocated. step.c and
+ *          take.c release the memory of a refused attempt at once, so nothing may keep pointers
+ *          into it.
  * Thread   state.
  */
 #ifndef APPLY_STATE_H

@@ -321,19 +321,18 @@ amend_stays(const struct apply *apply, const struct change *change, uint16_t fro
            !(ends && apply->applied.level >= LEVEL_5);
 }
 
-bool
-step_decide(struct apply *apply, const struct operation *operation, struct machine_command *command,
-            const struct cause *cause, struct order_record *record, struct outcome *outcome,
-            struct change *change)
+/* Fills `step` if the machine accepts the command. Otherwise returns false and fills `outcome`,
+ * which then has no pointers into scratch memory. */
+static bool
+find_step(struct apply *apply, const struct operation *operation, struct machine_command *command,
+          const struct cause *cause, const struct order_record *record, struct outcome *outcome,
+          const struct change *change, struct machine_step *step)
 {
-    struct machine_step step;
     struct machine_refusal refusal;
-    const struct definition *definition = change->definition, *left = change->left;
-    QO_PRE(definition != NULL && left != NULL &&
-           definition->machine_number == left->machine_number);
-    enum qo_error decided = ask_machine(apply, operation, change, command, &step, &refusal);
+    const struct definition *definition = change->definition;
+    enum qo_error decided = ask_machine(apply, operation, change, command, step, &refusal);
     if (decided != QO_OK && read_empty_list(apply, definition->machine, &refusal, command)) {
-        decided = ask_machine(apply, operation, change, command, &step, &refusal);
+        decided = ask_machine(apply, operation, change, command, step, &refusal);
     }
     if (decided == QO_INVALID_TRANSITION) {
         outcome->when = refusal.when;
@@ -351,7 +350,21 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
         outcome->roles_count = refusal.roles_count;
         return false;
     }
-    if (!check_attributes(apply, decided, cause->timer, &refusal, &step, outcome)) {
+    return check_attributes(apply, decided, cause->timer, &refusal, step, outcome);
+}
+
+bool
+step_decide(struct apply *apply, const struct operation *operation, struct machine_command *command,
+            const struct cause *cause, struct order_record *record, struct outcome *outcome,
+            struct change *change)
+{
+    struct machine_step step;
+    const struct arena_mark mark = arena_mark(&apply->scratch);
+    QO_PRE(change->definition != NULL && change->left != NULL &&
+           change->definition->machine_number == change->left->machine_number);
+    if (!find_step(apply, operation, command, cause, record, outcome, change, &step)) {
+        /* A rule can build megabytes of attributes before their size is checked. */
+        arena_rewind(&apply->scratch, mark);
         return false;
     }
     if (operation->kind == OPERATION_AMEND) {

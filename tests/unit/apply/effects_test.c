@@ -497,6 +497,42 @@ a_refused_effect_belongs_to_the_machine_of_the_command(void **state)
     }
 }
 
+/* The rule copies a large attribute, so the machine builds an order that is too large. */
+static void
+refused_commands_keep_little_memory(void **state)
+{
+    enum { COMMANDS = 64, SIZE = 16000 };
+    static const char *const source =
+        "machine: copier\n"
+        "version: 1\n"
+        "initial: OPEN\n"
+        "attributes: {a: {type: string}, b: {type: string}, c: {type: string}}\n"
+        "states: {OPEN: {}, OVER: {final: true}}\n"
+        "events: {copy: {from: OPEN, to: OVER, set: {b: a, c: a}}}\n";
+    struct world world = world_with_parcels();
+    struct arena arena = {0};
+    struct buf value = {0};
+    struct command commands[COMMANDS];
+    (void)state;
+    assert_true(world_define(&world, source)->changed);
+    wire_put_text(&value, bytes_make(memset(arena_alloc(&arena, SIZE), 'x', SIZE), SIZE));
+    struct operation create =
+        create_of("c", "copier", one_attribute(&arena, "a", VALUE_TEXT, &value));
+    assert_false(submit_group(&world, &create, 1, NULL).failed);
+    struct operation copy = transition_of("c", "copy", list_of(&arena, ""));
+    for (uint32_t i = 0; i < COMMANDS; i++) {
+        commands[i] = command_of(&copy, 1, NULL);
+    }
+    struct apply_results results = world_submit(&world, commands, COMMANDS);
+    for (uint32_t i = 0; i < COMMANDS; i++) {
+        assert_int_equal(results.commands[i].outcomes->error, QO_BAD_REQUEST);
+        assert_string_equal(results.commands[i].outcomes->field, "attributes");
+    }
+    assert_in_range(arena_capacity(&world.apply->scratch), 1, QO_KIB(512u));
+    arena_free(&arena);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -514,6 +550,7 @@ main(void)
         cmocka_unit_test(the_claims_of_a_group_do_not_overflow),
         cmocka_unit_test(a_long_list_of_effects_needs_little_memory),
         cmocka_unit_test(a_refused_effect_belongs_to_the_machine_of_the_command),
+        cmocka_unit_test(refused_commands_keep_little_memory),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

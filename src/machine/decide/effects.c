@@ -71,7 +71,8 @@ collect_attributes(struct evaluation *evaluation, const struct definition_effect
         const struct definition_with *with = &definition->withs[effect->withs + i];
         struct value value = evaluate(evaluation, with->value);
         evaluation->at = with->name; /* The refusal names the attribute of the other order. */
-        if (value.type != VALUE_NIL || code_is_nil(with->value)) {
+        /* A failed sum of `counts` can be too large for an attribute. */
+        if (!evaluation->failed && (value.type != VALUE_NIL || code_is_nil(with->value))) {
             value_append(&builder, with->name, value);
         }
     }

@@ -9,6 +9,7 @@
 
 #include "apply/refusals.h"
 #include "common/level.h"
+#include "machine/rules.h"
 #include "state.h"
 #include "support.h"
 #include "wire/writer.h"
@@ -533,6 +534,54 @@ refused_commands_keep_little_memory(void **state)
     world_close(&world);
 }
 
+/* A sum with too many names can exceed the 65,535 bytes of an attribute's value. The test calls the
+ * machine directly, so that two large attributes are enough for this. */
+static void
+a_failed_sum_is_not_sent(void **state)
+{
+    static const char *const source =
+        "machine: cart\n"
+        "version: 1\n"
+        "initial: OPEN\n"
+        "attributes: {a: {type: counts}, b: {type: counts}, peer: {type: string}}\n"
+        "states: {OPEN: {}, OVER: {final: true}}\n"
+        "events:\n"
+        "  create: {then: [{create: cart, id: peer, with: {a: a + b}}]}\n"
+        "  end: {from: OPEN, to: OVER}\n";
+    struct world world = world_with_parcels();
+    struct arena arena = {0};
+    struct bytes lists[2];
+    struct buf all = {0}, out = {0};
+    (void)state;
+    const struct outcome *defined = world_define(&world, source);
+    assert_true(defined->changed);
+    for (uint32_t n = 0; n < 2; n++) {
+        struct buf counts = {0};
+        wire_put_map(&counts, QO_COUNTS_MAX);
+        for (uint32_t i = 0; i < QO_COUNTS_MAX; i++) {
+            char name[QO_RESOURCE_NAME_MAX + 1];
+            (void)snprintf(name, sizeof name, "%0*u", QO_RESOURCE_NAME_MAX, n * QO_COUNTS_MAX + i);
+            wire_put_text(&counts, bytes_text(name));
+            wire_put_integer(&counts, 1);
+        }
+        lists[n] = one_attribute(&arena, n == 0 ? "a" : "b", VALUE_MAP, &counts);
+    }
+    attributes_merge(&all, lists[0], lists[1]);
+    const struct machine_command command = {
+        .brought = buf_bytes(&all), .id = bytes_text("c"), .version = 1, .arena = &arena};
+    struct machine_step step;
+    struct machine_refusal refusal;
+    assert_int_equal(machine_create(defined->definition->machine, &command, &out, &step, &refusal),
+                     QO_OK);
+    assert_true(step.effects[0].fails);
+    assert_int_equal(step.effects[0].why, MACHINE_MAX);
+    assert_true(bytes_equal(step.effects[0].at, bytes_text("a")));
+    buf_free(&all);
+    buf_free(&out);
+    arena_free(&arena);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -551,6 +600,7 @@ main(void)
         cmocka_unit_test(a_long_list_of_effects_needs_little_memory),
         cmocka_unit_test(a_refused_effect_belongs_to_the_machine_of_the_command),
         cmocka_unit_test(refused_commands_keep_little_memory),
+        cmocka_unit_test(a_failed_sum_is_not_sent),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

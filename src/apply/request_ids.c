@@ -99,14 +99,16 @@ spilled_to(uint64_t version)
 }
 
 /* The key of a page in the cache. It is the order's id followed by one byte with the page's place:
- * its position among the order's QO_FINGERPRINT_PAGES pages (pages.h). This byte is a control
- * character, which ids never contain, so the key differs from every order id. */
+ * its position among the order's QO_FINGERPRINT_PAGES pages (pages.h). This byte never occurs in
+ * UTF-8, so the key differs from every order id. A control character would not be enough: the id in
+ * an effect can come from a literal of a definition, which may contain any character. */
 static struct bytes
 page_key(struct bytes id, uint32_t place, uint8_t key[CACHE_KEY_MAX])
 {
-    static_assert(QO_FINGERPRINT_PAGES <= 0x20, "the place is a control character");
+    enum { NOT_UTF8 = 0xf8 };
+    static_assert(NOT_UTF8 + QO_FINGERPRINT_PAGES - 1 <= UINT8_MAX, "the place fits in the byte");
     memcpy(key, id.data, id.size);
-    key[id.size] = (uint8_t)place;
+    key[id.size] = (uint8_t)(NOT_UTF8 + place);
     return bytes_make(key, id.size + 1);
 }
 

@@ -582,6 +582,38 @@ a_failed_sum_is_not_sent(void **state)
     world_close(&world);
 }
 
+/* A literal in a definition may contain control characters. Released versions let an effect create
+ * an order with such an id, so the id must not be mistaken for a page of request ids of `a`. */
+static void
+an_id_with_a_control_character_is_not_a_page(void **state)
+{
+    static const char *const source =
+        "machine: node\n"
+        "version: 1\n"
+        "initial: OPEN\n"
+        "attributes: {peer: {type: string}}\n"
+        "states: {OPEN: {}, OVER: {final: true}}\n"
+        "events:\n"
+        "  tick: {from: OPEN}\n"
+        "  call: {from: OPEN, set: {peer: \"\\\"a\\0\\\"\"}, then: [{order: peer, event: tick}]}\n"
+        "  fork: {from: OPEN, set: {peer: \"\\\"a\\0\\\"\"}, then: [{create: node, id: peer}]}\n"
+        "  end: {from: OPEN, to: OVER}\n";
+    struct world world = world_with_parcels_at(LEVEL_4);
+    (void)state;
+    assert_true(world_define(&world, source)->changed);
+    assert_applied(world_create(&world, "a", "node", "", NULL));
+    for (uint32_t i = 0; i <= QO_FINGERPRINTS_MAX; i++) {
+        char request_id[16];
+        (void)snprintf(request_id, sizeof request_id, "r%u", i);
+        assert_applied(world_send(&world, "a", "tick", "", request_id));
+    }
+    assert_int_equal(world_send(&world, "a", "call", "", NULL)->error, QO_NOT_FOUND);
+    assert_applied(world_send(&world, "a", "fork", "", NULL));
+    assert_applied(world_send(&world, "a", "call", "", NULL));
+    assert_true(world_send(&world, "a", "tick", "", "r0")->receipt.replayed);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -601,6 +633,7 @@ main(void)
         cmocka_unit_test(a_refused_effect_belongs_to_the_machine_of_the_command),
         cmocka_unit_test(refused_commands_keep_little_memory),
         cmocka_unit_test(a_failed_sum_is_not_sent),
+        cmocka_unit_test(an_id_with_a_control_character_is_not_a_page),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

@@ -34,8 +34,8 @@ kinds_agree(const struct apply *apply, const struct machine *machine, char *sent
 /* Returns false and writes an error message to `sentence` if the machine cannot become the next
  * definition. */
 static bool
-version_allowed(const struct apply *apply, const struct machine *machine, size_t bytes,
-                char *sentence, size_t sentence_size)
+version_allowed(struct apply *apply, const struct machine *machine, size_t bytes, char *sentence,
+                size_t sentence_size)
 {
     const struct definition *latest =
         registry_find(apply->registry, REGISTRY_STATE, machine_name(machine), 0);
@@ -54,7 +54,8 @@ version_allowed(const struct apply *apply, const struct machine *machine, size_t
             next);
         return false;
     }
-    if (!registry_fits(apply->registry, machine)) {
+    if (!registry_fits(apply->registry, machine) ||
+        (latest != NULL && !forget_personal_fits(apply, latest, machine))) {
         bool full = registry_count(apply->registry, REGISTRY_STATE) >= QO_DEFINITIONS_MAX;
         (void)snprintf(
             sentence, sentence_size,

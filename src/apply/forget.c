@@ -101,6 +101,25 @@ find_personal(struct apply *apply, struct forgetting *forgetting)
     }
 }
 
+bool
+forget_personal_fits(struct apply *apply, const struct definition *latest,
+                     const struct machine *machine)
+{
+    struct forgetting forgetting = {.definition = latest};
+    const struct arena_mark mark = arena_mark(&apply->scratch);
+    find_personal(apply, &forgetting);
+    uint32_t count = forgetting.personal_count;
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        bool known;
+        (void)personal_place(&forgetting, machine_attribute_name(machine, i), &known);
+        if (machine_attribute_personal(machine, i) && !known) {
+            count++;
+        }
+    }
+    arena_rewind(&apply->scratch, mark);
+    return count <= QO_DECLARED_ATTRIBUTES_MAX;
+}
+
 /* Returns a copy of the list without personal attributes, in scratch memory. */
 static struct bytes
 without_personal(struct apply *apply, const struct forgetting *forgetting, struct bytes list)

@@ -560,6 +560,10 @@ void take_execute(struct apply *apply, uint32_t number, const struct command *co
                   struct command_result *result);
 void forget_execute(struct apply *apply, uint32_t number, const struct command *command,
                     struct command_result *result);
+/* Reports whether all versions up to `latest`, and the next version `machine`, have at most
+ * QO_DECLARED_ATTRIBUTES_MAX distinct personal attributes. The event `@forget` lists them all. */
+bool forget_personal_fits(struct apply *apply, const struct definition *latest,
+                          const struct machine *machine);
 void keep_execute(struct apply *apply, uint32_t number, const struct command *command,
                   struct command_result *result);
 /* Executes the commands that remove data, after all others of the entry. */

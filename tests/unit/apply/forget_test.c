@@ -345,6 +345,43 @@ forgetting_an_order_that_has_just_ended_needs_a_second_entry(void **state)
     world_close(&world);
 }
 
+/* Defines a version of `card` with `count` personal attributes, numbered from `first`. */
+static enum qo_error
+define_card(struct world *world, uint32_t version, uint32_t first, uint32_t count)
+{
+    char source[8192];
+    size_t size = (size_t)snprintf(source, sizeof source,
+                                   "machine: card\n"
+                                   "version: %u\n"
+                                   "initial: OPEN\n"
+                                   "states: {OPEN: {}, OVER: {final: true}}\n"
+                                   "events: {end: {from: OPEN, to: OVER}}\n"
+                                   "attributes:\n",
+                                   version);
+    for (uint32_t i = first; i < first + count; i++) {
+        size += (size_t)snprintf(source + size, sizeof source - size,
+                                 "  p%u: {type: string, personal: true}\n", i);
+    }
+    return world_define(world, source)->error;
+}
+
+/* The event `@forget` lists the personal attributes of all versions, so their number is limited. */
+static void
+a_machine_has_a_limited_number_of_personal_names(void **state)
+{
+    enum { MOST = QO_DECLARED_ATTRIBUTES_MAX };
+    struct world world = world_with_guests();
+    (void)state;
+    assert_int_equal(define_card(&world, 1, 0, MOST - 1), QO_OK);
+    assert_int_equal(define_card(&world, 2, 1, MOST - 1), QO_OK);
+    assert_int_equal(define_card(&world, 3, MOST, 1), QO_INVALID_MACHINE);
+    assert_int_equal(define_card(&world, 3, 0, MOST), QO_OK);
+    assert_applied(world_create(&world, "c", "card", "p0=Ada", NULL));
+    assert_applied(world_send(&world, "c", "end", "", NULL));
+    assert_int_equal(forget(&world, "c", "GDPR").forget, FORGET_DONE);
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -354,6 +391,7 @@ main(void)
         cmocka_unit_test(a_live_order_waits_for_its_end),
         cmocka_unit_test(many_events_take_several_entries),
         cmocka_unit_test(forgetting_an_order_that_has_just_ended_needs_a_second_entry),
+        cmocka_unit_test(a_machine_has_a_limited_number_of_personal_names),
     };
     return cmocka_run_group_tests_name("apply/forget", tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@ import quorder
 NETWORK = "10.77.0"
 PORT = 7400
 TEST = 99  # The last byte of the test's IP address. A node's address ends in the node's number.
-PLACES = 60  # The number of every node is below this limit.
+PLACES = 60  # Node numbers must be below this limit.
 
 # Script that connects a new namespace with the test's namespace by a pair of virtual interfaces, and
 # then runs the node with exec. Arguments: <number> <numbers of neighbours> -- <command>.

@@ -1,9 +1,13 @@
 /* See common/hash.h. Thread: any; pure. */
 #include "common/hash.h"
 
+#define OPENSSL_API_COMPAT 10101 /* For SHA256_Init(). */
+#define XXH_INLINE_ALL
+
 #include <isa-l/crc.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <openssl/sha.h>
 #include <xxhash.h>
 
 #include "common/assert.h"
@@ -14,10 +18,33 @@ hash_xxh64(struct bytes bytes)
     return XXH64(bytes.data, bytes.size, 0);
 }
 
+#if defined(__x86_64__)
+/* Up to this size, the processor's CRC instruction is faster than the vector code of ISA-L. */
+enum { CRC_SHORT_BYTES = 512 };
+
+__attribute__((target("sse4.2"))) static uint32_t
+crc32c_short(uint32_t crc, struct bytes bytes)
+{
+    size_t at = 0;
+    for (; at + 8 <= bytes.size; at += 8) {
+        crc = (uint32_t)__builtin_ia32_crc32di(crc, get_le64(bytes.data + at));
+    }
+    for (; at < bytes.size; at++) {
+        crc = __builtin_ia32_crc32qi(crc, bytes.data[at]);
+    }
+    return crc;
+}
+#endif
+
 uint32_t
 hash_crc32c_more(uint32_t crc, struct bytes bytes)
 {
     QO_PRE(bytes.size <= INT32_MAX);
+#if defined(__x86_64__)
+    if (bytes.size <= CRC_SHORT_BYTES && __builtin_cpu_supports("sse4.2")) {
+        return ~crc32c_short(~crc, bytes);
+    }
+#endif
     /* CRC-32C inverts the value before and after the calculation. crc32_iscsi() leaves this to its
      * caller. Its data parameter is not const, but the function only reads the data. */
     union {
@@ -33,25 +60,18 @@ hash_crc32c(struct bytes bytes)
     return hash_crc32c_more(0, bytes);
 }
 
-/* Each thread reuses one OpenSSL context: creating one costs more than hashing a command. */
-static _Thread_local EVP_MD_CTX *sha256_context;
-static _Thread_local const EVP_MD *sha256_algorithm;
-
+/* Uses OpenSSL's direct functions. Its EVP interface allocates, clears and frees a context for each
+ * hash, which takes a third as long as hashing an event. */
 struct sha256
 hash_sha256_parts(const struct bytes *parts, size_t count)
 {
     struct sha256 hash;
-    if (sha256_context == NULL) {
-        sha256_context = EVP_MD_CTX_new();
-        /* EVP_sha256() would look up the algorithm at each use. */
-        sha256_algorithm = EVP_MD_fetch(NULL, "SHA256", NULL);
-        QO_ASSERT(sha256_context != NULL && sha256_algorithm != NULL);
-    }
-    int ok = EVP_DigestInit_ex2(sha256_context, sha256_algorithm, NULL);
+    SHA256_CTX context;
+    int ok = SHA256_Init(&context);
     for (size_t i = 0; i < count; i++) {
-        ok = ok && EVP_DigestUpdate(sha256_context, parts[i].data, parts[i].size);
+        ok = ok && SHA256_Update(&context, parts[i].data, parts[i].size);
     }
-    ok = ok && EVP_DigestFinal_ex(sha256_context, hash.bytes, NULL);
+    ok = ok && SHA256_Final(hash.bytes, &context);
     QO_ASSERT(ok);
     return hash;
 }

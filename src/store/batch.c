@@ -87,9 +87,22 @@ batch_sort(struct batch *batch)
 {
     uint32_t count = batch_count(batch);
     QO_PRE(!batch->has_range);
+    union {
+        uint8_t *bytes;
+        struct row *rows;
+    } all = {.bytes = batch->rows.data};
+    /* Moves the rows of `orders` to the front, without changing their order. */
+    uint32_t orders = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (all.rows[i].family == FAMILY_ORDERS) {
+            struct row other = all.rows[orders];
+            all.rows[orders++] = all.rows[i];
+            all.rows[i] = other;
+        }
+    }
     sorted_bytes = batch->bytes.data;
-    if (count > 1) {
-        qsort(batch->rows.data, count, sizeof(struct row), compare_batch_rows);
+    if (count - orders > 1) {
+        qsort(all.rows + orders, count - orders, sizeof(struct row), compare_batch_rows);
     }
 }
 

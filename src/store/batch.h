@@ -37,7 +37,8 @@ void batch_delete(struct batch *batch, enum family family, const struct key *key
 void batch_delete_range(struct batch *batch, enum family family, const struct key *from,
                         const struct key *end);
 
-/* Sorts by family and key, and keeps the order of rows with the same key. The batch must not
+/* Sorts by family and key, and keeps the order of rows with the same key. The rows of `orders` are
+ * only moved to the front, because their memtable gains nothing from sorting. The batch must not
  * contain the deletion of a range. */
 void batch_sort(struct batch *batch);
 

@@ -185,6 +185,21 @@ prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
     }
 }
 
+/* Asks the processor to load the cached orders of the next commands while command `number` is
+ * executed. prefetch() has read them, but a large entry displaces them from the processor's caches
+ * before their turn comes. */
+static void
+expect_next_orders(const struct apply *apply, const struct prepared_command *prepared,
+                   uint32_t number, uint32_t count)
+{
+    if (number + 2 < count && orders_count(&prepared[number + 2].command) > 0) {
+        cache_expect(apply->cache, prepared[number + 2].operations[0].hash);
+    }
+    if (number + 1 < count && orders_count(&prepared[number + 1].command) > 0) {
+        cache_expect_record(apply->cache, prepared[number + 1].operations[0].hash);
+    }
+}
+
 static void
 command_decide(struct apply *apply, uint32_t number, const struct prepared_command *prepared,
                struct command_result *result)
@@ -313,6 +328,7 @@ apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes e
     results_out->commands_count = header->count;
     results_out->commands = arena_alloc(arena, header->count * sizeof results_out->commands[0]);
     for (uint32_t i = 0; i < header->count; i++) {
+        expect_next_orders(apply, prepared, i, header->count);
         command_execute(apply, i, &prepared[i], &results_out->commands[i]);
     }
     if (apply->removes) {

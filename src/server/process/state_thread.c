@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdatomic.h>
 
 #include "common/assert.h"
 #include "common/thread.h"
@@ -11,7 +12,8 @@
 static struct {
     struct engine *engine;
     pthread_t thread;
-    sem_t items; /* Counts the entries to execute. */
+    _Atomic(uint32_t) entries; /* Entries to execute that the thread has not noticed yet. */
+    sem_t work;                /* Posted when `entries` rises from 0. */
     uv_async_t wake_loop;
     void (*executed)(void);
 } state;
@@ -21,8 +23,8 @@ wake_thread(void *context, uint32_t count)
 {
     (void)context;
     QO_PRE(state.engine != NULL && count > 0);
-    for (; count > 0; count--) {
-        sem_post(&state.items);
+    if (atomic_fetch_add(&state.entries, count) == 0) {
+        sem_post(&state.work);
     }
 }
 
@@ -46,10 +48,12 @@ state_thread_main(void *argument)
     (void)argument;
     thread_declare(THREAD_STATE, "qo-state");
     for (;;) {
-        while (sem_wait(&state.items) != 0) {
+        while (sem_wait(&state.work) != 0) {
             /* Interrupted by a signal. */
         }
-        engine_execute(state.engine);
+        for (uint32_t count = atomic_exchange(&state.entries, 0); count > 0; count--) {
+            engine_execute(state.engine);
+        }
     }
     return NULL;
 }
@@ -68,7 +72,7 @@ state_thread_start(uv_loop_t *loop, struct engine *engine, void (*executed)(void
     state.executed = executed;
     int failed = uv_async_init(loop, &state.wake_loop, on_loop_woken);
     QO_ASSERT(failed == 0);
-    failed = sem_init(&state.items, 0, 0);
+    failed = sem_init(&state.work, 0, 0);
     QO_ASSERT(failed == 0);
     failed = pthread_create(&state.thread, NULL, state_thread_main, NULL);
     QO_ASSERT(failed == 0);

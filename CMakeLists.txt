@@ -55,6 +55,7 @@ target_compile_options(qo_flags INTERFACE
     -Wmissing-prototypes -Wold-style-definition -Wformat=2 -Wundef -Wvla -Wcast-align -Wcast-qual
     -Wwrite-strings -Wswitch-enum -Wpointer-arith -Wredundant-decls -Wnull-dereference
     -Wdouble-promotion -Wfloat-conversion -fno-omit-frame-pointer -fstack-protector-strong
+    -fno-semantic-interposition
     $<$<C_COMPILER_ID:GNU>:-Wduplicated-cond -Wduplicated-branches -Wlogical-op -Wjump-misses-init>
     $<$<BOOL:${QO_WERROR}>:-Werror>)
 

@@ -424,6 +424,7 @@ registry_fits(const struct registry *registry, const struct machine *machine)
     /* This counts every state and attribute as a new name, even if it already has a number. If
      * the machine is close to the limit, a definition that would fit may therefore be rejected. */
     const struct entry *newest = newest_in_view(registry, REGISTRY_STATE, (uint32_t)number);
+    QO_ASSERT(newest != NULL);
     return indexes_with(newest, machine) <= QO_DECLARED_ATTRIBUTES_MAX &&
            newest->states_count + machine_state_count(machine) <= NUMBERS_MAX &&
            newest->attributes_count + machine_attribute_count(machine) <= NUMBERS_MAX;

@@ -33,9 +33,9 @@
  *
  * A run is a row that contains several small items, such as neighbouring events. A fingerprint is
  * the hash of a request id. A row 'R' of `index` lists those old versions of an order that were
- * written by requests with this fingerprint (apply/request_ids.c). The key that consists of eight
- * zero bytes is reserved. Before a checkpoint, rocks.c deletes this key in every family, so that
- * each family has something to flush.
+ * written by requests with this fingerprint (apply/request_ids.c). Before a checkpoint, rocks.c
+ * deletes a reserved key in every family, so that each family has something to flush. Reserved are
+ * the key of eight zero bytes, and in `events` all keys of nine bytes.
  *
  * RocksDB calls the family `meta` "default". Numbers in keys are big-endian, so that RocksDB sorts
  * them correctly. An id is at the end of a key or followed by fields of fixed size, so that no two

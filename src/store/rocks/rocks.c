@@ -396,6 +396,28 @@ rocks_row(const struct rocks_walk *walk)
 
 /* -- Checkpoints --------------------------------------------------------------------------- */
 
+/* Returns a key of the family `events` that no row has, a little below the newest row.
+ *
+ * A flush normally writes a file of events that overlaps no older file, so RocksDB moves it through
+ * its levels without rewriting it. The deletion of a low key would make the file overlap all older
+ * ones. The key is rounded down to a multiple of MERGED_EVENTS, so that the small files of frequent
+ * checkpoints do overlap, and are merged. */
+static struct key
+key_near_last_event(struct rocks *rocks)
+{
+    enum { MERGED_EVENTS = 16384 };
+    const struct key highest = key_event(UINT64_MAX);
+    uint64_t seq = 0;
+    struct rocks_walk *walk = rocks_walk(rocks, &(struct rocks_range){.family = FAMILY_EVENTS});
+    if (rocks_seek_back(walk, &highest)) {
+        (void)key_event_decode(rocks_row(walk).key, &seq);
+    }
+    rocks_walk_end(walk);
+    struct key key = key_event(seq - seq % MERGED_EVENTS);
+    key.bytes[key.size++] = 0;
+    return key;
+}
+
 /* Deletes a key that does not exist, so that every family has something to flush.
  *
  * RocksDB 7.8 chooses the families to flush before it stops writes, and skips families without new
@@ -406,10 +428,10 @@ rocks_row(const struct rocks_walk *walk)
 static void
 touch_families(struct rocks *rocks)
 {
-    static const struct key nobody = {.size = 8}; /* Zeros: no row has this key. */
+    const struct key zeros = {.size = 8}, near_end = key_near_last_event(rocks);
     struct batch batch = {0};
     for (uint32_t family = 0; family < FAMILIES; family++) {
-        batch_delete(&batch, (enum family)family, &nobody);
+        batch_delete(&batch, (enum family)family, family == FAMILY_EVENTS ? &near_end : &zeros);
     }
     rocks_write(rocks, &batch);
     batch_free(&batch);

@@ -16,6 +16,8 @@ enum {
     BUCKETS_MIN = 1024,
     BLOOM_BITS = 10,
     BLOCK_BYTES = 8 * 1024,
+    ORDERS_FLUSHES_MERGED = 8,
+    ORDERS_LEVEL_GROWTH = 4,
     BACKGROUND_JOBS = 2,
     RATE_BYTES_PER_S = 128 * MIB,
     RATE_REFILL_US = 100 * 1000,
@@ -112,6 +114,39 @@ no_state(void *state)
     (void)state;
 }
 
+/* Chooses when files are compacted and compressed. Decision 0005 has the measurements. */
+static void
+options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memtable_bytes)
+{
+    static const int all_but_flushed[] = {rocksdb_no_compression, rocksdb_lz4_compression};
+    rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
+    rocksdb_options_set_compression(options, rocksdb_lz4_compression);
+    switch (family) {
+    case FAMILY_EVENTS:
+        /* All levels have the same compression. Otherwise RocksDB could not move a flushed file to
+         * the next level without rewriting it. */
+        break;
+    case FAMILY_ORDERS:
+        /* Every flush has orders from the whole range of keys, so a compaction rewrites many old
+         * rows for each new one. It rewrites fewer if it merges more flushes at once, and if
+         * neighbouring levels differ less in size. Only the last level keeps rows long enough for
+         * compression to pay. */
+        rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_FLUSHES_MERGED);
+        rocksdb_options_set_max_bytes_for_level_base(options,
+                                                     ORDERS_FLUSHES_MERGED * memtable_bytes);
+        rocksdb_options_set_max_bytes_for_level_multiplier(options, ORDERS_LEVEL_GROWTH);
+        rocksdb_options_set_compression(options, rocksdb_no_compression);
+        rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
+        break;
+    case FAMILY_META:
+    case FAMILY_INDEX:
+    case FAMILIES:
+        /* Flushed files are compacted soon, so compressing them is not worth the time. */
+        rocksdb_options_set_compression_per_level(options, all_but_flushed, 2);
+        break;
+    }
+}
+
 static void
 options_of_family(rocksdb_options_t *options, enum family family, uint32_t shards,
                   uint64_t memtable_bytes, rocksdb_cache_t *cache)
@@ -144,11 +179,7 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
     rocksdb_options_set_block_based_table_factory(options, table);
     rocksdb_block_based_options_destroy(table);
 
-    /* Flushed files are compacted soon, so compressing them is not worth the time. */
-    static const int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
-    rocksdb_options_set_compression(options, rocksdb_lz4_compression);
-    rocksdb_options_set_compression_per_level(options, compression, 2);
-    rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
+    options_of_levels(options, family, memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
     rocksdb_options_set_write_buffer_size(
         options, family == FAMILY_META ? (size_t)MEMTABLE_META_MIB * MIB : (size_t)memtable_bytes);

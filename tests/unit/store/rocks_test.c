@@ -1,6 +1,6 @@
 /*
  * Goal: a checkpoint contains a write in all column families or in none, even if the checkpoint
- * begins during the write.
+ * begins during the write. Checkpoints do not make RocksDB rewrite old events.
  * Method: the write is so large that the checkpoint begins while RocksDB has rows of the first
  * family, but none of the last. The database in memory that the simulation uses behaves in the same
  * way. tests/simulation/media/media_test.c compares the rest of its behaviour with RocksDB.
@@ -103,11 +103,62 @@ a_checkpoint_has_a_write_in_all_families_or_none(void **state)
     world_copy(directory, NULL);
 }
 
+/* Writes two events, `distance` apart, before each of two checkpoints. Returns whether the key
+ * ranges of the two flushed files overlap, in which case a compaction would rewrite them. */
+static bool
+flushed_events_overlap(uint64_t distance)
+{
+    char directory[256], path[300];
+    struct batch batch = {0};
+    struct bytes first[2], last[2];
+    uint32_t count = 0;
+    world_directory(directory);
+    (void)snprintf(path, sizeof path, "%s/db", directory);
+    struct rocks *rocks = rocks_open(path, &options);
+    for (uint64_t i = 0; i < 4; i++) {
+        struct key key = key_event(1 + i * distance);
+        batch_put(&batch, FAMILY_EVENTS, &key, bytes_text("event"));
+        rocks_write(rocks, &batch);
+        if (i % 2 == 1) {
+            (void)snprintf(path, sizeof path, "%s/checkpoint-%u", directory, (unsigned)i);
+            rocks_checkpoint(rocks, path);
+        }
+    }
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(rocks->db);
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        if (strcmp(rocksdb_livefiles_column_family_name(files, i), "events") == 0) {
+            assert_true(count < 2);
+            first[count].data =
+                (const uint8_t *)rocksdb_livefiles_smallestkey(files, i, &first[count].size);
+            last[count].data =
+                (const uint8_t *)rocksdb_livefiles_largestkey(files, i, &last[count].size);
+            count++;
+        }
+    }
+    bool overlap = count == 2 && bytes_compare(first[0], last[1]) <= 0 &&
+                   bytes_compare(first[1], last[0]) <= 0;
+    assert_int_equal(count, 2);
+    rocksdb_livefiles_destroy(files);
+    batch_free(&batch);
+    rocks_close(rocks);
+    world_copy(directory, NULL);
+    return overlap;
+}
+
+static void
+only_small_files_of_events_are_merged(void **state)
+{
+    (void)state;
+    assert_false(flushed_events_overlap(100000));
+    assert_true(flushed_events_overlap(100));
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_checkpoint_has_a_write_in_all_families_or_none),
+        cmocka_unit_test(only_small_files_of_events_are_merged),
     };
     return cmocka_run_group_tests_name("store/rocks", tests, NULL, NULL);
 }

@@ -385,6 +385,9 @@ static void
 start_sweep(uv_timer_t *timer)
 {
     static uv_work_t work;
+    if (listens_later != NULL) {
+        return; /* The node is still executing its log, which must not wait for the disk longer. */
+    }
     uv_timer_stop(timer);
     int failed = uv_queue_work(&node.loop, &work, sweep_store, on_swept);
     QO_ASSERT(failed == 0);

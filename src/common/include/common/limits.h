@@ -179,9 +179,11 @@
 
 /* After a start, the state thread reads all orders into the cache if QO_WARM_ENTRIES_MIN entries
  * are waiting, and it has already read 1/QO_WARM_SHARE of the orders one by one. Measured: reading
- * one order by its key costs as much as reading 20 to 30 in sequence. */
+ * one order by its key costs as much as reading 20 to 30 in sequence. No entry is executed
+ * meanwhile, so the share is chosen to let a restarted node with millions of orders finish its own
+ * log without this pause. */
 #define QO_WARM_ENTRIES_MIN 256u
-#define QO_WARM_SHARE 64u
+#define QO_WARM_SHARE 16u
 
 /* Threads that help the state thread to read orders that are not in the cache (store/fetchers.h).
  */

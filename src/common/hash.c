@@ -60,8 +60,8 @@ hash_crc32c(struct bytes bytes)
     return hash_crc32c_more(0, bytes);
 }
 
-/* Uses OpenSSL's direct functions. Its EVP interface allocates, clears and frees a context for each
- * hash, which takes a third as long as hashing an event. */
+/* Uses OpenSSL's low-level SHA256 functions instead of its EVP interface. EVP allocates, clears and
+ * frees a context for each hash, which would add a third to the time for hashing an event. */
 struct sha256
 hash_sha256_parts(const struct bytes *parts, size_t count)
 {

@@ -91,7 +91,8 @@ batch_sort(struct batch *batch)
         uint8_t *bytes;
         struct row *rows;
     } all = {.bytes = batch->rows.data};
-    /* Moves the rows of `orders` to the front, without changing their order. */
+    /* Moves the rows of the column family `orders` to the front, in the sequence in which they were
+     * added. Only the other rows are sorted. */
     uint32_t orders = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (all.rows[i].family == FAMILY_ORDERS) {

@@ -1,14 +1,14 @@
 /*
  * Executes 10,000 transitions of 100 orders with src/apply, 8 in each log entry. The machine has
  * only states, attributes and a timeout. Prints the bytes and rows that a transition writes.
- * tests/cost/run counts the instructions and compares commits, so this program must compile with
- * every version since the first release.
+ * tests/cost/run counts the CPU instructions per transition and compares them between git commits,
+ * so the program must compile with every version of Quorder since the first release.
  *
  *   transitions DIRECTORY [LEVEL [keep]]
  *
  *   DIRECTORY  a new directory for the store
  *   LEVEL      the level of the cluster; default: 1
- *   keep       give the machine a retention period, and remove its oldest events first
+ *   keep       give the machine a retention period, and remove some events before measuring
  */
 #include <stdio.h>
 #include <stdlib.h>

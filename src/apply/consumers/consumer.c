@@ -104,9 +104,10 @@ consumer_refuse(struct apply *apply, enum qo_error error, const char *what,
     return outcome;
 }
 
-/* Ends all leases. Also moves the positions to `from_seq`, unless it is NULL. A move also saves the
- * shards that have no row yet. This increments their `changes`, so that a command that the leader
- * has chosen for the old position is ignored. */
+/* Ends all leases of the consumer. If `from_seq` is not NULL, also sets the consumer's position in
+ * every shard to `*from_seq`. In that case every shard is saved, even one that has no row in the
+ * store yet. Saving increments the shard's counter `changes`, which invalidates any lease that the
+ * leader has proposed for the old position (apply/consumer.h). */
 static void
 end_leases(const struct consumer *consumer, const uint64_t *from_seq)
 {
@@ -115,8 +116,8 @@ end_leases(const struct consumer *consumer, const uint64_t *from_seq)
         if (!shard.leased && from_seq == NULL) {
             continue;
         }
-        /* `done` keeps its value, so that a worker can still repeat the consumer.done that ended
-         * the shard's last lease. */
+        /* `shard.done` keeps its value. If a worker ended the shard's last lease with a
+         * consumer.done request, a repeat of that request must still succeed. */
         consumer_shard_free(consumer, &shard, shard.done);
         if (from_seq != NULL) {
             shard.position = *from_seq;
@@ -389,8 +390,8 @@ consumer_execute(struct apply *apply, uint32_t number, const struct prepared_com
     QO_ASSERT(decoded); /* entry_next() has checked it. */
     struct consumer_result *done = arena_zalloc(apply->results, sizeof *done);
     struct changes changes;
-    /* Clears the records that the previous command has put into the overlays (state.h). If that
-     * command was refused, order_load() must not return these records. */
+    /* Discards the tentative order records that the previous command has left in the overlays
+     * (state.h). Otherwise order_load() would return them, even if that command was refused. */
     changes_begin(apply, &changes);
     apply->consumer_digest = 0;
     result->consumer = done;

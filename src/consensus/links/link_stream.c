@@ -20,7 +20,7 @@ struct link_stream {
     uv_shutdown_t shutdown;
     bool writing, ended, closing, finishing;
     bool accepted;  /* The other side has accepted the connection. */
-    bool connected; /* The stream can carry data. */
+    bool connected; /* The stream can carry data: the TLS handshake, if any, is complete. */
     uint32_t silence_ms;
     struct link_stream_client client;
     uint8_t in[QO_LINK_READ_BYTES];
@@ -33,7 +33,7 @@ struct link_stream {
     struct buf gathered, sealed; /* The write in progress, before and after encryption. */
 };
 
-/* A write of link_stream_send(). */
+/* A write with its own copy of the bytes, for link_stream_send() and for TLS's own messages. */
 struct small_write {
     uv_write_t write;
     struct link_stream *stream;
@@ -55,9 +55,9 @@ report_end(struct link_stream *stream, int status)
 }
 
 /* TCP_NODELAY: without it, small messages wait for delayed acks (measured: a p99 of 47 ms instead
- * of 5 ms). TCP_USER_TIMEOUT: otherwise a peer that stops reading would occupy the queue forever.
- * TCP_NOTSENT_LOWAT: limits the unsent data in the kernel's buffer, because urgent messages such as
- * votes cannot overtake that data. */
+ * of 5 ms). TCP_USER_TIMEOUT: otherwise a peer that stops reading would block the link's send queue
+ * forever. TCP_NOTSENT_LOWAT: limits the unsent data in the kernel's buffer, because urgent
+ * messages such as votes cannot overtake that data. */
 static void
 set_socket_options(struct link_stream *stream)
 {
@@ -84,8 +84,8 @@ report_connected(struct link_stream *stream)
     stream->client.connected(stream->client.context, 0);
 }
 
-/* A process without TLS answers the start of a handshake with a message that is not a TLS
- * record. */
+/* Reports whether the peer has answered the start of the TLS handshake with bytes that are not a
+ * TLS record. This means that the peer does not use TLS. */
 static bool
 is_plain_answer(const struct link_stream *stream, struct bytes bytes)
 {

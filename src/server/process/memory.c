@@ -56,7 +56,7 @@ uint64_t
 memory_limit(void)
 {
     uint64_t machine = uv_get_total_memory(), group = group_limit();
-    uint64_t constrained = uv_get_constrained_memory(); /* Control groups of version 1. */
+    uint64_t constrained = uv_get_constrained_memory(); /* The limit under cgroup v1. */
     uint64_t limit = machine < group ? machine : group;
     return constrained > 0 && constrained < limit ? constrained : limit;
 }
@@ -69,9 +69,9 @@ memory_default_cache(void)
 }
 
 /* By default, glibc gives nearly every thread its own malloc arena, whose free memory other threads
- * cannot use. Caches and memtables are filled by one thread and freed by another. With so many
- * arenas, the process would keep growing as orders pass through the caches, although the number of
- * allocated bytes stays the same. */
+ * cannot use. Caches and memtables are filled by one thread and freed by another. With one arena
+ * per thread, the process would keep growing as orders pass through the caches, although the number
+ * of allocated bytes stays the same. */
 void
 memory_share_arenas(void)
 {

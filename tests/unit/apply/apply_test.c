@@ -1,14 +1,14 @@
 /*
  * Goal: the rules for executing commands hold in the cases in which they are easy to break: the
  *     order of checks, unique values, timeouts, definitions, skipped entries. Request ids and
- *     groups are in request_ids_test.c.
+ *     groups of operations are tested in request_ids_test.c.
  * Method: small scenarios on a real store, with the expected outcome next to each command. Random
  *     runs against a model are in model_test.c.
  *
  * If one of these deliberate mistakes (QO_MUTANT_... in the source) is compiled in, the test next
  * to it must fail:
  *   UNIQUE_STORE_ONLY      unique_values_hold_inside_one_entry
- *   TIMER_WITHOUT_VERSION  a_timer_fires_only_for_the_entry_that_set_it
+ *   TIMER_WITHOUT_VERSION  a_timer_is_void_after_the_state_is_reentered
  */
 #include "support/test.h"
 
@@ -308,7 +308,8 @@ a_timer_fires_once_and_not_early(void **state)
     assert_true(event.timer && event.at == deadline && event.request_id.size == 0);
     assert_true(bytes_equal(event.actor, bytes_text("timer")) && event.reason.data == NULL);
     assert_int_equal(deadline_of(&world, "o", &entered), 0);
-    /* The timer has led the order to a final state, so its key is free. */
+    /* The timer has led the order to a final state, so its unique attribute `key` is free for
+     * another order. */
     assert_applied(world_create(&world, "p", "shop", "key=k", NULL));
     struct apply_counters counters = apply_counters(world.apply);
     assert_true(counters.timers_fired == 1 && counters.timers_void == 3);
@@ -317,7 +318,7 @@ a_timer_fires_once_and_not_early(void **state)
 }
 
 static void
-a_timer_fires_only_for_the_entry_that_set_it(void **state)
+a_timer_is_void_after_the_state_is_reentered(void **state)
 {
     struct world world = world_with_machines();
     uint64_t entered;
@@ -325,8 +326,8 @@ a_timer_fires_only_for_the_entry_that_set_it(void **state)
     world.time = SECOND;
     assert_applied(world_create(&world, "o", "shop", "key=k", NULL));
     int64_t old = deadline_of(&world, "o", &entered);
-    /* The order leaves the state and enters it again at the same time, so that only the version
-     * differs. */
+    /* The order leaves the state and enters it again without any time passing. So the new timer has
+     * the same deadline as the old one, and only the order's version differs. */
     assert_applied(world_send(&world, "o", "pay", "count=1", NULL));
     assert_int_equal(deadline_of(&world, "o", &entered), 0);
     assert_applied(world_send(&world, "o", "reopen", "", NULL));
@@ -363,7 +364,7 @@ staying_keeps_the_timer_and_restart_resets_it(void **state)
     int64_t first = deadline_of(&world, "o", &entered);
     assert_int_equal(first, SECOND + EXPIRES);
     assert_applied(world_send(&world, "o", "renew", "", NULL));
-    /* The second `renew` happens at the same time, so it sets the same deadline. */
+    /* The second `renew` happens at the same time as the first, so it sets the same deadline. */
     assert_applied(world_send(&world, "o", "renew", "", NULL));
     int64_t second = deadline_of(&world, "o", &entered);
     assert_int_equal(second, 3 * SECOND + EXPIRES);
@@ -429,12 +430,13 @@ a_refused_timeout_is_postponed_if_the_machine_has_rules(void **state)
                          "attributes: {n: {type: integer, required: true}}\n"
                          "states: {A: {timeout: {after: 10s, event: end}}, B: {final: true}}\n"
                          "events: {end: {from: A, to: B, set: {n: n + 9223372036854775807}}}\n");
-    /* The sum overflows, so the event is refused. */
+    /* The sum in the timeout's event `end` will overflow, so that event will be refused. */
     assert_applied(world_create(&world, "o", "m", "n=1", NULL));
     world.time = deadline_of(&world, "o", &entered);
     assert_int_equal(fire(&world, entered, world.time), 0);
     assert_int_equal(deadline_of(&world, "o", &entered), world.time + 60 * SECOND);
-    /* No event has the new deadline, but the order is consistent. */
+    /* Postponing creates no event, so the order's deadline differs from the one in its last event.
+     * The check of the order against its history must still pass. */
     struct store_view *view = store_view_begin(world.store);
     assert_true(feed_verify_order(view, bytes_text("o"), why));
     store_view_end(view);
@@ -600,7 +602,7 @@ time_never_decreases(void **state)
 }
 
 static void
-the_applied_point_passes_entries_without_commands(void **state)
+entries_without_commands_advance_the_applied_index(void **state)
 {
     struct world world = world_with_machines();
     (void)state;
@@ -757,7 +759,7 @@ main(void)
         cmocka_unit_test(unique_values_span_the_versions_of_a_machine),
         cmocka_unit_test(an_order_created_in_a_final_state_claims_nothing),
         cmocka_unit_test(a_timer_fires_once_and_not_early),
-        cmocka_unit_test(a_timer_fires_only_for_the_entry_that_set_it),
+        cmocka_unit_test(a_timer_is_void_after_the_state_is_reentered),
         cmocka_unit_test(staying_keeps_the_timer_and_restart_resets_it),
         cmocka_unit_test(a_refused_timeout_is_removed),
         cmocka_unit_test(a_refused_timeout_is_postponed_if_the_machine_has_rules),
@@ -767,7 +769,7 @@ main(void)
         cmocka_unit_test(the_latest_version_depends_on_the_place_in_the_log),
         cmocka_unit_test(an_entry_is_executed_once),
         cmocka_unit_test(time_never_decreases),
-        cmocka_unit_test(the_applied_point_passes_entries_without_commands),
+        cmocka_unit_test(entries_without_commands_advance_the_applied_index),
         cmocka_unit_test(refusals_and_repeats_change_the_digest),
         cmocka_unit_test(an_unknown_entry_ends_the_node),
         cmocka_unit_test(a_failed_commit_names_its_entry),

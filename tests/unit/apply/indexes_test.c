@@ -1,9 +1,10 @@
 /*
- * Goal: an order is found by the value of an indexed attribute immediately, at the correct place
- *     and only once. The store writes index rows in batches, up to a few thousand events late
- *     (store/lists/late.h). Neither this delay nor a restart changes the result.
- * Method: random creations and changes on a real store, enough for several such batches, compared
- *     with an array.
+ * Goal: an order is found by the value of an indexed attribute immediately after each change. It
+ *     appears in the results exactly once, sorted by time of creation. The store writes index rows
+ *     in batches, up to a few thousand events late (store/lists/late.h). Neither this delay nor a
+ *     restart changes the result.
+ * Method: random creations and changes on a real store, enough for several such batches. The
+ *     results of searches are compared with an array of the expected values.
  */
 #include "support/test.h"
 
@@ -35,8 +36,8 @@ order_id(uint32_t order, char out[16])
     return bytes_text(out);
 }
 
-/* Checks that the index finds the orders with this `zone`, in order. Reads the result in pages.
- * Each page starts where the previous one ended. */
+/* Checks that the index finds the orders with this `zone`, sorted by time of creation. Reads the
+ * result in pages. Each page starts where the previous one ended. */
 static void
 find_all(struct store_view *view, uint8_t zone, bool descending)
 {
@@ -84,7 +85,7 @@ look(struct world *world)
     store_view_end(view);
 }
 
-/* Creates the next order or changes the value of an existing one. */
+/* Creates the next order or changes the `zone` of an existing one. */
 static void
 do_one(struct world *world, uint64_t *seed, uint32_t *made)
 {

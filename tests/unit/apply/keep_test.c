@@ -1,9 +1,9 @@
 /*
  * Goal: one log entry removes the data whose retention period (`keep`) is over, and nothing else.
- *     No reader sees that data afterwards. All members stay equal, whatever their files still
- *     contain.
- * Method: scenarios on a real store; then the same random commands on two stores. Only one of the
- *     stores is reopened repeatedly, and deletes removed data from its files.
+ *     No reader sees that data afterwards. All members keep the same state, whether or not they
+ *     have deleted the removed data from their files yet.
+ * Method: scenarios on a real store; then the same random commands on two stores. One of the stores
+ *     is repeatedly reopened and deletes removed data from its files; the other does neither.
  */
 #include "support/test.h"
 
@@ -130,7 +130,7 @@ removes_ended_orders_with_their_last_event(void **state)
     assert_applied(world_create(&world, "live", "job", "who=1", "r3"));
     assert_applied(world_send(&world, "live", "start", "", "r4"));
     world.time += 10 * SECOND;
-    /* The order ended exactly ten seconds ago, so its period is not over yet. */
+    /* The order ended exactly ten seconds ago, so its retention period is not over yet. */
     assert_false(remove_old(&world, "job"));
     assert_found(&world, 1, 2);
     world.time += 1;
@@ -269,7 +269,9 @@ remove_all_events(struct world *world)
     assert_true(remove_old(world, "job"));
 }
 
-/* The fingerprint of a request id outlives its event. It must not hide a later use of the id. */
+/* When an event is removed, the fingerprint (hash) of its request id remains. If a new request uses
+ * the same id, a repeat of that request must be recognised despite the old fingerprint.
+ * apply/request_ids.c explains how fingerprints move from pages to rows. */
 static void
 remembers_a_request_id_that_is_used_again(void **state)
 {
@@ -282,13 +284,15 @@ remembers_a_request_id_that_is_used_again(void **state)
         assert_applied(world_send(&world, "o", "note", "", "late"));
         add_page_of_notes(&world);
         remove_all_events(&world);
-        /* The old fingerprint is in a page, and moves to a row before the repeat. */
+        /* The old fingerprint of "early" is in a page when the id is used again. It moves to a row
+         * before the new request is repeated. */
         assert_applied(world_send(&world, "o", "note", "", "early"));
         for (unsigned i = 0; i < QO_FINGERPRINT_PAGES; i++) {
             add_page_of_notes(&world);
         }
         assert_true(world_send(&world, "o", "note", "", "early")->receipt.replayed);
-        /* The old fingerprint is already in a row. Removed uses do not count towards the limit. */
+        /* The old fingerprint of "late" is already in a row. Requests whose events were removed do
+         * not count towards QO_FINGERPRINT_SHARED_MAX. */
         for (unsigned i = 0; i <= QO_FINGERPRINT_SHARED_MAX; i++) {
             assert_applied(world_send(&world, "o", "note", "", "late"));
             assert_true(world_send(&world, "o", "note", "", "late")->receipt.replayed);
@@ -310,7 +314,8 @@ drop_removed_events(struct world *world)
     }
 }
 
-/* The result is the same whether or not the files still contain the removed event. */
+/* A batch creates two orders, and the event of only one of them is removed. Another batch with the
+ * same request id is refused, whether or not the files still contain the removed event. */
 static void
 refuses_a_reused_request_id_of_a_partly_removed_batch(void **state)
 {
@@ -376,7 +381,8 @@ removes_an_order_that_a_migration_has_ended(void **state)
     assert_found(&world, 1, 0);
     world_close(&world);
 
-    /* At level 4, the order keeps its position in the list. */
+    /* At cluster level 4, such a migration does not count as entering the state again. So the order
+     * keeps its `entered_seq`, which is its position in the state's list of orders. */
     const struct command raise = {.kind = COMMAND_LEVEL, .level = LEVEL_4};
     world_open(&world, 0);
     assert_true(world_outcome(&world, &raise)->changed);
@@ -387,8 +393,10 @@ removes_an_order_that_a_migration_has_ended(void **state)
     world_close(&world);
 }
 
-/* Creates and ends a new order "o". Before and after its end, executes the command that the leader
- * may still propose for the removed order "o". The new order must not be forgotten. */
+/* To forget an order is to erase its personal data (apply/forget.c). An order "o" was removed while
+ * it was waiting to be forgotten, so the leader may still propose COMMAND_FORGET for it. This
+ * function creates and ends a new order "o", and executes that command before and after the order
+ * ends. The new order must not be forgotten. */
 static void
 check_new_order_is_not_forgotten(struct world *world)
 {
@@ -413,7 +421,8 @@ does_not_forget_a_new_order_with_the_id_of_a_removed_one(void **state)
     remove_all_events(&world);
     check_new_order_is_not_forgotten(&world);
 
-    /* One entry begins to forget a long order, and removes it. */
+    /* The order has too many events to be forgotten in one entry. The entry that begins to forget
+     * it also removes it. */
     assert_applied(world_create(&world, "o", "job", "who=1", NULL));
     assert_applied(world_send(&world, "o", "start", "", NULL));
     add_page_of_notes(&world);
@@ -435,7 +444,7 @@ void __wrap_store_events_end(struct store_events *events);
 static struct world *interrupted;
 
 /* store_fill_indexes() calls this function after it has read the orders, and before it writes their
- * rows. If `interrupted` is set, the orders are removed at this moment. */
+ * index rows. If `interrupted` is set, the orders are removed at this moment. */
 void
 __wrap_store_events_end(struct store_events *events)
 {
@@ -479,7 +488,8 @@ leaves_no_index_row_of_an_order_that_is_removed_during_filling(void **state)
                                         .value = bytes_make(&size, 1)};
     struct store_matches *matches = store_matches_begin(view, &place, false);
     struct bytes id, record;
-    uint32_t looks = 10; /* Each row costs one look, even a stale one. */
+    /* Each index row that is read, even a stale one, lowers `looks` by one. */
+    uint32_t looks = 10;
     assert_true(store_matches_next(matches, &looks, &id, &record));
     assert_false(store_matches_next(matches, &looks, &id, &record));
     assert_int_equal(looks, 9);
@@ -587,7 +597,8 @@ changes_periods_after_a_day(void **state)
     static const struct {
         int64_t at, period;
     } wanted[] = {
-        /* The first period takes effect after a day. A version that repeats it changes nothing. */
+        /* A machine's first retention period takes effect after a day. A later version of the
+         * definition with the same period does not restart this delay. */
         {1 * DAY, 0},
         {2 * DAY - 1, 0},
         {2 * DAY, 30 * DAY},
@@ -639,7 +650,7 @@ do_one(struct world *world, uint64_t seed)
     }
 }
 
-/* Sometimes reopens the store, creates a checkpoint, or deletes outdated rows or removed events.
+/* At random, reopens the store, creates a checkpoint, or deletes outdated rows or removed events.
  * Called for only one of the two members. */
 static void
 disturb(struct world *world, uint64_t *seed)

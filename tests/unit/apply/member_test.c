@@ -27,7 +27,8 @@ gives_each_id_once(void **state)
     assert_true(changes(&world, MEMBER_GIVEN, 4, NULL));
     assert_false(changes(&world, MEMBER_GIVEN, 4, NULL));
     assert_false(changes(&world, MEMBER_GIVEN, 3, NULL));
-    /* Member 9 belongs to the first configuration, so no command has assigned its id. */
+    /* Member 9 is removed, although no command has assigned its id, as is the case for the members
+     * with which a cluster starts. Its id must not be assigned later. */
     assert_true(changes(&world, MEMBER_GONE, 9, NULL));
     assert_false(changes(&world, MEMBER_GIVEN, 9, NULL));
     world_reopen(&world);

@@ -1,10 +1,11 @@
 /*
- * Goal: a page has fingerprints (short hashes) of an order's older request ids, and finds the
- * versions with a given fingerprint. An order has a fixed number of rows for pages, called places,
- * and each page belongs in one of them (apply/pages.h). A page is rejected if it is damaged or in
- * the wrong place.
- * Method: pages with random fingerprints, in which some versions have none, compared with arrays; a
- * table of invalid bytes.
+ * Goal: a search in a page finds all versions of an order that have a given fingerprint. A
+ *     fingerprint is a short hash of a request id, and a page stores the fingerprints of older
+ *     versions. An order has a fixed number of rows for pages, called places, and each page belongs
+ *     in one of them (apply/pages.h). A page is rejected if it is damaged or in the wrong place.
+ * Method: pages are filled with random fingerprints, leaving some versions without one, and
+ *     searches in them are compared with searches in plain arrays. A table lists valid and invalid
+ *     pages.
  */
 #include "support/test.h"
 

@@ -1,10 +1,11 @@
 /*
- * Goal: orders hold resources, such as seats or guides. For each kind of resource, either all
- *     machines of a cluster refer to them by name, or all use counts (`{a: 1, b: 2}`). A request
- *     can offer several values for an attribute in `first_of`. The order gets the first value whose
- *     resources are free and that the event's conditions allow. A capacity can apply to all
- *     resources of a kind, and a list can name several resources. Below cluster level 5
- *     (common/level.h), members decide like the releases that do not know level 5.
+ * Goal: orders hold resources, such as seats or guides. All machines of a cluster must select the
+ *     resources of one kind in the same way: either by name, or with counts (`{a: 1, b: 2}`). A
+ *     request can offer several values for an attribute in `first_of`. The order gets the first
+ *     value whose resources are free and that the event's conditions allow. One command can set the
+ *     capacity for all resources of a kind. An attribute that is a list can name several resources.
+ *     Below cluster level 5 (common/level.h), commands have the same results as in releases from
+ *     before that level.
  * Method: scenarios on a real store, at levels 4 and 5.
  */
 #include "support/test.h"
@@ -100,7 +101,7 @@ chooses_counts_whose_resources_are_all_free(void **state)
     const struct outcome *outcome = CHOOSE(&world, "v-3", NULL, "seats", SEATS_AB, SEATS_BC);
     assert_int_equal(outcome->error, QO_INSUFFICIENT);
     assert_true(bytes_equal(outcome->resource, bytes_text("seat/a")));
-    /* The order's own resources count as free. */
+    /* Resources that the order itself holds count as free for its choice. */
     assert_applied(world_send(&world, "v-2", "end", "", NULL));
     assert_chosen(CHOOSE(&world, "v-1", "change", "seats", SEATS_AB), SEATS_AB);
     world_close(&world);
@@ -161,8 +162,8 @@ below_level_5_conditions_do_not_influence_the_choice(void **state)
 }
 
 /* `guide != last` is false if `last` is absent. Refusals are part of the replicated state, so all
- * members must produce the same one, whatever their release. That is why the refusal names the
- * absent attribute only from level 5 on. */
+ * members must produce the same one, whatever their release. Older releases do not name the absent
+ * attribute in the refusal, so it is named only from level 5 on. */
 static void
 refusals_name_the_absent_attribute_from_level_5_on(void **state)
 {
@@ -223,9 +224,9 @@ a_kind_has_either_names_or_counts(void **state)
     }
 }
 
-/* `tour` uses seats by name, although the cluster counts them. A seat whose capacity was never set
- * has no row in the store, and its capacity is 0. Below level 5, `first_of` chooses such a seat
- * nevertheless, and the command is refused. */
+/* `tour` uses seats by name, although `visit` uses them with counts. A seat whose capacity was
+ * never set has no row in the store, and its capacity is 0. Below level 5, `first_of` chooses such
+ * a seat nevertheless, and the command is refused. */
 static void
 below_level_5_a_name_without_a_row_is_chosen(void **state)
 {
@@ -295,7 +296,8 @@ a_kind_sets_the_capacity_of_resources_without_their_own(void **state)
     assert_true(put(&world, "guide", "*", 3)->changed);
     assert_int_equal(count_visits(&world, "eva"), 2);
     assert_int_equal(count_visits(&world, "max"), 3);
-    /* A resource keeps its own capacity when that of its kind changes, even if both were equal. */
+    /* If a capacity was set for a single resource, changing the capacity of its kind does not
+     * affect it, even if the two capacities were equal. */
     (void)put(&world, "guide", "ida", 1);
     (void)put(&world, "guide", "leo", 3);
     assert_true(put(&world, "guide", "*", 2)->changed);

@@ -1,7 +1,9 @@
 /*
- * Goal: an imported order keeps its times. Its timeouts count from these times, and one that has
- *     already expired fires at once. Times never decrease.
- * Method: a parcel with a deadline, on a real store.
+ * Goal: an order that is imported from another system keeps the times at which it was created and
+ *     entered its state there (the parameter `since`). Its timeouts count from these times, and a
+ *     timeout that has already expired fires at once. The time at which the order entered its state
+ *     never moves backwards.
+ * Method: orders of a machine with timeouts are imported into a real store.
  */
 #include "support/test.h"
 

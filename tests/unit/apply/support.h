@@ -128,7 +128,7 @@ list_of(struct arena *arena, const char *words)
     return list;
 }
 
-/* Sets the digest of the command's content. */
+/* Sets `command->content` to a hash of the command without its request id and trace. */
 static inline void
 command_seal(struct command *command)
 {
@@ -149,7 +149,7 @@ text_or_none(const char *text)
     return text == NULL ? BYTES_NONE : bytes_text(text);
 }
 
-/* Returns a command with `count` operations and the digest of its content. The array `operation`
+/* Returns a command with `count` operations, whose `content` hash is set. The array `operation`
  * belongs to the caller and must outlive the command. */
 static inline struct command
 command_of(struct operation *operation, uint32_t count, const char *request_id)

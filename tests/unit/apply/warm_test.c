@@ -1,7 +1,9 @@
 /*
- * Goal: after a restart, the cache is empty. Once enough orders were read one by one, all
- *     orders are loaded together, if they fit. The cache then has the newest record of each order.
- * Method: a few hundred orders, of which some have changed since the start.
+ * Goal: the cache, which is empty after a restart, is filled in one scan. After enough cache
+ *     misses, apply_warm() loads all orders, provided that they fit in the cache. The cache then
+ *     has the newest record of each order.
+ * Method: a store with a few dozen orders is reopened, and some of them are changed before
+ *     apply_warm() is called.
  */
 #include "support/test.h"
 
@@ -59,7 +61,7 @@ loads_all_orders_if_many_were_missing(void **state)
 }
 
 static void
-loads_none_if_they_do_not_fit(void **state)
+loads_no_orders_if_not_all_fit(void **state)
 {
     struct world world = restarted_world(ORDERS * 100);
     (void)state;
@@ -76,7 +78,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(loads_all_orders_if_many_were_missing),
-        cmocka_unit_test(loads_none_if_they_do_not_fit),
+        cmocka_unit_test(loads_no_orders_if_not_all_fit),
     };
     return cmocka_run_group_tests_name("apply/warm", tests, NULL, NULL);
 }

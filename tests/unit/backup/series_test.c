@@ -1,9 +1,9 @@
 /*
- * Goal: the log that `quorderctl backup follow` writes is read up to its last complete entry after
- *     any crash. A small file, the mark, names the last durable entry (series.h). Damage up to this
- *     entry is detected.
- * Method: the files of the log, its segments, are written, then truncated and changed as a crash, a
- *     full disk or a broken disk would leave them.
+ * Goal: the log that `quorderctl backup follow` writes can be read up to its last complete entry
+ *     after any crash. A small file, the mark, names the last durable entry (series.h). Damage up
+ *     to this entry is detected.
+ * Method: the test writes the log's files, which are called segments. Then it truncates and changes
+ *     them, as a crash, a full disk or a broken disk would leave them.
  */
 #include "support/test.h"
 
@@ -197,7 +197,8 @@ a_segment_may_end_while_it_is_read(void **state)
     series_close(&series);
 }
 
-/* If set, this segment is followed by a new, marked one whenever a listing reaches its end. */
+/* Simulates a concurrent writer, unless it is NULL. Whenever readdir() reaches the end of the
+ * directory, this segment is ended, a new one is written, and the mark moves to the new one. */
 static struct segment *racing;
 
 struct dirent *__real_readdir(DIR *listing);

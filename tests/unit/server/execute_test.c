@@ -1,6 +1,6 @@
 /*
- * Goal: a restore with `--until SEQ` repeats the history of the original cluster, although it
- *     splits log entries into single commands.
+ * Goal: a restore with `--until SEQ` produces the same events as the original cluster, although the
+ *     restore splits log entries into single commands.
  * Method: entries whose commands depend on each other are executed on a real store.
  */
 #include "support/test.h"
@@ -26,9 +26,10 @@ removal_of_old(void)
     return &command;
 }
 
-/* Prepares a store with the ended order "old", which has the events 1 and 2. Then restores up to
- * the event `until` from one entry, which has `operation`, `command`, and the creations of the
- * orders "a" and "b". Like the leader, puts a removal first. */
+/* Prepares a store with the ended order "old", which has the events 1 and 2. Then writes a backup
+ * with one log entry, and restores it up to the event `until`. The entry contains `operation`,
+ * `command`, and the creations of the orders "a" and "b". If `command` removes old data, it comes
+ * first in the entry, where the leader would put it. */
 static void
 restore_entry(struct world *world, struct operation operation, const struct command *command,
               uint64_t until)
@@ -59,7 +60,8 @@ restore_entry(struct world *world, struct operation operation, const struct comm
 
     assert_true(series_open(world->directory, &series, why));
     apply_close(world->apply);
-    /* A later event than the last one is an error, but all of the log is executed. */
+    /* The result is ignored. If `until` is beyond the last event, execute_log() reports an error,
+     * but has still executed the whole log. */
     (void)execute_log(world->store, &series, (struct restore_until){.seq = until}, why);
     world->apply = apply_open(world->store, &(struct apply_options){.cache_bytes = 1024 * 1024});
     series_close(&series);
@@ -76,7 +78,7 @@ exists(struct world *world, const char *id)
 }
 
 static void
-a_duplicate_is_rejected_before_the_removal(void **state)
+an_order_id_stays_taken_in_the_entry_that_removes_it(void **state)
 {
     struct world world;
     (void)state;
@@ -121,7 +123,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_duplicate_is_rejected_before_the_removal),
+        cmocka_unit_test(an_order_id_stays_taken_in_the_entry_that_removes_it),
         cmocka_unit_test(an_order_that_the_entry_amends_is_kept),
         cmocka_unit_test(an_order_that_the_entry_changes_is_not_forgotten_yet),
     };

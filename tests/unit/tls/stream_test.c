@@ -21,7 +21,8 @@ enum { YEAR_S = 366 * 24 * 3600 };
 static char directory[] = "/tmp/quorder-tls-XXXXXX";
 static struct tls_pair ca;
 
-/* Returns the path of a file, valid during the next 15 calls. */
+/* Returns the path of a file in the test's directory. The string stays valid during the next 15
+ * calls. */
 static const char *
 path_of(const char *name)
 {
@@ -246,7 +247,8 @@ a_client_rejects_certificates(void **state)
         {"ca.pem", "127.0.0.1", "node", NULL},
         {"ca.pem", "::1", "node", NULL},
         {"ca.pem", "db2.example", "node", "hostname mismatch"},
-        {"ca.pem", "node", "node", "hostname mismatch"}, /* `node` is only the common name. */
+        /* `node` is the certificate's common name, which does not count as a host name. */
+        {"ca.pem", "node", "node", "hostname mismatch"},
         {"ca.pem", "127.0.0.2", "node", "IP address mismatch"},
         {"ca.pem", "db1.example", "expired", "certificate has expired"},
         {"other-ca.pem", "db1.example", "node", "unable to get local issuer certificate"},
@@ -261,7 +263,7 @@ a_client_rejects_certificates(void **state)
             assert_int_equal(ends.client.result, TLS_FAILED);
             assert_true(tls_rejected_certificate(ends.client.stream));
             assert_non_null(strstr(tls_why(ends.client.stream), cases[i].reason));
-            /* An alert tells the server that the client has failed. */
+            /* The client sends a TLS alert, so the server's end fails too. */
             assert_int_equal(ends.server.result, TLS_FAILED);
             assert_false(tls_rejected_certificate(ends.server.stream));
         }
@@ -296,7 +298,8 @@ a_server_verifies_certificates_of_clients(void **state)
     }
 }
 
-/* Without an authority, a certificate proves nothing, so its name must not be used. */
+/* If a certificate is not verified against a certificate authority, it proves nothing, so its name
+ * must not be used. */
 static void
 an_unverified_certificate_has_no_name(void **state)
 {

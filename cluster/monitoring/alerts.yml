@@ -33,9 +33,9 @@ groups:
           summary: "No node accepts writes"
           description: "A majority of the members must run and reach each other. /readyz of each node returns the reason why it is not ready. If Prometheus has no targets for the job `quorder`, all nodes are down or its configuration is wrong."
 
-      # The window of rate() is shorter than `for`, and the time without a leader does not count.
-      # Otherwise the failures of a short outage, which QuorderNoLeader reports, would page again after
-      # its end.
+      # QuorderNoLeader already reports an outage. The requests that failed during a short outage must
+      # not page again after it has ended. Therefore this condition holds only while there is a leader,
+      # and the window of rate() is shorter than `for`.
       - alert: QuorderWritesFail
         expr: >
           sum by (job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded"}[90s]))
@@ -108,9 +108,9 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} committed log entries to execute"
           description: "Until it has caught up, it is not ready (/readyz), its reads are old or slow, and another member should lead. If the number does not fall, the node is too slow for the load."
 
-      # Fires after more than three changes of the leader, plus two for each recently restarted node,
-      # because a planned restart may move the leadership away and back. The threshold is 3.5 because
-      # increase() extrapolates, so that three changes can count as 3.1.
+      # Fires if the leader changes more than three times. Two more changes are allowed for each recently
+      # restarted node, because a planned restart may move the leadership away and back. The threshold is
+      # 3.5 because increase() extrapolates and may report three changes as 3.1.
       - alert: QuorderLeaderChanges
         expr: >
           sum by (job) (increase(quorder_reigns_total[15m]))
@@ -211,8 +211,9 @@ groups:
           summary: "The consumer {{ $labels.consumer }} is {{ $value | humanizeDuration }} behind"
           description: "It has too few workers, or none."
 
-      # Expired data is removed within 10 seconds, unless a hold (`quorderctl keep status`) delays the
-      # removal or the leader's disk is full.
+      # Data is removed within 10 seconds after its retention period ends, unless the leader's disk is
+      # full or a hold protects the data. A hold is a named request to keep data, for example until it is
+      # archived; `quorderctl keep status` lists the holds.
       - alert: QuorderOverdue
         expr: max by (job, machine) (quorder_keep_overdue_seconds) > 86400
         for: 5m

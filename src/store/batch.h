@@ -2,12 +2,14 @@
  * batch: collects the rows of one write for rocks_write().
  *
  * If two rows have the same key, the later one wins. A deletion of a range does not affect rows
- * that are put after it. The state thread sorts the rows before it writes them, because RocksDB
- * then inserts them faster. All memtables except that of `orders` are skip lists, which remember
- * their last insertion. If a key directly follows the previous one, inserting it takes one or two
- * comparisons. Any other key needs a full search of the skip list. Each command of an entry adds
- * rows in several key ranges, such as unique values, indexes and resources, so in an unsorted batch
- * successive keys are far apart. After sorting, most keys directly follow the previous one.
+ * that are added to the batch later.
+ *
+ * The state thread sorts the rows before it writes them, because RocksDB then inserts them faster.
+ * The memtables of all column families except `orders` are skip lists, which remember the position
+ * of their last insertion. If a key directly follows the previous one, inserting it takes one or
+ * two comparisons. Any other key needs a full search of the skip list. Each command of an entry
+ * adds rows in several key ranges, such as unique values, indexes and resources, so in an unsorted
+ * batch successive keys are far apart. After sorting, most keys directly follow the previous one.
  *
  * Thread: one at a time.
  */
@@ -23,7 +25,7 @@
 enum batch_kind {
     BATCH_PUT,
     BATCH_DELETE,
-    BATCH_DELETE_RANGE, /* From `key` up to `value`, exclusive. */
+    BATCH_DELETE_RANGE, /* Deletes from the row's `key` up to, but excluding, its `value`. */
 };
 
 struct batch {
@@ -37,9 +39,9 @@ void batch_delete(struct batch *batch, enum family family, const struct key *key
 void batch_delete_range(struct batch *batch, enum family family, const struct key *from,
                         const struct key *end);
 
-/* Sorts by family and key, and keeps the order of rows with the same key. The rows of `orders` are
- * only moved to the front, because their memtable gains nothing from sorting. The batch must not
- * contain the deletion of a range. */
+/* Sorts the rows by column family and key. Rows with the same key keep their order. The rows of the
+ * family `orders` are moved to the front unsorted, because their memtable gains nothing from
+ * sorting. The batch must not contain the deletion of a range. */
 void batch_sort(struct batch *batch);
 
 struct batch_row {

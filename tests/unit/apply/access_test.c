@@ -23,7 +23,8 @@ static const char source[] = "machine: ticket\n"
 
 static const struct sha256 first_token = {{1}}, second_token = {{2}};
 
-/* Returns an encoded list. In `items`, each item follows a digit that gives its length. */
+/* Encodes a list of strings. In `items`, each string is preceded by its length as one digit, as in
+ * "3ann2bo". */
 static struct bytes
 list(const char *items)
 {

@@ -1,6 +1,6 @@
 /*
- * Goal: the cache returns the last record of an order or nothing, and keeps to its limit. The
- *     overlay, which has the rows that the current entry has changed, is empty after a reset.
+ * Goal: the cache never returns an outdated record of an order, and stays within its size limit.
+ *     The overlay (a table of the rows that the current entry has changed) is empty after a reset.
  * Method: random puts, gets and trims, compared with an array. Hashes collide often.
  */
 #include "support/test.h"
@@ -106,7 +106,7 @@ an_overlay_is_reset_at_once(void **state)
     struct bytes value;
     (void)state;
     for (uint32_t round = 0; round < 3; round++) {
-        for (uint32_t i = 0; i < 2000; i++) { /* The table grows meanwhile. */
+        for (uint32_t i = 0; i < 2000; i++) { /* The overlay's table grows during this loop. */
             struct bytes key = id_of(i, keys[i]);
             assert_false(overlay_get(&overlay, key, &value));
             overlay_put(&overlay, key, BYTES_NONE);

@@ -1,9 +1,10 @@
 /*
  * Goal: an event can have effects: it sends events to other orders, or creates orders. The event
- *     and its effects happen in the same log entry, all or none. A refused optional effect leaves
- *     no trace except its mention in the event.
- * Method: small scenarios on a real store. The events of a parcel pay a payment, or create the next
- *     parcel. Random runs against a model are in tests/rules.
+ *     and its effects happen in the same log entry, all or none. If an optional effect is refused,
+ *     the event that caused it records the refusal, and the effect changes nothing.
+ * Method: small scenarios on a real store, with the machines `parcel` and `payment`. The events of
+ *     a parcel send `pay` to a payment, or create the next parcel. Random runs against a model are
+ *     in tests/rules.
  */
 #include "support/test.h"
 
@@ -375,7 +376,8 @@ last_refusal(struct world *world)
     return refusal;
 }
 
-/* Released versions store up to 255 bytes of the id, so only longer ones may be cut. */
+/* A refusal records the id of the order that refused an effect. Earlier releases record ids of up
+ * to 255 bytes in full, so only longer ids may be truncated. */
 static void
 a_refusal_cuts_a_very_long_id(void **state)
 {
@@ -402,7 +404,9 @@ a_refusal_cuts_a_very_long_id(void **state)
     world_close(&world);
 }
 
-/* Each creation may exceed the capacity until its effects have run. Together they claim 2^63. */
+/* A new order may claim more of a resource than is available until its effects have run, because
+ * they might free some. The 1,024 creations of this group claim 2^53 units each. Their sum, 2^63,
+ * does not fit in an int64_t. */
 static void
 the_claims_of_a_group_do_not_overflow(void **state)
 {
@@ -442,8 +446,9 @@ the_claims_of_a_group_do_not_overflow(void **state)
     world_close(&world);
 }
 
-/* The list has thousands of invalid and repeated ids, and then more payments than one operation may
- * reach. */
+/* The event has an effect on each order in a list. The list begins with thousands of invalid and
+ * repeated ids. They are followed by more payments than the limit on the effects of one
+ * operation. */
 static void
 a_long_list_of_effects_needs_little_memory(void **state)
 {
@@ -474,8 +479,10 @@ a_long_list_of_effects_needs_little_memory(void **state)
     world_close(&world);
 }
 
-/* The definition of a refusal decides which clients see it, and when it is removed. Below level 5,
- * the record has only the definition of the payment, which must not be used for this. */
+/* A stored refusal belongs to a definition, which decides which clients see the refusal and when it
+ * is removed. If a payment refuses the effect of a parcel, that must be the parcel's definition.
+ * Below level 5, only the payment's definition is stored, so the refusal belongs to no
+ * definition. */
 static void
 a_refused_effect_belongs_to_the_machine_of_the_command(void **state)
 {
@@ -498,7 +505,8 @@ a_refused_effect_belongs_to_the_machine_of_the_command(void **state)
     }
 }
 
-/* The rule copies a large attribute, so the machine builds an order that is too large. */
+/* The event `copy` copies a large attribute twice. Each command therefore builds an order that is
+ * too large, and is refused. */
 static void
 refused_commands_keep_little_memory(void **state)
 {
@@ -534,8 +542,9 @@ refused_commands_keep_little_memory(void **state)
     world_close(&world);
 }
 
-/* A sum with too many names can exceed the 65,535 bytes of an attribute's value. The test calls the
- * machine directly, so that two large attributes are enough for this. */
+/* An attribute of type `counts` maps names to numbers. The sum of such maps can have so many names
+ * that it exceeds the limit of 65,535 bytes for a value. The test calls the machine directly, which
+ * bypasses the limit on the size of an order, so two large maps are enough. */
 static void
 a_failed_sum_is_not_sent(void **state)
 {
@@ -582,8 +591,9 @@ a_failed_sum_is_not_sent(void **state)
     world_close(&world);
 }
 
-/* A literal in a definition may contain control characters. Released versions let an effect create
- * an order with such an id, so the id must not be mistaken for a page of request ids of `a`. */
+/* A string literal in a definition may contain control characters, and earlier releases let an
+ * effect create an order with such an id. The id used here, `a` followed by a zero byte, must not
+ * be mistaken for the key of a page that stores the request ids of order `a` (apply/pages.h). */
 static void
 an_id_with_a_control_character_is_not_a_page(void **state)
 {

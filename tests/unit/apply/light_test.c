@@ -2,9 +2,9 @@
  * Goal: the event loop may execute a log entry itself if the entry is *light*. An entry counts as
  *     light only if executing it reads nothing from the store and does not wait. Asking whether an
  *     entry is light changes nothing.
- * Method: a scenario for each thing that must be read or takes too long; then the same entries on
- *     two nodes, one of which asks before each entry whether it is light. Only store_stalls() is
- *     replaced (--wrap).
+ * Method: there is a scenario for each reason why an entry needs a read or takes too long. Then two
+ *     nodes execute the same entries, and one of them asks before each entry whether it is light.
+ *     The only mocked function is store_stalls() (with the linker's --wrap).
  */
 #include "support/test.h"
 
@@ -141,8 +141,9 @@ an_order_with_cached_pages_is_light(void **state)
     world_close(&world);
 }
 
-/* The record has a slot for the fingerprint of each of its last QO_FINGERPRINTS_MAX versions.
- * Before the first slot is used again, all fingerprints are added to a page, which must be read. */
+/* The record has a slot for the fingerprint of each of the order's last QO_FINGERPRINTS_MAX
+ * versions. Before the first slot is reused, all these fingerprints are appended to a page. That
+ * page must be read first, so the entry is not light. */
 static void
 a_version_that_writes_a_page_is_not_light(void **state)
 {

@@ -43,8 +43,9 @@ struct model {
     int64_t time;
     struct registry *registry; /* The registry of the tested store, for names and machines. */
     struct arena arena;        /* The attributes of all orders. */
-    uint64_t errors[1000];     /* How often each error occurred, by number. */
-    uint64_t repeats, fired, void_timers, refused_timers; /* void_timers includes refused_timers. */
+    uint64_t errors[1000];     /* How often each error occurred, indexed by enum qo_error. */
+    /* A timer is void if it causes no transition, so void_timers includes refused_timers. */
+    uint64_t repeats, fired, void_timers, refused_timers;
 };
 
 /* The expected result of one command. */
@@ -151,8 +152,9 @@ model_live(const struct model_order *order)
            !machine_state_final(order->definition->machine, order->state);
 }
 
-/* Returns the number of the live order of this machine that has the same value of the attribute
- * `key` as `held`, or -1. */
+/* Looks for an order that already has the unique attribute `key` with the same value as in the
+ * attributes `held`. Only orders of the same machine that are not in a final state count. Returns
+ * the number of that order, or -1. */
 static inline int32_t
 model_key_holder(const struct model *model, const struct definition *definition, struct bytes held)
 {
@@ -260,7 +262,8 @@ model_create(struct model *model, const struct command *command, uint32_t index,
         if (holder >= 0) {
             outcome->error = QO_NOT_UNIQUE;
             outcome->attribute = bytes_text("key");
-            /* Passes the holder's number in `seq`. The test compares that order with `held_by`. */
+            /* The model has no other use for `seq` here, so it stores the number of the order that
+             * holds the key. The test compares that order with the real outcome's `held_by`. */
             outcome->seq = (uint64_t)holder;
             right = false;
         } else {

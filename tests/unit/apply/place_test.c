@@ -1,8 +1,10 @@
 /*
- * Goal: an order from another system is placed directly in its state, with its times. It holds the
- *     resources of that state and must satisfy its rules. Nothing else happens: no stock is spent,
- *     no other order is created, and an old timeout does not start.
- * Method: a sale that spends stock and creates a trip, on a real store.
+ * Goal: an order that is imported from another system is placed directly in a given state. It keeps
+ *     the times at which it was created and entered that state. It holds the resources of the state
+ *     and must satisfy the state's rules. Nothing else happens: no stock is spent, no other order
+ *     is created, and a timeout that has already expired does not fire.
+ * Method: orders are imported into a real store. Their machine describes a sale, whose events would
+ *     normally spend stock and create a second order, a trip.
  */
 #include "support/test.h"
 

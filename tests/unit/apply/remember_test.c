@@ -1,10 +1,11 @@
 /*
  * Goal: a request id is remembered as long as its order exists, over thousands of versions, and
  *     with any size of the cache. It is found by its fingerprint, a short hash that several ids can
- *     share. The last fingerprints are in the order's record, older ones in pages, which consist of
- *     blocks, and the oldest in rows of their own (apply/request_ids.c).
- * Method: random histories on a real store, compared with an array of all versions: entries with
- *     many commands, repeats, ids reused with other content, versions without ids, and restarts.
+ *     share. The newest fingerprints are in the order's record. Older ones are stored in blocks of
+ *     32, which are grouped into pages. The oldest have rows of their own (apply/request_ids.c).
+ * Method: random histories run on a real store and are compared with an array of all versions. They
+ *     include entries with many commands, repeats, ids reused with other content, versions without
+ *     ids, and restarts.
  *     XXH64 of eight bytes can be inverted, so the test chooses a fingerprint and calculates an id
  *     for it. Many ids share a fingerprint, mostly those at the ends of blocks and pages.
  *
@@ -18,13 +19,13 @@
 #include "support/seed.h"
 
 enum {
-    /* The number of versions of the longest history. It is so high that later pages replace earlier
-     * ones. Two of the replacing pages are never written, because their versions have no request
-     * ids. */
+    /* The number of versions of the longest history. An order has a fixed number of rows for pages,
+     * and this history is long enough to reuse some of them. Two pages that would overwrite earlier
+     * ones are never written, because their versions have no request ids. */
     LONG = PAGES_VERSIONS + 5 * PAGE_VERSIONS,
     ORDERS = 3,
     COMMANDS = 400, /* Maximum number of commands in one entry. */
-    SHARED = 96,    /* Fingerprints that several ids share. */
+    SHARED = 96,    /* The number of fingerprints that several ids share. */
     REOPEN_IN = 25, /* The store is reopened after one entry in 25. */
     REPEAT_IN = 8,  /* One command in 8 is a repeat. */
     ID_SIZE = 8,
@@ -32,8 +33,8 @@ enum {
 
 /* -- Request ids with a given fingerprint -------------------------------------------------- */
 
-/* Returns x with x * odd == 1 modulo 2^64. Newton's method doubles the number of correct bits,
- * starting with three. */
+/* Returns x with x * odd == 1 modulo 2^64. The first guess has three correct bits, and each step of
+ * Newton's method doubles that number. */
 static uint64_t
 inverse(uint64_t odd)
 {
@@ -94,7 +95,7 @@ struct run {
     struct arena arena; /* Memory of one entry. */
     uint64_t prng;
     uint64_t seq;
-    uint64_t ids; /* The number of ids so far. It is the high half of the last id's hash. */
+    uint64_t ids; /* Counts the ids. Each id's hash has this count in its upper 32 bits. */
     struct history histories[ORDERS];
     struct operation operations[COMMANDS];
     struct command commands[COMMANDS];

@@ -1,6 +1,7 @@
 /*
- * Goal: a request has one effect, however often it is sent, and a group is applied completely or
- *     not at all: also inside one entry, after a restart, and after hundreds of later events.
+ * Goal: a request takes effect once, however often it is sent, and a group of operations is applied
+ *     completely or not at all. This also holds if a request is repeated within the same entry,
+ *     after a restart, or after hundreds of later events.
  * Method: small scenarios on a real store. The store recognises a request id by its fingerprint, a
  *     short hash, and then compares the whole id. Some ids have equal fingerprints, so that a known
  *     fingerprint does not prove a repeat. Random runs against a model are in model_test.c.
@@ -81,9 +82,9 @@ static const char *const colliding[] = {"req-0000000000", "req-0061efd542", "req
                                         "req-04a70d0658"};
 enum { COLLIDING = sizeof colliding / sizeof colliding[0] };
 
-/* The versions whose request ids have equal fingerprints. The record has the fingerprints of the
- * last versions. Those of earlier versions are stored in runs of 32 versions, the blocks of
- * apply/pages.h. */
+/* A test case. `at` lists the versions of the order that get the ids in `colliding`. The version
+ * decides where a fingerprint is stored: the order's record has those of the last versions, and
+ * earlier ones are in blocks of 32 versions (apply/pages.h). */
 struct long_case {
     const char *name;
     uint32_t at[COLLIDING];

@@ -1,7 +1,8 @@
 /*
  * Goal: checksums and hashes have their standard values, because they are stored on disk.
- * Method: CRC-32C is compared with a bitwise implementation for all sizes up to beyond the one at
- * which hash.c changes its method. The other hashes are compared with published examples.
+ * Method: CRC-32C is compared with a bitwise implementation for every input size up to 1,200 bytes.
+ *     This covers both implementations in hash.c, which switches at 512 bytes. The other hashes are
+ *     compared with published examples.
  */
 #include "support/test.h"
 

@@ -1,8 +1,8 @@
 /*
  * Goal: the history of an order can be read from any version on, and its state as of any time. The
  * verification of an order finds damage.
- * Method: orders with hundreds of versions, compared with a model that keeps every state; orders
- *     with one change in an event or in the record.
+ * Method: orders with hundreds of versions are compared with a model that keeps every state. To
+ *     test the verification, one field of an event or of the order's record is falsified.
  */
 #include "support/test.h"
 
@@ -90,8 +90,8 @@ reads_a_history_from_any_version_in_both_directions(void **state)
     fixture_close(&fixture);
 }
 
-/* Reads the order as it was at the time `at`. Compares it with the newest version of the model that
- * is not later. */
+/* Reads the order as it was at the time `at`. Compares it with the last version that the model has
+ * at or before that time. */
 static void
 check_as_of(struct store_view *view, const struct world_order *order, int64_t at)
 {
@@ -220,10 +220,10 @@ detects_a_record_that_differs_from_its_events(void **state)
     fixture_close(&fixture);
 }
 
-/* Writes four new events of an order and changes the one with version `at`. The chain hash of an
- * event covers this event and all earlier ones of its order. It is calculated after the change if
- * `chain_again` is true, otherwise before the change. Returns whether the verification finds the
- * change. */
+/* Writes four new events of an order, and calls `change` to falsify the event with version `at`.
+ * Each event has a chain hash, which covers the event and all earlier ones of its order. If
+ * `chain_again` is true, the hash is calculated after the change, otherwise before it. Returns
+ * whether the verification finds the change. */
 static bool
 finds_change(struct fixture *fixture, void (*change)(struct event_record *event), uint64_t at,
              bool chain_again, char why[FEED_WHY_MAX])
@@ -342,7 +342,8 @@ detects_a_changed_event(void **state)
     } cases[] = {
         {"nothing", change_nothing, true, false},
         {"reason, chain left", change_reason, false, true},
-        /* The verification cannot tell this change from an event that was written that way. */
+        /* With a matching chain hash, a changed reason looks like the original one, so the
+         * verification cannot detect it. */
         {"reason, chain made again", change_reason, true, false},
         {"jump", change_jump, true, true},
         {"from", change_from, true, true},

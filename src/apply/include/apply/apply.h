@@ -36,8 +36,9 @@ struct apply_options {
 struct receipt {
     struct bytes id;
     const struct definition *definition;
-    /* The definition of state `from`. Differs from `definition` only in an amendment (a manual
-     * correction, order.amend) that changes the version of the order's machine. */
+    /* The definition that the order had before the operation; state `from` belongs to it. It
+     * differs from `definition` only if a manual correction (order.amend) has moved the order to
+     * another version of its machine. */
     const struct definition *left;
     uint16_t event, from, to; /* For a creation, `event` and `from` are RECORD_NONE. */
     uint64_t version, seq;
@@ -47,20 +48,22 @@ struct receipt {
     int64_t stayed_us;
     uint32_t epoch;
     bool replayed;
-    /* The encoded value that was chosen from `first_of` (struct operation). `data` is NULL if the
-     * operation has no `first_of`. */
+    /* An operation may offer a list of choices for the value of an attribute (`first_of` in struct
+     * operation). This is the encoded value that was chosen. `data` is NULL if the operation has no
+     * `first_of`. */
     struct bytes chosen;
 };
 
+/* The result of COMMAND_FORGET, which erases an order's data. */
 enum forget_progress {
     FORGET_WAITS = 1,     /* The order has not ended. Its data is erased when it ends. */
     FORGET_CONTINUES = 2, /* The entry could not erase everything: repeat the command. */
     FORGET_DONE = 3,
 };
 
-/* The result of one operation, definition or timer. Most fields correspond to the fields of errors
- * in the protocol. Where a comment names error codes or commands, the field is valid for these
- * only. */
+/* The result of one operation, or of a command without operations, such as a definition or a timer.
+ * Most fields correspond to the fields of errors in the protocol. If the comment of a field names
+ * error codes or commands, the field is valid only for those. */
 struct outcome {
     enum qo_error error; /* QO_OK if the command succeeded. */
     /* On success, this is the receipt of the operation. For request_id_reused, it describes the
@@ -73,16 +76,19 @@ struct outcome {
     bool changed;
     uint8_t level;  /* COMMAND_LEVEL: the cluster's level after the command. */
     uint8_t forget; /* COMMAND_FORGET: enum forget_progress */
-    /* For not_found, the kind of the missing object, such as `order`. For forbidden, the value of
-     * `needs` in the error, such as `role`. */
+    /* For not_found, the kind of the missing object, such as `order`. For forbidden, the kind of
+     * permission that the client is missing, such as `role` (the error's field `needs`). */
     const char *what;
     const struct bytes *roles; /* forbidden, if `what` is `role`: the client needs one of these */
     uint32_t roles_count;
+    /* The order's current version and state. invalid_transition reports the state as `from`. */
     uint64_t version;            /* already_exists, version_conflict */
-    struct bytes state;          /* already_exists, version_conflict; invalid_transition: `from` */
+    struct bytes state;          /* already_exists, version_conflict, invalid_transition */
     struct bytes event;          /* invalid_transition */
     const struct definition *of; /* The definition that was applied to the operation, or NULL. */
-    uint16_t of_state;           /* invalid_transition: `allowed` lists the events of this state */
+    /* invalid_transition: the number of the order's state in `of`. The error's field `allowed`
+     * lists the events that this state accepts. */
+    uint16_t of_state;
     /* The event's number in `of`. RECORD_NONE for a creation, and for an unknown event. */
     uint16_t of_event;
     /* For invalid_attribute and not_unique, the attribute in question. For invalid_transition, the
@@ -90,19 +96,21 @@ struct outcome {
     struct bytes attribute;
     enum machine_why why;  /* invalid_attribute */
     struct bytes when;     /* invalid_transition: the condition that did not hold */
-    struct bytes held_by;  /* not_unique, resource_taken; data NULL: unknown */
+    struct bytes held_by;  /* not_unique, resource_taken: the holder's id (data NULL if unknown) */
     struct bytes resource; /* resource_taken, insufficient: kind/name */
     int64_t available;     /* insufficient */
-    /* If the command failed because another order refused one of its effects, this is the id of
-     * that order. Otherwise `data` is NULL. */
+    /* An event can have effects, which create other orders or send events to them. If the command
+     * failed because such an order refused an effect, this is the id of that order. Otherwise
+     * `data` is NULL. */
     struct bytes order;
-    /* If `order` is set, `of` belongs to that order, and this is the definition of the operation's
-     * own order. Otherwise NULL. */
+    /* If `order` is set, `of` is the definition of the order that refused the effect, and `origin`
+     * is the definition of the order that the operation addressed. Otherwise NULL. */
     const struct definition *origin;
     int64_t capacity, held; /* COMMAND_RESOURCE, also with version_conflict */
     struct bytes record;    /* COMMAND_TAKE, dry run: the order after the command */
-    /* For request_id_reused, the seq of the event that has the id. For COMMAND_KEEP, the seq of the
-     * hold (struct keep). For position_lost, the lowest seq from which all events still exist. */
+    /* For request_id_reused, the seq of the event that has the id. For COMMAND_KEEP, the seq after
+     * which the hold protects events from removal (struct keep). For position_lost, the lowest seq
+     * from which all events still exist. */
     uint64_t seq;
     uint32_t line, column;   /* invalid_machine */
     const char *why_machine; /* invalid_machine */
@@ -113,7 +121,7 @@ struct outcome {
 /* The result of one command. A COMMAND_GROUP has one outcome for each operation. If it failed, it
  * has a single outcome, and `index` is the position of the failed operation. A COMMAND_TAKE has one
  * outcome for each order that was taken, so possibly none. A COMMAND_TIMER has one outcome if the
- * timeout fired, and otherwise none. It never counts as failed. */
+ * timeout fired, and otherwise none. `failed` is never set for a timer. */
 struct command_result {
     enum command_kind kind;
     bool failed;
@@ -137,7 +145,7 @@ struct applied_effect {
 
 struct apply_results {
     struct entry_header header;
-    bool skipped; /* The entry was executed before. There are no results. */
+    bool skipped; /* The entry had already been executed, so there are no results. */
     uint64_t index;
     uint64_t events_count; /* The number of seqs that the entry used. */
     uint32_t commands_count;
@@ -173,16 +181,18 @@ void apply_commit(struct apply *apply);
  * writes. Used only to choose the thread that executes the entry. Thread: state. */
 bool apply_light(struct apply *apply, struct bytes entry);
 
-/* Reads all orders into the cache if there have been many cache misses and all orders are likely to
- * fit. Call it between two entries when there is a backlog, for example after a restart under load.
- * Reading the orders one by one would take 20 times as long. Returns false if the caller should try
- * again later. Thread: state. */
+/* Reads all orders into the cache with one scan, if there have been many cache misses and all
+ * orders are likely to fit. Reading the orders one by one would take 20 times as long. Call it
+ * between two entries when there is a backlog, for example after a restart under load. Returns
+ * false if there have been too few misses so far; the caller should then try again later.
+ * Thread: state. */
 bool apply_warm(struct apply *apply);
 
-/* Reports whether the principal may send this order.take. The principal must have access to the
- * machine, and the latest definition must allow one of its roles to send the event in at least one
- * case. Otherwise the function fills `outcome`. It returns true for an unknown machine or event.
- * Thread: any that may use `view` (store/registry.h). */
+/* Reports whether the principal (an authenticated client) may send this order.take. The principal
+ * must have access to the machine. In addition, the latest definition must have at least one rule
+ * for the event that allows the principal's roles. If not, the function returns false and fills
+ * `outcome`. An unknown machine or event is not a reason to return false. Thread: any that may use
+ * `view` (store/registry.h). */
 struct principal;
 bool take_allowed(const struct registry *registry, enum registry_view view,
                   const struct principal *principal, const struct take *take,
@@ -199,8 +209,8 @@ const char *take_misspelt(const struct registry *registry, enum registry_view vi
  * to `index` must have been executed. Does nothing if `index` is not above the applied index. */
 void apply_advance(struct apply *apply, uint64_t index, uint64_t term);
 
-/* The point up to which entries are executed, including an entry whose batch is not written yet.
- * Thread: state. */
+/* Returns the position of the last executed entry, even if apply_commit() has not written that
+ * entry's batch yet. Thread: state. */
 const struct applied_point *apply_applied(const struct apply *apply);
 
 /* Returns a hash over the outcomes of all commands and over all events. Members compare it to

@@ -41,7 +41,7 @@ find_problem(struct bytes endpoint)
         colon--;
     }
     if (colon == 0 || colon == endpoint.size) {
-        return "the port is missing, which is 7401 by default";
+        return "the port is missing; add it, such as :7401";
     }
     if (colon == 1 || strncmp(text, "[]:", 3) == 0) {
         return "the host is missing";

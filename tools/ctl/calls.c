@@ -24,8 +24,8 @@ ctl_open_client(struct ctl *ctl)
     if (ctl->client == NULL) {
         /* The endpoints were checked before, so EINVAL means that options for TLS are missing. */
         fprintf(stderr, "quorderctl: cannot open a client for %s: %s.\n", endpoints,
-                errno == EINVAL ? "--cert-file and --key-file need each other, and they and "
-                                  "--server-name need --ca-file"
+                errno == EINVAL ? "--cert-file and --key-file must be used together, and both "
+                                  "require --ca-file, as does --server-name"
                                 : strerror(errno));
     }
     return ctl->client != NULL;

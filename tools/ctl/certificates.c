@@ -114,8 +114,8 @@ run_cert_ca(struct ctl *ctl)
     }
     if (access(path, F_OK) == 0) {
         fprintf(stderr,
-                "quorderctl: %s exists already. Certificates of a new authority would not be "
-                "trusted where the old one is: choose another directory.\n",
+                "quorderctl: %s exists already. Certificates of a new authority would be rejected "
+                "by nodes and clients that trust the old one; choose another directory.\n",
                 path);
         return EXIT_ERROR;
     }

@@ -92,8 +92,9 @@ const struct command commands[] = {
      "  quorderctl order forget --machine order --match customer_id=c-7 --reason 'request of 3 "
      "May'\n"
      "  quorderctl order forget - --reason restored < forgotten.txt\n\n"
-     "The values of attributes that the definition marks as `personal` are erased, and who sent\n"
-     "each event and why. A live order is forgotten when it has ended. With -, the ids come from\n"
+     "Erases the values of attributes that the definition marks as `personal`, and the actor and\n"
+     "reason of each event. A live order is forgotten when it has ended. With -, the ids come "
+     "from\n"
      "standard input, one a line, and unknown ones are skipped.\n",
      run_order_forget},
     {"order", "forgotten", "", 0, 0, READS, "List the forgotten orders, one id a line.",
@@ -135,7 +136,7 @@ const struct command commands[] = {
      "Each row gets the event that leads its order into the state, with the attributes of the "
      "row.\n"
      "Unknown orders are refused. Orders in or past that state do not change, so you can send the\n"
-     "same rows again. Without --machine, it is the machine of the first order.\n",
+     "same rows again. --machine defaults to the machine of the first order.\n",
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
@@ -216,9 +217,10 @@ const struct command commands[] = {
      "  quorderctl consumer retry mail 4711\n",
      run_consumer_retry},
     {"consumer", "skip", "NAME SEQ ...", 2, 64, 0,
-     "Pass over failed events, so that their orders continue.",
-     "  quorderctl consumer skip mail 4711\n", run_consumer_skip},
-    {"consumer", "reset", "NAME", 1, 1, OWN(KEY_FROM_SEQ), "Deliver all events again, from one on.",
+     "Skip failed events, so that their orders continue.", "  quorderctl consumer skip mail 4711\n",
+     run_consumer_skip},
+    {"consumer", "reset", "NAME", 1, 1, OWN(KEY_FROM_SEQ),
+     "Deliver events again, starting at --from-seq.",
      "  quorderctl consumer reset mail --from-seq 4711\n\n"
      "Failed events are discarded.\n",
      run_consumer_reset},
@@ -363,7 +365,7 @@ const struct command commands[] = {
      "Keep a backup that is only seconds behind the cluster, until interrupted.",
      "  quorderctl backup follow /backups\n"
      "  quorderctl backup follow /backups --keep 7d\n"
-     "  quorderctl backup follow /backups --hold backup   nothing is removed before it is here\n\n"
+     "  quorderctl backup follow /backups --hold backup   keeps data until it is backed up\n\n"
      "Repeat the command to continue after an interruption. `quorderd restore --from /backups\n"
      "--until TIME` restores any moment in the backup.\n",
      run_backup_follow},

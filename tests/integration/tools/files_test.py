@@ -317,7 +317,7 @@ class Orders(Files):
         table = ("id,state,customer,created_at,entered_at\n"
                  "first,NEW,a,2024-01-01,2024-01-03\n"
                  "same,NEW,a,2024-01-01,2024-01-01\n")
-        message = ("1 order is still in the first state, for which the cluster stores one time: "
+        message = ("1 order is still in the initial state, for which the cluster stores one time: "
                    "`entered_at` replaces `created_at`.")
         for words in (("--dry-run",), ()):
             sums, err = self.load(0, table, "-m", "shop", "--events", *words)

@@ -94,9 +94,10 @@ counts_explain_limit(json_t *counts, char why[VALUE_WHY_SIZE])
     json_object_foreach(counts, name, count)
     {
         if (json_integer_value(count) < 1) {
-            (void)snprintf(why, VALUE_WHY_SIZE,
-                           "has %lld of '%.48s'; counts are at least 1, so omit the others",
-                           (long long)json_integer_value(count), name);
+            (void)snprintf(
+                why, VALUE_WHY_SIZE,
+                "has %lld of '%.48s'; a count must be at least 1, so correct or omit this one",
+                (long long)json_integer_value(count), name);
             return true;
         }
     }

@@ -235,7 +235,9 @@ run_access_token(struct ctl *ctl)
         (void)json_array_clear(tokens);
     }
     if (status == EXIT_OK && json_array_size(tokens) >= QO_PRINCIPAL_TOKENS_MAX) {
-        fprintf(stderr, "quorderctl: '%s' has %u tokens, the maximum. Revoke them with --only.\n",
+        fprintf(stderr,
+                "quorderctl: '%s' has %u tokens, the maximum. Add --only to replace them all with "
+                "a new one.\n",
                 name, QO_PRINCIPAL_TOKENS_MAX);
         status = EXIT_ERROR;
     }

@@ -345,8 +345,7 @@ is_used_by_another_node(struct ctl *ctl, const char *address, const char *id)
     if (is_other) {
         fprintf(stderr,
                 "quorderctl: member %" PRIu64
-                " of cluster %s listens at %s: give the address where "
-                "member %s is to listen\n",
+                " of cluster %s already listens at %s; choose another address for member %s\n",
                 status->node_id, status->cluster_id, address, id);
     }
     qo_result_free(result);

@@ -253,10 +253,11 @@ write_all(struct export *export, struct filters *filters)
     return status == EXIT_OK && export->written == 0 ? filters_check_state(ctl) : status;
 }
 
-/* Writes the orders that an export with --newest has missed. That list begins with the order that
- * entered its state last. So an order that changes its state during the export moves to the front,
- * which has already been read. This function reads the front again. With --match, the list is
- * sorted by time of creation, so no order moves. */
+/* Writes the orders that an export with --newest has missed. Such an export reads a list of orders
+ * that is sorted by the time when they entered their state, newest first. An order that changes its
+ * state during the export moves to the front of the list, which has already been read, so this
+ * function reads the front again. With --match, the list is sorted by time of creation, so no order
+ * moves. */
 static int
 write_moved(struct export *export, struct filters *filters)
 {
@@ -276,7 +277,8 @@ report_counts(const struct export *export)
     fprintf(stderr, "%llu orders\n", (unsigned long long)export->written);
     if (export->moved > 0) {
         fprintf(stderr,
-                "%llu of them changed during the export; the output has their first state.\n",
+                "%llu of them changed during the export; the output shows each one as it was when "
+                "the export first read it.\n",
                 (unsigned long long)export->moved);
     }
 }

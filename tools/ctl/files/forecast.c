@@ -284,6 +284,7 @@ forecast_print_gaps(const struct forecast *forecast)
                         "the results of later lines.\n");
     }
     if (forecast->has_unknown_holder) {
-        fprintf(stderr, "Not predicted: which holder a reason names if a resource has several.\n");
+        fprintf(stderr, "Not predicted: which holder is named in a refusal if several orders hold "
+                        "the resource.\n");
     }
 }

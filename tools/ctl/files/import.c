@@ -612,7 +612,7 @@ report_overdue(const struct import *import)
 }
 
 /* Reports orders whose time of creation is not stored. This affects orders that are imported with a
- * plan and are still in their first state. Their plan has only one step, and so only one time,
+ * plan and are still in the initial state. Their plan has only one step, and so only one time,
  * which serves as both `created_at` and `entered_at`. */
 static void
 report_replaced_created(const struct import *import)
@@ -620,7 +620,7 @@ report_replaced_created(const struct import *import)
     uint64_t count = import->replaced_created;
     if (count > 0) {
         fprintf(stderr,
-                "%llu order%s still in the first state, for which the cluster stores one time: "
+                "%llu order%s still in the initial state, for which the cluster stores one time: "
                 "`entered_at` replaces `created_at`.\n",
                 (unsigned long long)count, count == 1 ? " is" : "s are");
     }
@@ -718,7 +718,8 @@ run_order_import(struct ctl *ctl)
         report_overdue(import);
         report_replaced_created(import);
         if (import->different > 0) {
-            fprintf(stderr, "To move existing orders by this file, use `quorderctl order send`.\n");
+            fprintf(stderr, "To move existing orders to the states in this file, use `quorderctl "
+                            "order send`.\n");
         }
         if (ctl->dry_run) {
             forecast_print_gaps(import->forecast);

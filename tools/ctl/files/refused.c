@@ -58,7 +58,8 @@ refused_add(struct refused_rows *rows, const struct record *record)
         fprintf(stderr, "line %llu: %s.\n", (unsigned long long)record->line, record->problem);
     }
     if (rows->count == REPORTED_MAX && rows->file == NULL) {
-        fprintf(stderr, "More refused lines are only counted; --refused FILE keeps them all.\n");
+        fprintf(stderr, "Further refused lines are counted but not shown; add --refused FILE to "
+                        "save them all.\n");
     }
     if (rows->file != NULL) {
         struct buf text = {0};

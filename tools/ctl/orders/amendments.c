@@ -167,8 +167,9 @@ explain_refusal(const struct amendments *all, const struct migration *migration,
                     (unsigned long long)all->ctl->to_version, failure->attribute,
                     failure->attribute);
     } else if (failure->code == QO_CODE_VERSION_CONFLICT) {
-        text_format(&out, "The order changed before each of %d attempts; run the command again.",
-                    ATTEMPTS_MAX);
+        text_format(
+            &out, "The order kept changing during %d attempts to amend it; run the command again.",
+            ATTEMPTS_MAX);
     } else {
         text_format(&out, "%s", failure->message);
     }

@@ -138,7 +138,8 @@ print_sum(const struct ctl *ctl, const struct sum *sum)
         fprintf(stderr, "%lld orders do not exist.\n", (long long)sum->unknown);
     }
     if (sum->waiting > 0 && ctl->format == FORMAT_TABLE) {
-        fprintf(stderr, "Waiting orders are live. They are forgotten when they have ended.\n");
+        fprintf(stderr, "The orders counted as waiting are still live; each is forgotten when it "
+                        "reaches a final state.\n");
     }
 }
 

@@ -179,7 +179,9 @@ settle_order(struct worker *worker, const struct qo_order *order, const struct j
         result = send_event(worker, order, ctl->failed, reason, NULL);
     }
     if (qo_result_outcome(result) != QO_OUTCOME_OK) {
-        fprintf(stderr, "quorderctl: order '%s' did not receive its event; %llu of %llu so far.\n",
+        fprintf(stderr,
+                "quorderctl: order '%s' did not receive its event; %llu of %llu so far have had "
+                "this problem.\n",
                 order->id, (unsigned long long)++worker->unsettled,
                 (unsigned long long)worker->taken);
     }

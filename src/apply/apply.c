@@ -2,7 +2,8 @@
  *
  * apply_execute() skips an entry that was executed before. Otherwise it reads the commands, fetches
  * their orders from the store in one go, and executes one command after the other (group.c,
- * timer.c, ...). apply_commit() then writes the batch and trims the cache. */
+ * timer.c, ...). apply_commit() then writes the entry's changes to the store and trims the cache.
+ */
 #include "apply/apply.h"
 
 #include "common/assert.h"
@@ -149,8 +150,9 @@ order_id(const struct command *command, uint32_t number)
 }
 
 /* Reads all orders that the entry names and that are not in the cache, with one call to the store.
- * The cache is searched in three passes over all orders. The first two passes prefetch the memory
- * that the next pass reads, so that the CPU seldom waits for memory. */
+ * Finding the missing orders takes three passes, so that the CPU seldom waits for memory. The first
+ * prefetches each order's hash bucket, the second prefetches its record, and the third looks it up.
+ */
 static void
 prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
 {
@@ -185,9 +187,9 @@ prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
     }
 }
 
-/* Asks the processor to load the cached orders of the next commands while command `number` is
- * executed. prefetch() has read them, but a large entry displaces them from the processor's caches
- * before their turn comes. */
+/* Prefetches the orders of the next two commands into the CPU's caches while command `number` is
+ * executed. prefetch() has already touched these orders, but in a large entry the CPU evicts them
+ * again before their commands are executed. */
 static void
 expect_next_orders(const struct apply *apply, const struct prepared_command *prepared,
                    uint32_t number, uint32_t count)

@@ -12,8 +12,8 @@
 
 enum {
     LISTS_MIN = 1024,
-    /* The table has one list for this many bytes of the cache's limit. A record with its id has
-     * about this size, so most lists have one record. */
+    /* The number of lists is the cache's limit divided by this size. A typical record with its id
+     * has about this size, so most lists have one record. */
     BYTES_PER_LIST = 192,
     /* malloc() rounds sizes up to a multiple of ALLOCATION_STEP, and uses ALLOCATION_EXTRA bytes of
      * each block itself. */
@@ -39,7 +39,7 @@ struct cache {
     struct item **lists;
     uint32_t lists_count;
     uint32_t hand; /* The next list that cache_trim() examines. */
-    uint32_t turn; /* Counts calls of cache_trim(), modulo TURNS. */
+    uint32_t turn; /* Counts cache_trim() calls, one per log entry, modulo TURNS. */
     uint64_t count;
     uint64_t items_bytes, bytes_max;
 };
@@ -208,8 +208,8 @@ cache_drop(struct cache *cache, struct bytes id, uint64_t hash)
     }
 }
 
-/* Removes the unused items of the list, and lowers the `uses` of the others. Returns the number of
- * items. */
+/* Removes the list's items whose `uses` is 0, and lowers the `uses` of the others. Returns the
+ * number of items that it examined. */
 static uint32_t
 trim_list(struct cache *cache, struct item **place)
 {

@@ -1,4 +1,5 @@
-/* Fills an empty cache: see apply_warm(). Thread: state. */
+/* Loads all orders from the store into the cache in one scan, for example after a restart. See
+ * apply_warm() in apply/apply.h. Thread: state. */
 #include "common/assert.h"
 #include "common/log.h"
 #include "common/thread.h"

@@ -1,4 +1,4 @@
-/* See arguments.h. Thread: main, before anything runs. */
+/* See arguments.h. Thread: main, before the node starts. */
 #include "arguments.h"
 
 #include <getopt.h>
@@ -46,8 +46,8 @@ static const char help_text[] =
     "      Check a configuration file.\n"
     "\n";
 
-/* Separate from the other help texts, because the C standard limits the length of a string
- * constant. */
+/* The second part of the help. It is separate from `help_text` because the C standard limits the
+ * length of a string constant. */
 static const char settings_text[] =
     "Settings, in a file or as flags (flags take precedence):\n"
     "  --data DIR            node directory\n"

@@ -1,4 +1,5 @@
-/* See state_thread.h. Thread: loop, and the state thread in state_thread_main(). */
+/* See state_thread.h. Thread: loop, except that state_thread_main() runs on the state thread.
+ * wake_loop() is safe to call from any thread. */
 #include "state_thread.h"
 
 #include <pthread.h>

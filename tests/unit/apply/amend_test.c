@@ -1,9 +1,9 @@
 /*
  * Goal: an amendment, which is a manual correction, moves an order to any state of any version of
- *     its machine. Only the rules for this state and version are checked. The order's claims
+ *     its machine. Only the rules of the target state and version are checked. The order's claims
  *     (resources and unique values) change with its state and attributes. A dry run leaves no
  *     trace.
- * Method: a table reservation, with two versions of its machine, on a real store.
+ * Method: two versions of a machine for restaurant reservations, on a real store.
  */
 #include "support/test.h"
 
@@ -62,7 +62,8 @@ world_with_tables(void)
     return world;
 }
 
-/* An amendment. NULL and 0 leave a field of the order unchanged, or turn off a check. */
+/* The arguments of an amendment. A field that is NULL or 0 is omitted: that part of the order stays
+ * unchanged, or, for `expect_version`, the order's version is not checked. */
 struct hand {
     const char *id, *state, *attributes, *request_id;
     uint32_t version;
@@ -133,15 +134,15 @@ moves_to_another_version(void **state)
     assert_int_equal(machine_version(outcome->receipt.definition->machine), 2);
     assert_int_equal(machine_version(outcome->receipt.left->machine), 1);
 
-    /* The order stayed in its state, so the new timeout counts from the time at which the order
-     * first entered that state. */
+    /* The order stayed in its state, so the timeout of version 2 counts from the time at which the
+     * order entered that state, not from the amendment. */
     assert_true(world_record(&world, "t-1", &buf, &record));
     assert_int_equal(record.entered_at, world.time - 10 * SECOND_US);
     assert_int_equal(record.deadline, record.entered_at + 30 * SECOND_US);
     assert_int_equal(record.entered_version, 1);
     assert_holds(&world, "t-1", "remark", NULL);
 
-    /* The event has the attributes that the amendment sets, and also the attribute whose type
+    /* The event has the attributes that the amendment sets, and also `guests`, whose type
      * differs between the two versions. */
     assert_true(world_record(&world, "t-1", &buf, &record));
     world_event(&world, record.seq, &buf, &event);

@@ -1,7 +1,8 @@
 /*
  * Goal: every node decodes exactly the commands that a leader has encoded, and rejects everything
  *     that it does not understand.
- * Method: random entries, encoded and decoded; then damage of every kind.
+ * Method: random log entries are encoded and decoded. Then entries with flipped bits, truncated
+ *     entries and entries with unknown fields are decoded.
  */
 #include "support/test.h"
 
@@ -94,7 +95,7 @@ random_list(uint64_t *prng, struct arena *arena, uint8_t size)
     if (seed_below(prng, 3) == 0) {
         return BYTES_NONE;
     }
-    (void)buf_reserve(&list, 1); /* Unlike an absent list, an empty one has a pointer. */
+    (void)buf_reserve(&list, 1); /* An empty list needs a pointer: NULL means no list. */
     for (uint32_t i = 0; i < seed_below(prng, 5); i++) {
         buf_put_u8(&list, size);
         memset(buf_reserve(&list, size), 'a' + (int)i, size);
@@ -436,11 +437,11 @@ list_of(struct arena *arena, const char *name)
     return list;
 }
 
-/* In an entry, each field follows a number that identifies it, its tag. All releases must use the
- * same tags. If this release swapped the tags of two fields with the same type, its encoder and
- * decoder would still agree. Only this test, which compares with fixed bytes, would fail. */
+/* In an entry, each field is preceded by its tag, a number that identifies it. All releases must
+ * use the same tags. If this release swapped the tags of two fields with the same type, its encoder
+ * and decoder would still agree. Only this test, which compares with fixed bytes, would fail. */
 static void
-fields_have_the_tags_of_all_releases(void **state)
+field_tags_never_change(void **state)
 {
     struct arena arena = {0};
     struct operation operations[] = {
@@ -615,7 +616,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(decodes_what_was_encoded),
         cmocka_unit_test(detects_every_flipped_bit_and_every_truncation),
-        cmocka_unit_test(fields_have_the_tags_of_all_releases),
+        cmocka_unit_test(field_tags_never_change),
         cmocka_unit_test(rejects_unknown_commands_and_fields),
         cmocka_unit_test(survives_any_bytes),
     };

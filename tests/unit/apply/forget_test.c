@@ -1,8 +1,10 @@
 /*
- * Goal: COMMAND_FORGET leaves no personal value of an ended order in any row, and no hash of one.
- *     Everything else of the order stays, and a repeated request gets its first receipt.
- * Method: guests of a hotel, on a real store. The rows are searched for the values, and
- *     feed_verify_order() checks the new chain hashes, which link each event to the previous one.
+ * Goal: COMMAND_FORGET erases the personal data of an order that has ended. Afterwards, no row of
+ *     the store contains a personal value of the order, or a hash of such a value. The order's
+ *     other data stays, and a repeat of an earlier request still gets the original receipt.
+ * Method: orders for the guests of a hotel, on a real store. The rows are searched for the values.
+ *     Each event has a hash that links it to the previous event. The command computes these hashes
+ *     again, and feed_verify_order() checks them.
  */
 #include "support/test.h"
 
@@ -175,7 +177,7 @@ erases_an_ended_order(void **state)
     assert_int_equal(event.from, event.to);
     assert_true(bytes_equal(event.actor, bytes_text("clerk")));
     assert_true(bytes_equal(event.reason, bytes_text("GDPR")));
-    /* The event sets `name` and `phone` to nil. */
+    /* The event `@forget`, which records the erasure, sets `name` and `phone` to nil. */
     assert_int_equal(attributes_count(event.attributes), 2);
     buf_free(&buf);
     world_close(&world);
@@ -195,7 +197,8 @@ repeats_are_harmless(void **state)
     assert_true(world_record(&world, "g-1", &buf, &record));
     assert_int_equal(record.version, 3);
 
-    /* A repeated request gets its first receipt, even if the repeat has other attributes. */
+    /* A repeated request gets the original receipt. Other attributes in the repeat are not noticed,
+     * because the digest of the original request has been erased. */
     const struct outcome *outcome = world_create(&world, "g-1", "stay", "name=Eve", "r-1");
     assert_int_equal(outcome->error, QO_OK);
     assert_true(outcome->receipt.replayed);
@@ -218,7 +221,7 @@ repeats_are_harmless(void **state)
 }
 
 static void
-a_live_order_waits_for_its_end(void **state)
+a_live_order_is_forgotten_after_it_ends(void **state)
 {
     struct world world = world_with_guests();
     struct buf buf = {0};
@@ -231,8 +234,8 @@ a_live_order_waits_for_its_end(void **state)
     assert_true(is_stored(&world, "g-1", "Ada"));
     world_reopen(&world);
     assert_applied(world_send(&world, "g-1", "leave", "", NULL));
-    /* If an order was still live when it should be forgotten, the leader proposes this command once
-     * the order has ended. */
+    /* The commands above had to wait, because the order had not ended. In a cluster, the leader
+     * proposes the following command once the order has ended. */
     assert_int_equal(forget(&world, "g-1", NULL).forget, FORGET_DONE);
     assert_false(is_stored(&world, "g-1", "Ada"));
     assert_true(world_record(&world, "g-1", &buf, &record));
@@ -256,7 +259,8 @@ a_live_order_waits_for_its_end(void **state)
 
 enum { CHANGES = 2 * QO_FORGET_EVENTS_MAX };
 
-/* Writes the attributes that an order with many events has after change `number`. */
+/* Writes to `text` the attributes that the order of many_events_take_several_entries() has after
+ * change `number`. */
 static const char *
 change_attributes(int number, char text[64])
 {
@@ -264,9 +268,10 @@ change_attributes(int number, char text[64])
     return text;
 }
 
-/* Reads the order as of several of its changes, while only some of its events are erased. Change
- * `number` happened `number` seconds after `begun`. A personal value may be omitted. All other
- * values must be those of that time. Returns the number of omitted values. */
+/* Reads several past versions of an order whose erasure is still in progress. The order's n-th
+ * change happened n seconds after `begun`. Personal attributes may be missing, but each attribute
+ * that is present must have the value that it had at that time. Returns the number of missing
+ * attributes. */
 static uint32_t
 read_half_erased(struct world *world, const char *id, int64_t begun)
 {
@@ -365,7 +370,8 @@ define_card(struct world *world, uint32_t version, uint32_t first, uint32_t coun
     return world_define(world, source)->error;
 }
 
-/* The event `@forget` lists the personal attributes of all versions, so their number is limited. */
+/* The event `@forget` lists the personal attributes of all versions, so a definition that makes
+ * this list too long is rejected. */
 static void
 a_machine_has_a_limited_number_of_personal_names(void **state)
 {
@@ -388,7 +394,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(erases_an_ended_order),
         cmocka_unit_test(repeats_are_harmless),
-        cmocka_unit_test(a_live_order_waits_for_its_end),
+        cmocka_unit_test(a_live_order_is_forgotten_after_it_ends),
         cmocka_unit_test(many_events_take_several_entries),
         cmocka_unit_test(forgetting_an_order_that_has_just_ended_needs_a_second_entry),
         cmocka_unit_test(a_machine_has_a_limited_number_of_personal_names),

@@ -1,10 +1,11 @@
 /*
- * Goal: apply decides as the protocol says, for any sequence of commands; and the same log gives
- *     the same state on every node, with any caches and interruptions.
+ * Goal: src/apply gives the outcomes that the protocol specifies, for any sequence of commands. The
+ *     same log gives the same state on every node, regardless of cache sizes and restarts.
  * Method: random commands (several machines, unique values, timeouts, atomic groups, repeats,
- *     reused request ids) against the simple model of model.h. Every outcome is compared, and at
- *     the end every order and event. Each error of apply must occur. Then the log is executed again
- *     on nodes with other caches, which are closed and opened at random and get some entries twice.
+ *     reused request ids) are executed by src/apply and by the simple model of model.h. Every
+ *     outcome is compared, and at the end every order and event. Each error that src/apply can
+ *     return must occur at least once. Then the log is executed again on stores with other cache
+ *     sizes. These stores are reopened at random, and get some entries twice.
  */
 #include "support/test.h"
 
@@ -13,11 +14,11 @@
 #include "support/seed.h"
 
 enum {
-    NEAR = 12, /* The size of a moving window: all commands are for orders in it. */
+    NEAR = 12, /* Commands choose from a sliding window of this many orders. */
     DEFINITIONS = 8,
     ENTRIES = 6000,
     COMMANDS = 6,
-    SENT = 64, /* Commands kept for repeats. */
+    SENT = 64, /* The number of sent commands that are kept, to be sent again. */
     SECOND = 1000000,
     LONG_NOTE = QO_ATTRIBUTES_MAX - 19,
 };
@@ -113,7 +114,8 @@ make_operation(struct maker *maker, const struct model *model)
         if (count > 0) {
             uint32_t choice = below(maker, count);
             if (machine_state_count(machine) > 2 && below(maker, 4) > 0) {
-                /* Prefers the last allowed event, which leads to a final state less often. */
+                /* Prefers the last allowed event, because it is less likely than the others to end
+                 * the order. */
                 choice = count - 1;
             }
             operation.event = machine_event_name(machine, allowed[choice]);
@@ -126,7 +128,7 @@ make_operation(struct maker *maker, const struct model *model)
     operation.attributes = bare && below(maker, 8) > 0 ? BYTES_NONE : make_attributes(maker, false);
     if (bytes_equal(operation.event, bytes_text("touch")) && below(maker, 2) == 0) {
         operation.attributes =
-            list_of(&maker->arena, "note=nil"); /* Causes refused timeouts of machine `late`. */
+            list_of(&maker->arena, "note=nil"); /* Makes the timeout in `late_source` fail. */
     }
     if (below(maker, 3) == 0) {
         operation.has_expect_version = true;
@@ -198,7 +200,8 @@ make_command(struct maker *maker, const struct model *model)
     return make_group(maker, model);
 }
 
-/* The timeout leads to a state that requires `note`. A command may have removed that attribute. */
+/* A machine whose timeout can be refused: the timeout leads to a state that requires `note`, and
+ * the event `touch` can remove that attribute. */
 static const char *const late_source =
     "machine: late\n"
     "version: 1\n"
@@ -216,7 +219,7 @@ static const char *const late_source =
     "  touch: {from: B, accepts: [note]}\n";
 
 /* Compiles several versions of three machines. Two of the versions are compiled a second time with
- * another timeout, so that they conflict. */
+ * another timeout, which gives conflicting definitions with the same version number. */
 static void
 make_definitions(struct maker *maker)
 {
@@ -244,7 +247,8 @@ make_definitions(struct maker *maker)
         buf_free(&source);
         buf_free(&compiled);
     }
-    /* This note fits into an order together with a key, but not with a key and a count. */
+    /* This value of `note` fits an order's size limit together with the attribute `key`, but not
+     * with both `key` and `count`. */
     uint8_t *note = arena_alloc(&maker->arena, LONG_NOTE);
     memset(note, 'x', LONG_NOTE);
     note[0] = 0xda;
@@ -302,8 +306,8 @@ compare_outcome(const struct outcome *got, const struct outcome *want, const str
     }
 }
 
-/* Compares the outcome of a COMMAND_DEFINITION with the rules about versions, in their simplest
- * form. */
+/* Checks the outcome of a COMMAND_DEFINITION. The definition must be accepted only if it is the
+ * next version of its machine, or is identical to a stored version. */
 static void
 compare_definition(struct model *model, const struct command *command,
                    const struct outcome *outcome, uint32_t known_before)
@@ -399,7 +403,7 @@ compare_state(struct world *world, const struct model *model)
 /* -- The tests ----------------------------------------------------------------------------- */
 
 struct run {
-    struct buf log; /* Entries, each after its index and its size. */
+    struct buf log; /* For each entry: its index, its size and its bytes. */
     struct model *model;
 };
 

@@ -1,10 +1,12 @@
 /*
- * Goal: from cluster level 4 on (common/level.h), a repeated request may have another actor and
- *     reason, but no other difference. Below level 4, any difference means that the request id is
- *     reused for another request. Requests are compared by a digest of their content, which each
- *     event records. From level 5 on, this digest does not cover the values of other orders in the
- *     same batch.
- * Method: requests with the digests that the module wire computes, repeated with one difference.
+ * Goal: from cluster level 4 on (common/level.h), a request with a known request id counts as a
+ *     repeat even if its actor and reason differ from the original. Any other difference gives the
+ *     error request_id_reused. Below level 4, a different actor or reason gives that error too.
+ *     Requests are compared by a digest of their content, which each event records. From level 5
+ *     on, the digest in an order's event does not depend on the values that the same batch sends
+ *     to other orders.
+ * Method: each request is sent, and then sent again with one difference. The digests are computed
+ *     by src/wire, as in a real node.
  */
 #include "support/test.h"
 
@@ -51,7 +53,7 @@ world_of_level(uint8_t level)
     return world;
 }
 
-/* Tests send only the first transition, or both in an atomic batch. */
+/* Two transitions. A test sends either the first one alone, or both in an atomic batch. */
 static const struct wire_operation first[] = {
     {.kind = WIRE_TRANSITION,
      .id = {(const uint8_t *)"o-1", 3},
@@ -82,7 +84,7 @@ actor_and_reason_may_differ(void **state)
 }
 
 static void
-any_other_difference_is_another_command(void **state)
+any_other_difference_gives_request_id_reused(void **state)
 {
     struct world world = world_of_level(LEVEL_4);
     struct arena arena = {0};
@@ -100,7 +102,8 @@ any_other_difference_is_another_command(void **state)
         const struct outcome *outcome = ask(&world, &other[i], 1);
         assert_string_equal(error_code(outcome->error), "request_id_reused");
         assert_int_equal(outcome->seq, 3);
-        /* The refusal describes the request that used the id first, so that people can find it. */
+        /* The refusal describes the request that used the id first, so that a user can find that
+         * request. */
         assert_int_equal(outcome->receipt.at, world.time);
         assert_int_equal(outcome->receipt.event,
                          machine_event_find(outcome->receipt.definition->machine, first->event));
@@ -154,7 +157,7 @@ a_digest_covers_only_its_own_order(void **state)
     y = recorded_content(&worlds[1], 4);
     assert_memory_equal(&x, &y, sizeof x);
 
-    /* Repeats are still compared with the whole batch. */
+    /* A repeat must still match the original batch in all its operations. */
     assert_string_equal(error_code(ask(&worlds[0], wire, 2)->error), "request_id_reused");
     wire[1].actor = bytes_text("poller");
     assert_replay_of(ask(&worlds[1], wire, 2), 3, 2);
@@ -170,7 +173,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(actor_and_reason_may_differ),
-        cmocka_unit_test(any_other_difference_is_another_command),
+        cmocka_unit_test(any_other_difference_gives_request_id_reused),
         cmocka_unit_test(below_level_4_actor_and_reason_must_be_equal),
         cmocka_unit_test(a_digest_covers_only_its_own_order),
     };

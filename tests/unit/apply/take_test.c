@@ -1,9 +1,9 @@
 /*
  * Goal: a *take* uses a state as a queue: it sends an event to the orders that have been in this
  *     state longest. No order is taken twice, and orders that refuse the event are skipped. Two
- *     things only save time and do not influence the result: store_sweep() deletes the list rows of
- *     orders that have left a state, and struct queue_front remembers up to which event all orders
- *     have left it.
+ *     optimisations must not change the result. First, store_sweep() deletes orders that have left
+ *     a state from the store's list of that state. Second, struct queue_front remembers how far
+ *     the start of that list contains only such orders, so that a take can skip them.
  * Method: scenarios on a real store; then the same random commands on two stores, one of which is
  *     reopened and swept repeatedly. Their digests must be equal after each entry.
  */
@@ -113,8 +113,8 @@ misspelt_names_are_not_found(void **state)
     world_close(&world);
 }
 
-/* Taking t1 would also move t2 and an order that does not exist. So t1 is refused, and moves no
- * other order. */
+/* Taking t1 triggers the same event on t2 and on an order that does not exist. So the take of t1 is
+ * refused, and its change of t2 must be undone. t2 is then taken as the next order in the queue. */
 static void
 a_refused_take_moves_no_order(void **state)
 {
@@ -238,8 +238,10 @@ sweeping_does_not_change_the_result(void **state)
     world_close(&other);
 }
 
-/* Every second order is refused by a condition. The others are refused because their tool is taken.
- * The entry caches that resource in scratch memory, and later attempts read it from there. */
+/* One entry has many takes, each of which tries many orders in vain. Memory must not grow with the
+ * number of attempts. Half of the orders fail the event's condition. The other half need a
+ * resource, the saw, that another order holds. The first attempt caches that resource in the
+ * entry's scratch memory, and later attempts read it from there. */
 static void
 refused_attempts_keep_no_memory(void **state)
 {

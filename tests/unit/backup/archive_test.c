@@ -1,6 +1,6 @@
 /*
- * Goal: an archive is read as it was written, and every damaged byte is detected, and its position
- * is reported.
+ * Goal: reading a backup archive returns exactly the data that was written. Every damaged byte is
+ * detected, and its position is reported.
  * Method: each byte in turn is changed, and the archive is truncated to each length.
  */
 #include "support/test.h"
@@ -162,7 +162,7 @@ each_changed_byte_is_detected(void **state)
         (void)find_damage((size_t)place);
         assert_int_equal(pwrite(fd, &byte, 1, place), 1);
     }
-    /* The 16 bytes of the first file, after its header. */
+    /* The message locates the damage: the first file has 16 bytes, after a header of 512. */
     assert_int_equal(pwrite(fd, "?", 1, 512), 1);
     assert_non_null(strstr(find_damage(512), "store/CURRENT is damaged: bytes 512 to 527"));
     assert_int_equal(pwrite(fd, "x", 1, 512), 1);
@@ -205,7 +205,7 @@ a_negative_time_in_a_header_is_detected(void **state)
 /* -- Manifest and times ------------------------------------------------------------------------ */
 
 static void
-a_later_version_is_named(void **state)
+a_later_format_version_is_reported(void **state)
 {
     struct manifest manifest;
     const char *why;
@@ -261,7 +261,7 @@ main(void)
         cmocka_unit_test(each_changed_byte_is_detected),
         cmocka_unit_test(each_shorter_length_is_detected),
         cmocka_unit_test(a_negative_time_in_a_header_is_detected),
-        cmocka_unit_test(a_later_version_is_named),
+        cmocka_unit_test(a_later_format_version_is_reported),
         cmocka_unit_test(times_are_parsed),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

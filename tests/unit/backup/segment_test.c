@@ -1,10 +1,10 @@
 /*
- * Goal: `backup follow` writes log entries to files, the segments. It never reports an entry as
- * safe that the disk has lost, and continues after any failure of a sync.
+ * Goal: `backup follow` writes log entries to files, which are called segments. It never reports an
+ * entry as durable if the disk has lost it, and it can continue after any failed sync.
  *
  * Method: the linker (--wrap) replaces fdatasync(), fsync() and pwrite() by functions of this test.
- * A failed sync loses the data that was not synced before, as in the kernel, which reports the
- * error once: a later sync succeeds.
+ * They behave like the kernel: a failed sync loses all data that was not synced yet, and the error
+ * is reported only once, so the next sync succeeds.
  */
 #include "support/test.h"
 
@@ -112,8 +112,8 @@ count_entry(void *context, const struct journal_entry *entry)
     return true;
 }
 
-/* Checks that the entries from FIRST to `next` - 1 can be read. Also checks that the mark, the file
- * that names the last durable entry (backup/series.h), covers the entries before `marked`. */
+/* Checks that the entries from FIRST to `next` - 1 can be read. Also checks that the mark names
+ * entry `marked` - 1. The mark is a file that records the last durable entry (backup/series.h). */
 static void
 check_series(uint64_t next, uint64_t marked)
 {
@@ -170,7 +170,8 @@ a_segment_ends_although_its_directory_cannot_be_synced(void **state)
     assert_int_equal(segment.fd, -1);
     assert_int_equal(segment.next, FIRST + 10);
     disk.fail_fsync = 1;
-    /* Until the directory is synced, a crash could remove the new file, so it is not used. */
+    /* A new segment must not be used if the sync of its directory fails, because a crash could then
+     * remove the file. */
     assert_false(segment_begin(&segment));
     assert_int_equal(segment.fd, -1);
     assert_true(segment_begin(&segment));
@@ -189,7 +190,7 @@ a_mark_needs_a_synced_directory(void **state)
     (void)state;
     begin(&segment);
     append(&segment, 10);
-    disk.fail_fsync = 2; /* The first fsync() is for the file of the mark. */
+    disk.fail_fsync = 2; /* The first fsync() syncs the mark, the second its directory. */
     assert_false(segment_mark(&segment, 1000000));
     assert_int_equal(errno, EIO);
     assert_int_equal(segment.next, FIRST + 10); /* The entries are durable. */
@@ -197,8 +198,9 @@ a_mark_needs_a_synced_directory(void **state)
     assert_true(segment_end(&segment));
 }
 
-/* The process ends after a failed sync. The next process reads the entries from the page cache,
- * although the disk does not have them. */
+/* If a process ends after a failed sync, the next process can still read the unsynced entries from
+ * the page cache, although the disk does not have them. So it must write all entries after the mark
+ * again. */
 static void
 entries_after_the_mark_are_written_again_by_the_next_process(void **state)
 {

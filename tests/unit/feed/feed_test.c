@@ -14,7 +14,7 @@ enum { NAMES_MAX = 4 };
 
 struct taker {
     const struct world *world;
-    uint32_t room; /* The number of events that the taker accepts before it is full. */
+    uint32_t room; /* take() accepts this many events, and rejects further ones. */
     uint32_t count;
     uint64_t seqs[QO_LIMIT_MAX];
     bool wrong;
@@ -175,7 +175,7 @@ pages_have_no_gap_and_no_overlap(void **state)
 }
 
 static void
-a_position_after_the_end_stays(void **state)
+reading_past_the_end_keeps_the_position(void **state)
 {
     struct fixture fixture;
     (void)state;
@@ -203,7 +203,7 @@ a_machine_that_is_defined_later_matches(void **state)
     struct feed_filter filter = {
         .machines = &machine, .machines_count = 1, .from_seq = 1, .limit = QO_LIMIT_MAX};
     (void)state;
-    fixture_open(&fixture, 10); /* `part` is defined in entry 21. */
+    fixture_open(&fixture, 10); /* Writes 10 entries. Only entry 21 defines the machine `part`. */
     struct store_view *view = store_view_begin(fixture.store);
     struct taker taker = {.world = fixture.world, .room = QO_LIMIT_MAX};
     struct feed_page page = feed_read(view, &filter, take, &taker);
@@ -246,7 +246,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pages_have_no_gap_and_no_overlap),
-        cmocka_unit_test(a_position_after_the_end_stays),
+        cmocka_unit_test(reading_past_the_end_keeps_the_position),
         cmocka_unit_test(a_machine_that_is_defined_later_matches),
         cmocka_unit_test(reads_no_more_events_than_allowed),
     };

@@ -109,7 +109,7 @@ warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_f
         *warning = (struct machine_error){.line = machine_version_line(machine),
                                           .column = machine_version_column(machine)};
         (void)snprintf(warning->why, sizeof warning->why,
-                       "within 24 hours, the new period removes %u%s ended orders", count,
+                       "within 24 hours, the new `keep` period removes %u%s ended orders", count,
                        complete ? "" : " or more");
         found->warnings_count += count > 0;
     }

@@ -77,7 +77,7 @@ run_init(int count, char **values)
                          NULL);
     }
     if (arguments.setting != NULL) {
-        arguments_reject("init does not store settings; use this one when you start the node",
+        arguments_reject("init does not store settings; pass this option when you start the node",
                          arguments.setting);
     }
     make_directory(arguments.config.node.directory, &arguments.identity);
@@ -214,10 +214,9 @@ run_rebuild(int count, char **values)
     if (!consensus_discard_state(directory, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
-    (void)printf(
-        "Start the node: it will fetch the state of another member. Until it has it, the damaged "
-        "store stays in\n  %s/store.damaged\n",
-        directory);
+    (void)printf("Start the node: it will fetch the state of another member. Until that is "
+                 "complete, the damaged store stays in\n  %s/store.damaged\n",
+                 directory);
     return 0;
 }
 
@@ -234,8 +233,9 @@ run_restore(int count, char **values)
         arguments_reject("restore needs --from, --data, --id and --member for each member", NULL);
     }
     if (arguments.setting != NULL) {
-        arguments_reject("restore does not store settings; use this one when you start the node",
-                         arguments.setting);
+        arguments_reject(
+            "restore does not store settings; pass this option when you start the node",
+            arguments.setting);
     }
     struct restore_options restore = {
         .from = arguments.from, .directory = directory, .identity = arguments.identity};

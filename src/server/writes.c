@@ -49,7 +49,8 @@ write_commands(struct node *node, struct request *request, const struct command 
             .field = bytes_text("operations"),
             .has_limit = true,
             .limit = QO_REQUEST_ENTRY_BYTES_MAX,
-            .message = bytes_text("The operations, each with the trace, have too many bytes."),
+            .message = bytes_text(
+                "The batch is too large (`trace` counts once for each operation): split it."),
         };
         request_refuse(node, request, &failure);
     }

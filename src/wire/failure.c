@@ -265,7 +265,7 @@ forbidden_sentence(const struct wire_failure *f, char *out, size_t size)
     return f->roles.count == 0
                ? snprintf(out, size, "No client may send this event.")
                : snprintf(out, size, "This needs the role `%.*s`%s.", SHOWN(f->roles.items[0], "?"),
-                          f->roles.count > 1 ? " or another one" : "");
+                          f->roles.count > 1 ? " or another role that the event allows" : "");
 }
 
 static int

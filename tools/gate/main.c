@@ -347,8 +347,8 @@ open_webhooks(struct gate *gate, const struct line *line)
     bool allows = line->targets.count > 0 || line->targets.public_https;
     if (line->webhook_key == NULL || !allows) {
         if (line->webhook_key != NULL || allows) {
-            fprintf(stderr, "quorder-gate: delivers no webhooks: --webhook-key and "
-                            "--webhook-allow need each other\n");
+            fprintf(stderr, "quorder-gate: webhooks are off: --webhook-key and --webhook-allow "
+                            "must be given together\n");
         }
         return true;
     }

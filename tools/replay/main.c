@@ -90,8 +90,8 @@ print_replay_help(void)
            "  quorder-replay orders.csv\n"
            "  quorder-replay orders.csv --made 2000 --rate 500 --acknowledged acks.jsonl\n"
            "  quorder-replay --made 10000 --seed 7 -o json\n\n"
-           "A second run with the same file does not repeat events that were acknowledged, but it "
-           "may\nget an event accepted that was refused before. To create new orders, use "
+           "A second run with the same file does not repeat events that were acknowledged, but "
+           "an\nevent that was refused before may now be accepted. To create new orders, use "
            "--prefix.\n\n"
            "Exit status: 0 if every order reached its status or its refusal is reported, 1 if "
            "not,\n2 usage error, 3 no node is reachable, 5 no leader.\n");

@@ -250,7 +250,7 @@ report_table(FILE *out, const struct report *report)
             report->seconds,
             report->seconds > 0 ? (double)report->steps->count / report->seconds : 0.0);
     fprintf(out,
-            "Events: %u acknowledged, %u of them repeated; %u refused, %u failed, %u with an "
+            "Events: %u acknowledged, %u of them as duplicates; %u refused, %u failed, %u with an "
             "unknown outcome.\n",
             totals.steps[STEP_ACKNOWLEDGED], totals.replayed, totals.steps[STEP_REFUSED],
             totals.steps[STEP_FAILED], totals.steps[STEP_UNKNOWN]);

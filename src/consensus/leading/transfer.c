@@ -111,7 +111,7 @@ wait_for_target(struct transfer *transfer)
     } else if (count_missing(raft, transfer->target) <= QO_PROPOSALS_MAX) {
         enter_phase(transfer, TRANSFER_HOLD);
     } else if (phase_exceeds(transfer, QO_TRANSFER_FOLLOW_MS)) {
-        end_transfer(transfer, raft->id, "it misses too many entries");
+        end_transfer(transfer, raft->id, "its log is too far behind");
     }
 }
 

@@ -166,8 +166,8 @@ hello_explain(enum hello_refusal reason, const struct hello *own, const struct h
         break;
     case REFUSED_INCARNATION:
         WRITE_TEXT(
-            "member %u has another data directory than before, as member %u remembers: it may "
-            "have lost acknowledged data, so its old id must not vote again",
+            "member %u has a different data directory from the one that member %u "
+            "remembers: it may have lost acknowledged data, so its old id must not vote again",
             other, self);
         break;
     case REFUSED_REMOVED:

@@ -116,7 +116,7 @@ open_segments(struct log *log, struct leftover *leftover, struct log_failure *fa
         if (serial != before + 1) {
             return log_report_damage(
                 failure_out, replace_text,
-                "after segment %llu (segment-%04u) of the log follows %llu (segment-%04u): one is "
+                "segment %llu (segment-%04u) of the log is followed by %llu (segment-%04u): one is "
                 "missing or duplicated",
                 (unsigned long long)before, log->segments[i - 1].number, (unsigned long long)serial,
                 log->segments[i].number);

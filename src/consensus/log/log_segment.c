@@ -112,7 +112,9 @@ create_segment(struct log *log)
 {
     if (log->count == QO_LOG_SEGMENTS_MAX) {
         log_stop(log, FATAL_STORAGE,
-                 "the log has %u segments, and no snapshot has allowed to remove one", log->count);
+                 "the log has the maximum of %u segments, and none can be removed until a snapshot "
+                 "covers it",
+                 log->count);
         return;
     }
     struct log_io io = {.kind = LOG_IO_CREATE, .size = log->root.segment_bytes};

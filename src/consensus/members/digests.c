@@ -46,7 +46,8 @@ end_process_if_wrong(const struct digests *digests, const struct digests_mark *m
     if (agree > voters / 2) {
         qo_fatal(FATAL_DIGEST,
                  "after entry %llu the state of this node differs from that of %u of %u voters, "
-                 "which agree. It is wrong because of damaged memory or a defect of this program",
+                 "which agree. This node's state is wrong because of damaged memory or a defect of "
+                 "this program",
                  (unsigned long long)mark->index, agree, voters);
     }
 }

@@ -176,7 +176,7 @@ check_reached(const struct execution *execution, const struct series *series, ch
     } else if (point->index < execution->until.index) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "the backup ends with log entry %" PRIu64
-                       ", and the other members have more: use a newer copy of it",
+                       ", and the other members have more: use a newer copy of the backup",
                        point->index);
     } else if (execution->until.time > last) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,

@@ -308,8 +308,8 @@ record_end(const struct restore *restore)
     }
     together_write(options->from, &options->identity, restore->point.index, restore->continues);
     (void)printf(
-        "%sWith another copy of the backup, or after %d minutes, restore the other members "
-        "with `--until @%" PRIu64 "`, because all need the same state.\n",
+        "%sIf you restore the other members from another copy of the backup, or more than %d "
+        "minutes from now, use `--until @%" PRIu64 "`, because all need the same state.\n",
         restore->continues ? "This is the state of the members that were restored before. " : "",
         TOGETHER_S / 60, restore->point.index);
     if (restore->continues) {

@@ -148,8 +148,8 @@ has_majority_without(struct members *members, const struct consensus_status *sta
         return true;
     }
     if (voters == 0) {
-        (void)reject_change(members,
-                            "Member %u is the only voter: promote another member before it.", id);
+        (void)reject_change(members, "Member %u is the only voter: promote another member first.",
+                            id);
         return false;
     }
     (void)reject_change(
@@ -181,9 +181,10 @@ step_begun(struct members *members, enum qo_error error)
     if (error != QO_BAD_REQUEST) {
         return PROGRESS_WAITS;
     }
-    return reject_change(
-        members, "Too few members vote for member %u to lose its vote: promote another one first.",
-        members->goal.id);
+    return reject_change(members,
+                         "Member %u cannot lose its vote, because too few voters would remain: "
+                         "promote another member first.",
+                         members->goal.id);
 }
 
 static void
@@ -300,10 +301,11 @@ replace_member(struct members *members, const struct consensus_status *status)
     /* Ids increase, so a lower id means that the member at this address joined before the member
      * that it would replace. It cannot be the intended successor. */
     if (successor->id < members->goal.id) {
-        return reject_change(members,
-                             "%.100s is member %u, which is older: give the address where "
-                             "`quorderd join` runs.",
-                             members->goal.address, successor->id);
+        return reject_change(
+            members,
+            "%.100s is member %u, which predates the one to replace: give the address where "
+            "`quorderd join` runs.",
+            members->goal.address, successor->id);
     }
     enum progress promoted = promote_member(members, successor);
     return promoted != PROGRESS_DONE ? promoted

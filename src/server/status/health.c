@@ -49,7 +49,7 @@ health_find_fault(const struct consensus_status *status, uint32_t node_id, uint6
                   bool ready, bool caught_up)
 {
     if (status->needs_rebuild) {
-        return "this node is being rebuilt: it misses entries that the leader's log no longer has";
+        return "this node is being rebuilt: it needs entries that the leader's log no longer has";
     }
     if (status->leader_id == 0) {
         return "this node knows no leader";

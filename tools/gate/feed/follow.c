@@ -187,11 +187,11 @@ begin_stream(struct exchange *exchange)
     pthread_mutex_unlock(&streams->mutex);
     if (!allowed) {
         return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
-                                "This address has too many open feeds.", 10);
+                                "Your IP address has too many open feeds.", 10);
     }
     if (stream == NULL) { /* Overload or shutdown. In both cases, the client should retry. */
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "Too many filters or events. Try again.", 10);
+                                "This gateway cannot open another feed now. Try again.", 10);
     }
     return respond_stream(exchange,
                           MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),

@@ -39,9 +39,9 @@ reject_address(struct exchange *exchange, const char *method, const char *method
     char why[160];
     if (methods[0] == '\0') {
         return exchange_problem(exchange, MHD_HTTP_NOT_FOUND, "unknown_method",
-                                "Unknown address. /openapi.json lists all of them.", 0);
+                                "Unknown path. /openapi.json lists all paths.", 0);
     }
-    (void)snprintf(why, sizeof why, "This address supports %s, but not %.16s.", methods, method);
+    (void)snprintf(why, sizeof why, "This path supports %s, but not %.16s.", methods, method);
     exchange->allow = methods;
     enum MHD_Result queued =
         exchange_problem(exchange, MHD_HTTP_METHOD_NOT_ALLOWED, "unknown_method", why, 0);

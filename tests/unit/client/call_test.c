@@ -233,7 +233,7 @@ repeats_with_the_same_request_id_when_the_connection_is_lost(void **state)
 }
 
 static void
-refusal_is_final_at_once_without_doubt(void **state)
+refusal_is_final_at_once_if_no_copy_is_in_doubt(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
@@ -319,7 +319,7 @@ fails_without_doubt_if_nothing_was_sent(void **state)
 
 /* Returns how many bytes fit into a connection to a node that does not read. */
 static size_t
-bytes_that_sockets_take(uint16_t port)
+measure_socket_capacity(uint16_t port)
 {
     static const char bytes[64 * 1024];
     const struct sockaddr_in address = {
@@ -351,7 +351,7 @@ only_completely_sent_copies_are_in_doubt(void **state)
     world_open(1, (struct qo_options){.deadline_ms = 5000});
     wait_for_connections();
     world.nodes[0].deaf = true; /* Its kernel accepts some megabytes. */
-    size_t taken = bytes_that_sockets_take(world.nodes[0].port);
+    size_t taken = measure_socket_capacity(world.nodes[0].port);
     const struct qo_request put = {.method = QO_METHOD_MACHINE_PUT, .source = source};
     for (uint32_t i = 0; i < CALLS; i++) {
         call[i] = start_call(&put);
@@ -651,7 +651,7 @@ shows_its_token_to_each_node(void **state)
 
 /* Programs that were compiled with release 0.1.0 pass a smaller struct. */
 static void
-ignores_members_that_an_old_program_does_not_have(void **state)
+ignores_options_beyond_the_struct_of_an_old_program(void **state)
 {
     struct qo_options options = {.token = "a", .token_file = "b"}; /* Invalid together. */
     (void)state;
@@ -724,7 +724,7 @@ main(void)
         cmocka_unit_test(resolves_host_names),
         cmocka_unit_test(never_sends_to_a_node_of_another_cluster),
         cmocka_unit_test(repeats_with_the_same_request_id_when_the_connection_is_lost),
-        cmocka_unit_test(refusal_is_final_at_once_without_doubt),
+        cmocka_unit_test(refusal_is_final_at_once_if_no_copy_is_in_doubt),
         cmocka_unit_test(judges_unknown_errors_by_their_range),
         cmocka_unit_test(outcome_is_unknown_without_an_answer),
         cmocka_unit_test(fails_without_doubt_if_nothing_was_sent),
@@ -739,7 +739,7 @@ main(void)
         cmocka_unit_test(releases_a_waiting_thread_when_the_client_is_closed),
         cmocka_unit_test(reads_endpoints_from_the_environment),
         cmocka_unit_test(shows_its_token_to_each_node),
-        cmocka_unit_test(ignores_members_that_an_old_program_does_not_have),
+        cmocka_unit_test(ignores_options_beyond_the_struct_of_an_old_program),
         cmocka_unit_test(rejects_invalid_options),
     };
     return cmocka_run_group_tests_name("client/call", tests, NULL, world_end);

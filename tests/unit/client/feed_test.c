@@ -33,7 +33,7 @@ static struct seen {
 } seen;
 
 static void
-see(const struct qo_feed_batch *batch, void *context)
+check_received_batch(const struct qo_feed_batch *batch, void *context)
 {
     (void)context;
     bool right = batch->high_seq >= seen.high_seq && batch->next_seq >= seen.next_seq;
@@ -70,17 +70,17 @@ static struct server {
 
 /* Opens a feed whose first event follows `last_seq`. */
 static struct qo_feed *
-follow(uint64_t last_seq, struct qo_feed_options options)
+open_feed(uint64_t last_seq, struct qo_feed_options options)
 {
     seen = (struct seen){.last_seq = last_seq};
     server = (struct server){0};
-    struct qo_feed *feed = qo_feed_open(world.client, &options, see, NULL);
+    struct qo_feed *feed = qo_feed_open(world.client, &options, check_received_batch, NULL);
     assert_non_null(feed);
     return feed;
 }
 
 static void
-leave(struct qo_feed *feed)
+close_feed(struct qo_feed *feed)
 {
     qo_feed_close(feed);
     assert_int_equal(seen.wrong, 0);
@@ -165,12 +165,12 @@ serve_until(uint64_t next_seq, uint64_t high_seq)
 
 /* Follows a feed whose connections break. Each time, the next node may lag by `lag` events. */
 static void
-follow_over_breaks(uint64_t lag)
+follow_feed_over_broken_connections(uint64_t lag)
 {
     uint64_t prng = seed_init();
     uint32_t breaks = 0;
     world_open(3, (struct qo_options){0});
-    struct qo_feed *feed = follow(0, (struct qo_feed_options){.credit = 200});
+    struct qo_feed *feed = open_feed(0, (struct qo_feed_options){.credit = 200});
     int64_t until_us = clock_monotonic_us() + 120 * 1000000;
     uint64_t high_seq = EVENTS;
     while (seen.next_seq <= EVENTS && clock_monotonic_us() < until_us) {
@@ -190,7 +190,7 @@ follow_over_breaks(uint64_t lag)
             server.subscribe = NULL;
         }
     }
-    leave(feed);
+    close_feed(feed);
     assert_int_equal(seen.next_seq, EVENTS + 1);
     assert_int_equal(seen.events, skip == 0 ? EVENTS : EVENTS - EVENTS / skip);
     assert_true(breaks >= 2); /* Enough connections broke. */
@@ -200,7 +200,7 @@ static void
 resumes_without_a_gap_or_a_repeat(void **state)
 {
     (void)state;
-    follow_over_breaks(0);
+    follow_feed_over_broken_connections(0);
 }
 
 static void
@@ -208,7 +208,7 @@ continues_after_filtered_events(void **state)
 {
     (void)state;
     skip = 7;
-    follow_over_breaks(0);
+    follow_feed_over_broken_connections(0);
     skip = 0;
 }
 
@@ -216,7 +216,7 @@ static void
 position_never_decreases_on_a_lagging_node(void **state)
 {
     (void)state;
-    follow_over_breaks(50);
+    follow_feed_over_broken_connections(50);
 }
 
 static void
@@ -224,7 +224,7 @@ ends_when_the_position_is_lost(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
-    struct qo_feed *feed = follow(0, (struct qo_feed_options){.from_seq = 42, .epoch = 3});
+    struct qo_feed *feed = open_feed(0, (struct qo_feed_options){.from_seq = 42, .epoch = 3});
     struct arrival *arrival = peer_next();
     assert_int_equal(arrival->request.from_seq, 42);
     assert_true(arrival->request.has_epoch && arrival->request.epoch == 3);
@@ -247,7 +247,7 @@ keeps_the_epoch_in_which_it_started(void **state)
     world_open_nodes(1);
     world.epoch = 5;
     world_open_client((struct qo_options){0});
-    (void)follow(0, (struct qo_feed_options){0});
+    (void)open_feed(0, (struct qo_feed_options){0});
     struct arrival *first = peer_next();
     assert_int_equal(first->request.epoch, 5);
     accept_subscription(first, EVENTS);
@@ -264,7 +264,7 @@ starts_with_the_next_event_and_resumes_there(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
-    struct qo_feed *feed = follow(500, (struct qo_feed_options){.from_seq = QO_SEQ_NEXT});
+    struct qo_feed *feed = open_feed(500, (struct qo_feed_options){.from_seq = QO_SEQ_NEXT});
     struct arrival *first = peer_next();
     assert_false(first->request.has_from_seq);
     accept_subscription(first, 500);
@@ -277,7 +277,7 @@ starts_with_the_next_event_and_resumes_there(void **state)
     accept_subscription(second, 700);
     send_events(600, 700);
     serve_until(601, 700);
-    leave(feed);
+    close_feed(feed);
 }
 
 /* A follower may lag, so the event that it regards as the next one may be an old one. */
@@ -288,12 +288,12 @@ asks_the_leader_for_the_next_event(void **state)
     world_open_nodes(3);
     world.leader = world.nodes[2].address;
     world_open_client((struct qo_options){0});
-    struct qo_feed *feed = follow(500, (struct qo_feed_options){.from_seq = QO_SEQ_NEXT});
+    struct qo_feed *feed = open_feed(500, (struct qo_feed_options){.from_seq = QO_SEQ_NEXT});
     struct arrival *first = peer_next();
     assert_int_equal(first->node, 2);
     accept_subscription(first, 500);
     serve_until(501, 500);
-    leave(feed);
+    close_feed(feed);
 }
 
 /* The client closes the connection, passes none of the events to the callback, and subscribes again
@@ -303,7 +303,7 @@ rejects_events_out_of_order(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
-    struct qo_feed *feed = follow(10, (struct qo_feed_options){.from_seq = 11});
+    struct qo_feed *feed = open_feed(10, (struct qo_feed_options){.from_seq = 11});
     static const uint64_t wrong_from[] = {10, 1};
     for (uint32_t i = 0; i < 3; i++) {
         struct arrival *arrival = peer_next();
@@ -322,7 +322,7 @@ rejects_events_out_of_order(void **state)
     accept_subscription(arrival, EVENTS);
     send_events(20, EVENTS);
     serve_until(21, EVENTS);
-    leave(feed);
+    close_feed(feed);
 }
 
 static void
@@ -331,7 +331,7 @@ renews_credit_within_its_limit(void **state)
     enum { CREDIT = 50, LAST = 1000 };
     (void)state;
     world_open(1, (struct qo_options){0});
-    struct qo_feed *feed = follow(0, (struct qo_feed_options){.credit = CREDIT});
+    struct qo_feed *feed = open_feed(0, (struct qo_feed_options){.credit = CREDIT});
     struct arrival *only = peer_next();
     accept_subscription(only, LAST);
     int64_t until_us = clock_monotonic_us() + 60 * 1000000;
@@ -343,7 +343,7 @@ renews_credit_within_its_limit(void **state)
         assert_true(server.subscribe == only && server.credit <= CREDIT);
     }
     assert_int_equal(seen.events, LAST);
-    leave(feed);
+    close_feed(feed);
 }
 
 static void
@@ -351,7 +351,7 @@ can_be_closed_in_its_callback(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
-    struct qo_feed *feed = follow(0, (struct qo_feed_options){0});
+    struct qo_feed *feed = open_feed(0, (struct qo_feed_options){0});
     accept_subscription(peer_next(), EVENTS);
     atomic_store(&seen.feed, feed);
     send_events(5, EVENTS);
@@ -370,7 +370,7 @@ retries_after_a_temporary_error(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
-    struct qo_feed *feed = follow(0, (struct qo_feed_options){0});
+    struct qo_feed *feed = open_feed(0, (struct qo_feed_options){0});
     peer_error(peer_next(), QO_OVERLOADED);
     peer_error(peer_next(), QO_UNAVAILABLE);
     accept_subscription(peer_next(), EVENTS);
@@ -386,7 +386,7 @@ leaves_a_node_that_is_cut_off(void **state)
 {
     (void)state;
     world_open(2, (struct qo_options){0});
-    struct qo_feed *feed = follow(0, (struct qo_feed_options){0});
+    struct qo_feed *feed = open_feed(0, (struct qo_feed_options){0});
     struct arrival *first = peer_next();
     accept_subscription(first, EVENTS);
     send_events(5, 5);
@@ -398,7 +398,7 @@ leaves_a_node_that_is_cut_off(void **state)
     accept_subscription(second, EVENTS);
     send_events(9, EVENTS);
     serve_until(10, EVENTS);
-    leave(feed);
+    close_feed(feed);
 }
 
 static void
@@ -415,8 +415,9 @@ sends_its_filter_and_rejects_an_invalid_one(void **state)
                                      .machines_count = 2,
                                      .states = machines,
                                      .states_count = 0};
-    struct qo_feed *feed = qo_feed_open_orders(
-        world.client, &(struct qo_feed_options){.filter = &filter}, machines, 2, see, NULL);
+    struct qo_feed *feed =
+        qo_feed_open_orders(world.client, &(struct qo_feed_options){.filter = &filter}, machines, 2,
+                            check_received_batch, NULL);
     struct arrival *arrival = peer_next();
     const struct wire_request *request = &arrival->request;
     assert_true(request->orders.present && request->orders.names.count == 2);
@@ -426,11 +427,14 @@ sends_its_filter_and_rejects_an_invalid_one(void **state)
     assert_true(request->states.present && request->states.names.count == 0);
     assert_int_equal(request->from_seq, 1);
     const struct qo_filter bad = {.shards = wrong, .shards_count = 1};
-    assert_null(qo_feed_open(world.client, &(struct qo_feed_options){.filter = &bad}, see, NULL));
-    assert_null(qo_feed_open_orders(world.client, NULL, machines, QO_IDS_MAX + 1, see, NULL));
-    assert_null(qo_feed_open(world.client, &(struct qo_feed_options){.credit = 100001}, see, NULL));
-    assert_null(
-        qo_feed_open(world.client, &(struct qo_feed_options){.node = "nowhere"}, see, NULL));
+    assert_null(qo_feed_open(world.client, &(struct qo_feed_options){.filter = &bad},
+                             check_received_batch, NULL));
+    assert_null(qo_feed_open_orders(world.client, NULL, machines, QO_IDS_MAX + 1,
+                                    check_received_batch, NULL));
+    assert_null(qo_feed_open(world.client, &(struct qo_feed_options){.credit = 100001},
+                             check_received_batch, NULL));
+    assert_null(qo_feed_open(world.client, &(struct qo_feed_options){.node = "nowhere"},
+                             check_received_batch, NULL));
     qo_feed_close(feed); /* Before the subscription is answered. */
     accept_subscription(arrival, EVENTS);
     assert_int_equal(peer_next()->request.method, WIRE_FEED_UNSUBSCRIBE);
@@ -445,10 +449,10 @@ limits_the_number_of_feeds(void **state)
     (void)state;
     world_open(1, (struct qo_options){0});
     for (uint32_t i = 0; i < QO_CLIENT_FEEDS_MAX; i++) {
-        feeds[i] = qo_feed_open(world.client, NULL, see, NULL);
+        feeds[i] = qo_feed_open(world.client, NULL, check_received_batch, NULL);
         assert_non_null(feeds[i]);
     }
-    assert_null(qo_feed_open(world.client, NULL, see, NULL));
+    assert_null(qo_feed_open(world.client, NULL, check_received_batch, NULL));
     for (uint32_t i = 0; i < QO_CLIENT_FEEDS_MAX; i++) {
         qo_feed_close(feeds[i]);
     }

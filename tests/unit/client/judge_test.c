@@ -121,7 +121,7 @@ table_has_every_code_of_the_protocol(void **state)
 }
 
 static void
-operation_with_most_work_left_decides(void **state)
+worst_verdict_of_the_operations_wins(void **state)
 {
     (void)state;
     assert_int_equal(judge_worse(VERDICT_DONE, VERDICT_REFUSED), VERDICT_REFUSED);
@@ -174,7 +174,7 @@ main(void)
         cmocka_unit_test(judges_every_code),
         cmocka_unit_test(refusal_after_doubt_proves_nothing_without_a_request_id),
         cmocka_unit_test(table_has_every_code_of_the_protocol),
-        cmocka_unit_test(operation_with_most_work_left_decides),
+        cmocka_unit_test(worst_verdict_of_the_operations_wins),
         cmocka_unit_test(leaves_time_for_the_nodes_answer),
         cmocka_unit_test(outcome_is_unknown_only_in_doubt),
         cmocka_unit_test(backs_off_within_its_bounds),

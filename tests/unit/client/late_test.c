@@ -1,7 +1,8 @@
 /*
  * Goal: the client may send a request several times. Each of these messages is a *copy*. A refusal
  * is final only if no earlier copy of the request can still be accepted, whether that copy belongs
- * to the same call or to an earlier one with an unknown outcome.
+ * to the same call or to an earlier one with an unknown outcome. Such a copy is called *live*
+ * (client/judge.h).
  *
  * Method: nodes whose answers the test writes (peer.h) lose copies and refuse later ones.
  */
@@ -139,7 +140,7 @@ refusal_of_a_repeat_is_final_after_the_first_copys_time(void **state)
  * the oldest. A request id that it does not remember may be an overwritten one. So the client waits
  * until the copies with overwritten ids are no longer live. */
 static void
-remembers_overwritten_ids(void **state)
+waits_for_copies_whose_ids_were_overwritten(void **state)
 {
     static struct late_copies late;
     char id[16];
@@ -165,7 +166,7 @@ main(void)
         cmocka_unit_test(repeats_a_refused_call_after_an_unknown_outcome),
         cmocka_unit_test(outcome_is_unknown_if_the_late_copy_outlives_the_call),
         cmocka_unit_test(refusal_of_a_repeat_is_final_after_the_first_copys_time),
-        cmocka_unit_test(remembers_overwritten_ids),
+        cmocka_unit_test(waits_for_copies_whose_ids_were_overwritten),
     };
     return cmocka_run_group_tests_name("client/late", tests, NULL, world_end);
 }

@@ -13,7 +13,7 @@
 #include "unit/wire/notation.h"
 
 static int
-open_newer_world(void **state)
+start_node_of_a_newer_release(void **state)
 {
     (void)state;
     world_open(1, (struct qo_options){0});
@@ -373,5 +373,6 @@ main(void)
         cmocka_unit_test(rejects_what_it_cannot_send),
         cmocka_unit_test(shortens_the_wait_to_the_rest_of_the_call),
     };
-    return cmocka_run_group_tests_name("client/named", tests, open_newer_world, world_end);
+    return cmocka_run_group_tests_name("client/named", tests, start_node_of_a_newer_release,
+                                       world_end);
 }

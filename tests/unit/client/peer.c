@@ -39,7 +39,7 @@ listen_on(struct node_peer *node)
 }
 
 static void
-drop(struct connection *connection)
+reset_connection(struct connection *connection)
 {
     const struct linger linger = {.l_onoff = 1, .l_linger = 0};
     if (connection->fd >= 0) {
@@ -57,7 +57,7 @@ world_down(uint32_t node)
     world.nodes[node].listener = -1;
     for (uint32_t i = 0; i < PEER_CONNECTIONS_MAX; i++) {
         if (world.connections[i].fd >= 0 && world.connections[i].node == node) {
-            drop(&world.connections[i]);
+            reset_connection(&world.connections[i]);
         }
     }
 }
@@ -180,7 +180,7 @@ answer_hello(const struct arrival *arrival)
 }
 
 static void
-arrive(struct connection *connection, struct bytes message)
+record_request(struct connection *connection, struct bytes message)
 {
     struct arrival *arrival = mem_zalloc(sizeof *arrival);
     struct wire_refusal refusal;
@@ -214,7 +214,7 @@ read_from(struct connection *connection)
 {
     ssize_t got = recv(connection->fd, buf_reserve(&connection->in, 65536), 65536, 0);
     if (got <= 0) {
-        drop(connection);
+        reset_connection(connection);
         return;
     }
     connection->in.size += (size_t)got;
@@ -226,7 +226,7 @@ read_from(struct connection *connection)
             assert_int_equal(cut, WIRE_CUT_NEED_MORE);
             break;
         }
-        arrive(connection, bytes_make(rest.data, size));
+        record_request(connection, bytes_make(rest.data, size));
         at += size;
     }
     connection->in.size -= at;
@@ -303,7 +303,7 @@ peer_next_of(const char *request_id)
 }
 
 static bool
-is_there(const struct arrival *arrival)
+connection_is_still_open(const struct arrival *arrival)
 {
     return arrival->connection->fd == arrival->fd && arrival->fd >= 0;
 }
@@ -311,18 +311,18 @@ is_there(const struct arrival *arrival)
 void
 peer_lose(const struct arrival *arrival)
 {
-    assert_true(is_there(arrival));
-    drop(arrival->connection);
+    assert_true(connection_is_still_open(arrival));
+    reset_connection(arrival->connection);
 }
 
 bool
 peer_sees_end(const struct arrival *arrival)
 {
     int64_t until_us = clock_monotonic_us() + WAIT_US;
-    while (is_there(arrival) && clock_monotonic_us() < until_us) {
+    while (connection_is_still_open(arrival) && clock_monotonic_us() < until_us) {
         world_turn(10);
     }
-    return !is_there(arrival);
+    return !connection_is_still_open(arrival);
 }
 
 struct buf *
@@ -343,7 +343,7 @@ peer_result(const struct arrival *arrival)
 void
 peer_send(const struct arrival *arrival)
 {
-    if (is_there(arrival)) {
+    if (connection_is_still_open(arrival)) {
         write_all(arrival->fd, buf_bytes(&world.out));
     }
 }
@@ -397,7 +397,7 @@ peer_error(const struct arrival *arrival, enum qo_error error)
 }
 
 static void
-note(struct qo_result *result, void *context)
+store_result(struct qo_result *result, void *context)
 {
     struct test_call *call = context;
     atomic_store(&call->result, result);
@@ -409,7 +409,7 @@ start_call(const struct qo_request *request)
     struct test_call *call = mem_zalloc(sizeof *call);
     call->before = world.calls;
     world.calls = call;
-    enum qo_code code = qo_call_async(world.client, request, note, call);
+    enum qo_code code = qo_call_async(world.client, request, store_result, call);
     if (code != QO_CODE_OK) {
         assert_int_equal(code, QO_CODE_LOCAL_OVERLOADED);
         return NULL;

@@ -17,20 +17,20 @@ struct slot {
 };
 
 static uint64_t
-spread(const void *key)
+good_hash(const void *key)
 {
     return probing_spread(*(const uint64_t *)key);
 }
 
 static uint64_t
-by_sixteen(const void *key)
+weak_hash(const void *key)
 {
     return *(const uint64_t *)key / 16;
 }
 
 /* All searches begin at the last slot, so that they continue at the first one. */
 static uint64_t
-constant(const void *key)
+constant_hash(const void *key)
 {
     (void)key;
     return UINT64_MAX;
@@ -72,9 +72,9 @@ contains_the_added_keys(void **state)
 {
     uint64_t prng = seed_init();
     (void)state;
-    compare_with_flags(spread, &prng);
-    compare_with_flags(by_sixteen, &prng);
-    compare_with_flags(constant, &prng);
+    compare_with_flags(good_hash, &prng);
+    compare_with_flags(weak_hash, &prng);
+    compare_with_flags(constant_hash, &prng);
 }
 
 int

@@ -55,6 +55,8 @@ returns_the_position_of_invalid_input(void **state)
         const char *name, *file;
         size_t size, at;
     } table[] = {
+        /* This file is not UTF-8, and its code page is unknown. The word is "Genève" in
+         * Windows-1252, but "Genčve" in Windows-1250, so the decoder rejects the byte 0xe8. */
         {"an ambiguous word", "Gen\xe8ve", 6, 3},
         {"UTF-8 with a stray byte", "\xc3\xa9 caf\xe9", 7, 6},
         {"cut", "ab\xc3", 3, 2},

@@ -110,7 +110,7 @@ run_faults(uint64_t *chance, struct coverage *coverage, uint32_t *value)
 }
 
 static bool
-all_have(struct raft_fixture *fixture, void *value)
+all_members_have_value(struct raft_fixture *fixture, void *value)
 {
     (void)fixture;
     return world_copies(world, *(uint32_t *)value) == world->count;
@@ -125,7 +125,7 @@ catches_up(uint32_t *value)
     while (raft_fixture_time(&world->fixture) < end) {
         raft_fixture_step_until_elapsed(&world->fixture, 2000);
         propose_everywhere(value);
-        if (raft_fixture_step_until(&world->fixture, all_have, value, 3000)) {
+        if (raft_fixture_step_until(&world->fixture, all_members_have_value, value, 3000)) {
             return true;
         }
     }

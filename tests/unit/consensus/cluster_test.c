@@ -415,7 +415,7 @@ damage(const struct saved_file *file, size_t from)
 /* Returns whether the node runs without its log and waits for another member's state. Kills the
  * node, and removes the file that keeps it from voting. */
 static bool
-waits_for_a_state(struct node *node)
+waits_for_a_rebuild(struct node *node)
 {
     struct node_answer answer;
     char abstains[300];
@@ -477,7 +477,7 @@ does_not_continue_on_a_disk_that_has_lost_something(void **state)
         node->claim_applied = cases[i].claims;
         node_start(node);
         bool rebuilds = cases[i].exit_status == REBUILDS;
-        int status = rebuilds && waits_for_a_state(node) ? REBUILDS : node_wait(node);
+        int status = rebuilds && waits_for_a_rebuild(node) ? REBUILDS : node_wait(node);
         if (status != cases[i].exit_status) {
             fail_msg("case %zu: exit status %d, not %d", i, status, cases[i].exit_status);
         }
@@ -578,7 +578,7 @@ does_not_start_if_entries_are_missing(void **state)
     damage(&manifest, 0); /* Damages both copies in the file. */
     mem_free(manifest.bytes);
     node_start(node);
-    assert_true(waits_for_a_state(node));
+    assert_true(waits_for_a_rebuild(node));
 }
 
 static void

@@ -1,7 +1,7 @@
 /*
  * Goal: a leader whose process has ended is replaced at once, a new cluster elects one at once, and
  * a wrong hint has no effect. A *hint* tells a follower that the leader's process has probably
- * ended (leading/failover.h).
+ * ended (leading/failover.h). A member *stands* when it starts an election.
  *
  * Method: a cluster in simulated time whose timeouts are too long to elect a leader during a test.
  */

@@ -1,6 +1,7 @@
 /*
  * Goal: a member that installs a fetched state keeps its vote, loses no entry that it has
- * acknowledged, and continues after a crash.
+ * acknowledged, and continues after a crash. A fetched state is a copy of another member's store,
+ * which a member needs if it cannot catch up from the log.
  *
  * Method: the steps of an installation over simulated disks, with a crash after each step.
  */

@@ -71,7 +71,7 @@ send_answer(struct process *process, const struct node_command *command, enum qo
 }
 
 static bool
-room(void *context, size_t size)
+has_room(void *context, size_t size)
 {
     const struct process *process = context;
     QO_ASSERT(size % 8 == 0);
@@ -324,7 +324,7 @@ listen_for_links(struct process *process, uv_loop_t *loop, uint32_t id)
 }
 
 static void
-behind(void *context, uint64_t first_index)
+ignore_behind(void *context, uint64_t first_index)
 {
     (void)context; /* Tests read from the status that a member is behind. */
     (void)first_index;
@@ -359,12 +359,12 @@ run(const struct node *node, int socket)
         .log_bytes_max = node->log_bytes_max,
         .election_ms = 1000, /* A build with sanitizers can pause on a busy machine. */
         .client = {.context = &process,
-                   .room = room,
+                   .room = has_room,
                    .deliver = deliver,
                    .leadership = leadership,
                    .checkpoint = checkpoint,
                    .restore = restore,
-                   .behind = behind,
+                   .behind = ignore_behind,
                    .applied = applied},
     };
     process.consensus = consensus_open(&options);

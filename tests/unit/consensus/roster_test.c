@@ -1,7 +1,8 @@
 /*
  * Goal: a node compares its clock, the digest of its state and its level with exactly those members
  * that are in the configuration in its log, even if other members report a newer list. After a
- * restart, it still knows the reported members.
+ * restart, it still knows the reported members. The digest is a running hash of all results, and
+ * the level is the set of enabled features (common/level.h).
  *
  * Method: the data of a node that does not run. The test sets the configuration in its log, and
  * delivers the reports of other members. The node stores these in a real directory.

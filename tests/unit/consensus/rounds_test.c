@@ -573,7 +573,7 @@ heal(void)
 /* Runs random exchanges with up to `seeds` seeds and without the rules in `without`. Returns the
  * number of the first seed with a stale read, or 0 if there is none. */
 static unsigned
-stale_after(unsigned without, unsigned seeds, uint64_t *prng)
+first_seed_with_a_stale_read(unsigned without, unsigned seeds, uint64_t *prng)
 {
     unsigned found = 0;
     uint64_t rounds = 0;
@@ -600,7 +600,7 @@ never_reads_stale_data(void **state)
 {
     uint64_t prng = seed_init();
     (void)state;
-    assert_int_equal(stale_after(0, 20000, &prng), 0);
+    assert_int_equal(first_seed_with_a_stale_read(0, 20000, &prng), 0);
 }
 
 static void
@@ -617,7 +617,7 @@ needs_each_rule(void **state)
     uint64_t prng = seed_init();
     (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
-        unsigned found = stale_after(rules[i].rule, 20000, &prng);
+        unsigned found = first_seed_with_a_stale_read(rules[i].rule, 20000, &prng);
         print_message("without %s: found after %u seeds\n", rules[i].name, found);
         assert_int_not_equal(found, 0);
     }

@@ -182,7 +182,7 @@ commits_an_entry_of_an_old_term_by_counting(const struct shim_rules *rules)
 
 /* Writes arrive continuously, and the leader's disk is faster than a round trip to a follower. */
 static bool
-never_commits_under_a_stream(const struct shim_rules *rules)
+never_commits_under_continuous_writes(const struct shim_rules *rules)
 {
     world = world_make(3, rules, NULL);
     raft_fixture_elect(&world->fixture, 0);
@@ -210,7 +210,7 @@ never_commits_under_a_stream(const struct shim_rules *rules)
  * election, it would lead with entries that it can lose in a crash.
  */
 static bool
-stands_with_an_unstored_log(const struct shim_rules *rules)
+becomes_a_candidate_with_unstored_entries(const struct shim_rules *rules)
 {
     world = world_make(3, rules, NULL);
     raft_fixture_elect(&world->fixture, 0);
@@ -294,9 +294,15 @@ works_around_each_fault(void **state)
          {.own_entry_first = true},
          {0}},
         {"step_back", goes_back_one_entry_per_heartbeat, {.step_back = true}, {0}},
-        {"pace_completions", never_commits_under_a_stream, {.pace_completions = true}, {0}},
+        {"pace_completions",
+         never_commits_under_continuous_writes,
+         {.pace_completions = true},
+         {0}},
         {"forget_silent", waits_for_the_slowest_follower, {.forget_silent = true}, {0}},
-        {"stored_candidacy", stands_with_an_unstored_log, {.stored_candidacy = true}, {0}},
+        {"stored_candidacy",
+         becomes_a_candidate_with_unstored_entries,
+         {.stored_candidacy = true},
+         {0}},
     };
     (void)state;
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {

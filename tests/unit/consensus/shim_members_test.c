@@ -148,7 +148,7 @@ votes_by_its_log_alone(void **state)
 /* The log of a member that loses its vote may be the only one that is long enough to win an
  * election. So the member must start elections until the loss is committed. */
 static void
-stands_until_the_loss_of_its_vote_is_committed(void **state)
+starts_elections_until_the_loss_of_its_vote_is_committed(void **state)
 {
     (void)state;
     load_log(3);
@@ -234,7 +234,7 @@ main(void)
         cmocka_unit_test_setup(never_returns_to_an_older_configuration, set_up),
         cmocka_unit_test_setup(restores_the_committed_configuration, set_up),
         cmocka_unit_test_setup(votes_by_its_log_alone, set_up),
-        cmocka_unit_test_setup(stands_until_the_loss_of_its_vote_is_committed, set_up),
+        cmocka_unit_test_setup(starts_elections_until_the_loss_of_its_vote_is_committed, set_up),
         cmocka_unit_test_setup(starts_a_new_term_as_the_sole_voter, set_up),
         cmocka_unit_test_setup(reuses_the_slots_of_former_members, set_up),
         cmocka_unit_test_setup(takes_no_snapshot_while_a_configuration_is_not_committed, set_up),

@@ -172,7 +172,7 @@ wait_for_snapshot_too_long(void)
 }
 
 static void
-be_unavailable(void)
+tick_while_raft_is_unavailable(void)
 {
     fake->raft.state = RAFT_UNAVAILABLE;
     tick_after(50);
@@ -180,7 +180,7 @@ be_unavailable(void)
 
 /* The process is stopped for an hour during an append: that says nothing about the disk. */
 static void
-be_stopped(void)
+pause_process_during_an_append(void)
 {
     static struct raft_io_append request;
     (void)append(&request, 1);
@@ -204,12 +204,12 @@ ends_the_process_if_its_own_disk_does_not_respond(void **state)
     (void)state;
     assert_int_equal(status_of_child(wait_for_disk_too_long), FATAL_STORAGE);
     assert_int_equal(status_of_child(wait_for_snapshot_too_long), FATAL_STORAGE);
-    assert_int_equal(status_of_child(be_unavailable), FATAL_RAFT);
-    assert_int_equal(status_of_child(be_stopped), 0);
+    assert_int_equal(status_of_child(tick_while_raft_is_unavailable), FATAL_RAFT);
+    assert_int_equal(status_of_child(pause_process_during_an_append), 0);
     assert_int_equal(status_of_child(lead_slow_followers), 0);
     fake->shim.rules.watch = false; /* Without the rule, the process would wait forever. */
     assert_int_equal(status_of_child(wait_for_disk_too_long), 0);
-    assert_int_equal(status_of_child(be_unavailable), 0);
+    assert_int_equal(status_of_child(tick_while_raft_is_unavailable), 0);
 }
 
 /* -- Votes, messages and snapshots ------------------------------------------------------------- */

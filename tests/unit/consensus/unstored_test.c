@@ -76,7 +76,7 @@ finish_sends(void)
 
 /* Returns whether the disk has this entry, and no operation in progress removes it. */
 static bool
-is_safe(raft_index index)
+entry_is_durable(raft_index index)
 {
     for (unsigned i = member->done; i < member->begun; i++) {
         if (member->operations[i].append == NULL && member->operations[i].from <= index) {
@@ -210,7 +210,7 @@ send_message(struct raft_io *io, struct raft_io_send *request, const struct raft
         member->answer = message->append_entries_result;
         for (raft_index i = 1; member->answer.rejected == 0 && i <= member->answer.last_log_index;
              i++) {
-            member->too_early = member->too_early || !is_safe(i);
+            member->too_early = member->too_early || !entry_is_durable(i);
         }
     }
     if (member->holds && message->type == RAFT_IO_APPEND_ENTRIES &&
@@ -235,7 +235,7 @@ time_ms(struct raft_io *io)
 }
 
 static int
-least(struct raft_io *io, int min, int max)
+random_returns_minimum(struct raft_io *io, int min, int max)
 {
     (void)io;
     (void)max;
@@ -248,7 +248,7 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
     (void)fsm;
     (void)buffer;
     *result = NULL;
-    member->too_early = member->too_early || !is_safe(member->raft.last_applied + 1);
+    member->too_early = member->too_early || !entry_is_durable(member->raft.last_applied + 1);
     return 0;
 }
 
@@ -281,7 +281,7 @@ start_member(bool rule)
         .append = begin_append,
         .truncate = begin_truncate,
         .time = time_ms,
-        .random = least,
+        .random = random_returns_minimum,
     };
     member->fsm = (struct raft_fsm){.version = 1, .apply = apply, .restore = restore};
     shim_init(&member->shim, &member->below, &hooks);
@@ -338,7 +338,7 @@ receive_log(raft_id from, raft_term term, raft_index first, unsigned count, raft
 }
 
 static void
-follow_x(void)
+receive_log_of_leader_x(void)
 {
     receive_log(X, 2, 6, 2, COMMON);
 }
@@ -439,13 +439,14 @@ acknowledges_only_stored_entries(void **state)
         bool (*faulty)(void (*begin)(void));
         void (*begin)(void);
     } cases[] = {
-        {"acknowledged, then truncated", acknowledges_entries_that_a_crash_removes, follow_x},
+        {"acknowledged, then truncated", acknowledges_entries_that_a_crash_removes,
+         receive_log_of_leader_x},
         {"acknowledged, then truncated; former leader", acknowledges_entries_that_a_crash_removes,
          lead_term_2},
-        {"acknowledged too early", acknowledges_the_next_entry_too_early, follow_x},
+        {"acknowledged too early", acknowledges_the_next_entry_too_early, receive_log_of_leader_x},
         {"acknowledged too early; former leader", acknowledges_the_next_entry_too_early,
          lead_term_2},
-        {"applied too early", applies_an_entry_too_early, follow_x},
+        {"applied too early", applies_an_entry_too_early, receive_log_of_leader_x},
         {"applied too early; former leader", applies_an_entry_too_early, lead_term_2},
     };
     (void)state;
@@ -475,7 +476,7 @@ accepts_the_rest_of_the_message_as_a_heartbeat(void **state)
 {
     (void)state;
     start_member(true);
-    follow_x();
+    receive_log_of_leader_x();
     unsigned answers = member->answers;
     receive_log(Y, 3, 6, 1, COMMON);
     assert_int_equal(member->raft.current_term, 3);

@@ -2,7 +2,7 @@
  * Goal: a failed event delays the later events of its order, and no other order. Retries, dead
  *     letters (events without further retries), outages and expired leases follow the rules. A
  *     lease is a worker's temporary right to some events. No event is lost or overtakes an earlier
- *     one of its order.
+ *     one of its order. An order is *parked* while its events wait behind a failed one.
  * Method: fixed scenarios; then random workers that fail, die and repeat, until all events are
  *     done. The test checks each delivery against the order's history.
  */
@@ -152,7 +152,7 @@ fail_first(struct world *world, const char *expected)
 
 /* If the letter failed again, the worker would skip the other event but count it as done. */
 static void
-a_retried_letter_shares_no_lease_with_its_order(void **state)
+a_retried_dead_letter_is_leased_without_other_events_of_its_order(void **state)
 {
     struct consumer_definition definition = definition_of_consumer();
     definition.skip_dead = true;
@@ -389,7 +389,7 @@ no_event_is_lost_or_overtakes_another(void **state)
 /* The next two functions encode their commands by hand, because consumer_command_encode() asserts
  * that a command is valid. */
 static bool
-done_decodes(size_t error_size)
+done_command_is_accepted(size_t error_size)
 {
     static const uint8_t error[QO_CONSUMER_ERROR_MAX + 1];
     struct consumer_command command;
@@ -409,7 +409,7 @@ done_decodes(size_t error_size)
 }
 
 static bool
-lease_decodes(size_t id_size)
+lease_command_is_accepted(size_t id_size)
 {
     static const uint8_t id[QO_ID_MAX + 1], zeros[4 + 1 + 8 + 8 + 4 + 4 + 2];
     struct consumer_command command;
@@ -430,11 +430,11 @@ static void
 the_last_element_of_a_list_is_checked(void **state)
 {
     (void)state;
-    assert_true(done_decodes(QO_CONSUMER_ERROR_MAX));
-    assert_false(done_decodes(QO_CONSUMER_ERROR_MAX + 1));
-    assert_true(lease_decodes(QO_ID_MAX));
-    assert_false(lease_decodes(QO_ID_MAX + 1));
-    assert_false(lease_decodes(0));
+    assert_true(done_command_is_accepted(QO_CONSUMER_ERROR_MAX));
+    assert_false(done_command_is_accepted(QO_CONSUMER_ERROR_MAX + 1));
+    assert_true(lease_command_is_accepted(QO_ID_MAX));
+    assert_false(lease_command_is_accepted(QO_ID_MAX + 1));
+    assert_false(lease_command_is_accepted(0));
 }
 
 int
@@ -445,7 +445,7 @@ main(void)
         cmocka_unit_test(a_dead_letter_waits_for_an_operator),
         cmocka_unit_test(orders_pass_dead_letters_if_the_consumer_skips_them),
         cmocka_unit_test(events_behind_a_dead_letter_are_delivered_again),
-        cmocka_unit_test(a_retried_letter_shares_no_lease_with_its_order),
+        cmocka_unit_test(a_retried_dead_letter_is_leased_without_other_events_of_its_order),
         cmocka_unit_test(events_of_an_expired_lease_are_delivered_one_by_one),
         cmocka_unit_test(an_outage_leaves_few_dead_letters),
         cmocka_unit_test(an_event_behind_a_failed_one_is_not_a_success),

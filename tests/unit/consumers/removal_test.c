@@ -1,6 +1,7 @@
 /*
  * Goal: retention removes events even if a consumer has not received them. Such a consumer stops
- * and reports the loss.
+ * and reports the loss. Retention is the removal of old data. store/consumer.h explains
+ * shards, leases and parked orders.
  * Method: scenarios on a real store, in which the test removes events as a leader does.
  */
 #include "support/test.h"

@@ -2,7 +2,8 @@
  * Goal: entries are executed once and in order, by the state thread or by the loop. Both are woken
  * when they have work, and only then. If the loop executes an entry, it first answers the request,
  * and then commits the entry to the store, before the next entry is executed. The memory that a
- * rare large entry or a burst has needed is freed.
+ * rare large entry or a burst has needed is freed. The loop executes only *light* entries, which
+ * cannot block (apply_light()). All others are *heavy*.
  *
  * Method: a real store. The test acts as the loop and as the state thread, and counts how often
  * each would have been woken. One test uses a real thread, for races between the two.
@@ -112,7 +113,7 @@ run_thread(struct scene *scene)
 
 /* Pushes one of Raft's own entries, which have no commands. */
 static void
-push_own(struct scene *scene)
+push_raft_internal_entry(struct scene *scene)
 {
     executor_push(scene->executor, ++scene->world.index, scene->world.term, BYTES_NONE, 0);
 }
@@ -175,7 +176,7 @@ entries_are_executed_in_order(void **state)
             push_light(scene);
             break;
         case 4:
-            push_own(scene);
+            push_raft_internal_entry(scene);
             break;
         case 5:
             executor_wake_for_entries(scene->executor, seed_below(&prng, 2) == 0);
@@ -275,7 +276,7 @@ the_loop_commits_an_entry_before_the_next_one(void **state)
     executor_take_back(scene->executor);
     push_light(scene);
     uint64_t index = scene->world.index;
-    push_own(scene);
+    push_raft_internal_entry(scene);
     assert_int_equal(store_applied(scene->world.store)->index, index);
 }
 
@@ -383,7 +384,7 @@ enum { LARGE_OPERATIONS = QO_OPERATIONS_MAX, LARGE_NOTE_BYTES = 256 };
 
 /* Returns attributes with a note of `size` bytes, in a buffer that the caller frees. */
 static struct bytes
-note_of(struct buf *buf, uint16_t size)
+attributes_with_a_note(struct buf *buf, uint16_t size)
 {
     struct buf text = {0};
     uint8_t head[] = {0xda, (uint8_t)(size >> 8), (uint8_t)size};
@@ -403,7 +404,7 @@ push_large(struct scene *scene)
     static struct operation operations[LARGE_OPERATIONS];
     static char ids[LARGE_OPERATIONS][QO_ID_MAX + 1];
     struct buf note = {0};
-    struct bytes attributes = note_of(&note, LARGE_NOTE_BYTES);
+    struct bytes attributes = attributes_with_a_note(&note, LARGE_NOTE_BYTES);
     for (uint32_t i = 0; i < LARGE_OPERATIONS; i++) {
         (void)snprintf(ids[i], sizeof ids[i], "large-%0*u", (int)QO_ID_MAX - 6, (unsigned)i);
         operations[i] = create_of(ids[i], "loop", attributes);
@@ -430,7 +431,7 @@ after_a_burst_only_the_pool_is_kept(void **state)
     struct scene *scene = *state;
     struct buf note = {0};
     char id[24];
-    struct bytes attributes = note_of(&note, NOTE_BYTES);
+    struct bytes attributes = attributes_with_a_note(&note, NOTE_BYTES);
     executor_wake_for_entries(scene->executor, true);
     for (uint32_t i = 0; i < BURST; i++) {
         (void)snprintf(id, sizeof id, "burst-%u", (unsigned)i);

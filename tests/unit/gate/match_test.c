@@ -39,7 +39,7 @@ make_frame(uint64_t seq, const char *id, const char *driver)
 
 /* Reports whether a new event matches the filter. */
 static bool
-finds(struct filters *filters, uint64_t seq, const char *id, const char *driver)
+new_event_matches(struct filters *filters, uint64_t seq, const char *id, const char *driver)
 {
     struct frame *frame = make_frame(seq, id, driver);
     filters_find(filters, frame, 1);
@@ -55,7 +55,7 @@ finds(struct filters *filters, uint64_t seq, const char *id, const char *driver)
 }
 
 static void
-orders_come_and_go(void **state)
+orders_start_and_stop_matching(void **state)
 {
     struct filters *filters = mem_zalloc(sizeof *filters);
     json_t *query = json_loads(given, 0, NULL);
@@ -64,21 +64,22 @@ orders_come_and_go(void **state)
     struct filter *filter = filter_join(filters, query);
     assert_ptr_equal(filter_join(filters, query), filter);
     filter_set_orders(filters, filter, ids, 10);
-    assert_true(finds(filters, 11, "old", "d-7"));
-    assert_false(finds(filters, 12, "other", "d-8"));
-    assert_true(finds(filters, 13, "other", "d-7"));
-    assert_true(finds(filters, 14, "other", NULL)); /* The event that removes the value. */
-    assert_false(finds(filters, 15, "other", "d-8"));
-    assert_true(finds(filters, 16, "new", "d-8"));
-    assert_false(finds(filters, 17, "new", "d-9"));
-    assert_true(finds(filters, 18, "new", "d-7"));
+    assert_true(new_event_matches(filters, 11, "old", "d-7"));
+    assert_false(new_event_matches(filters, 12, "other", "d-8"));
+    assert_true(new_event_matches(filters, 13, "other", "d-7"));
+    assert_true(
+        new_event_matches(filters, 14, "other", NULL)); /* The event that removes the value. */
+    assert_false(new_event_matches(filters, 15, "other", "d-8"));
+    assert_true(new_event_matches(filters, 16, "new", "d-8"));
+    assert_false(new_event_matches(filters, 17, "new", "d-9"));
+    assert_true(new_event_matches(filters, 18, "new", "d-7"));
 
     /* A stream that starts in the past reads an old event. This event must not undo later changes
      * in the filter. */
     struct frame *past = make_frame(5, "new", "d-1");
     filter_learn(filters, filter, past, filters->latest_seq);
     mem_free(past);
-    assert_true(finds(filters, 19, "new", "d-7"));
+    assert_true(new_event_matches(filters, 19, "new", "d-7"));
 
     filter_leave(filters, filter);
     filter_leave(filters, filter);
@@ -101,7 +102,7 @@ old_orders_are_forgotten(void **state)
     struct filter *filter = filter_join(filters, query);
     for (uint32_t i = 0; i < GATE_MATCH_ORDERS_MAX + 10; i++) {
         (void)snprintf(id, sizeof id, "o-%u", i);
-        assert_true(finds(filters, i + 1, id, "d-7"));
+        assert_true(new_event_matches(filters, i + 1, id, "d-7"));
     }
     assert_int_equal(json_object_size(filter->match->orders), GATE_MATCH_ORDERS_MAX);
     assert_null(json_object_get(filter->match->orders, "o-9"));
@@ -136,7 +137,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(orders_come_and_go),
+        cmocka_unit_test(orders_start_and_stop_matching),
         cmocka_unit_test(old_orders_are_forgotten),
         cmocka_unit_test(equal_numbers_are_equal_strings),
     };

@@ -62,7 +62,7 @@ calls_are_limited(void **state)
 }
 
 static void
-no_token_gets_a_caller_after_the_end(void **state)
+a_stopping_gateway_provides_no_client_for_a_token(void **state)
 {
     char endpoint[32];
     int fd = bind_address(endpoint);
@@ -84,7 +84,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(calls_are_limited),
-        cmocka_unit_test(no_token_gets_a_caller_after_the_end),
+        cmocka_unit_test(a_stopping_gateway_provides_no_client_for_a_token),
     };
     return cmocka_run_group_tests_name("gate/waiting", tests, NULL, NULL);
 }

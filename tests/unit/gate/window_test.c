@@ -1,6 +1,6 @@
 /*
  * Goal: the gateway keeps the latest events in memory (feed/window.h), up to a maximum number of
- * events and a maximum total size.
+ * events and a maximum total size. Each is kept as a *frame*, the text of a server-sent event.
  * Method: add events until each of the two limits is exceeded.
  */
 #include "support/test.h"
@@ -22,7 +22,7 @@ add(struct window *window, const char *id)
 }
 
 static void
-an_event_is_a_frame(void **state)
+an_event_is_stored_as_a_server_sent_event(void **state)
 {
     struct window *window = mem_zalloc(sizeof *window);
     (void)state;
@@ -86,7 +86,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_event_is_a_frame),
+        cmocka_unit_test(an_event_is_stored_as_a_server_sent_event),
         cmocka_unit_test(old_events_make_room),
         cmocka_unit_test(erased_frames_are_missing),
     };

@@ -1,6 +1,8 @@
 /*
  * Goal: definitions with the same meaning have the same compiled form, and definitions with
- * different meanings have different forms. Only a valid compiled form can be opened.
+ * different meanings have different forms. Only a valid compiled form can be opened. The compiled
+ * form is the byte string that the compiler produces from the YAML. It contains the tables of
+ * src/machine/definition.h, such as states, edges and rules.
  *
  * Method: one definition written in many ways; one definition changed in every part; compiled
  * forms with changed bytes, which are either rejected or encode to the same bytes again.
@@ -269,7 +271,7 @@ a_list_of_resources_needs_level_5(void **state)
 }
 
 static void
-reads_the_period_that_data_is_kept(void **state)
+reads_the_retention_period(void **state)
 {
     struct bytes text;
     struct machine *kept = open_text("kept", "machine: m\nversion: 1\nkeep: 24h\ninitial: A\n"
@@ -415,7 +417,7 @@ unsort_rules(struct definition *d)
 }
 
 static void
-double_a_rule(struct definition *d)
+duplicate_a_rule(struct definition *d)
 {
     d->rules[1] = d->rules[0];
 }
@@ -448,55 +450,55 @@ unsort_edges(struct definition *d)
 }
 
 static void
-lead_out_of_a_final_state(struct definition *d)
+start_an_edge_at_a_final_state(struct definition *d)
 {
     d->edges[d->edges_count - 1].from = 2;
 }
 
 static void
-lead_to_no_state(struct definition *d)
+point_an_edge_to_an_unknown_state(struct definition *d)
 {
     d->edges[0].to = d->states_count;
 }
 
 static void
-restart_on_a_way_out(struct definition *d)
+set_restart_on_an_edge_to_another_state(struct definition *d)
 {
     d->rules[d->edges[0].rule].restart = true;
 }
 
 static void
-time_out_on_a_final_state(struct definition *d)
+give_a_final_state_a_timeout(struct definition *d)
 {
     d->states[2].timeout_us = 1000000;
 }
 
 static void
-time_out_too_soon(struct definition *d)
+make_a_timeout_too_short(struct definition *d)
 {
     d->states[0].timeout_us = DURATION_US_MIN - 1;
 }
 
 static void
-time_out_too_late(struct definition *d)
+make_a_timeout_too_long(struct definition *d)
 {
     d->states[0].timeout_us = DURATION_US_MAX + 1000;
 }
 
 static void
-time_out_by_what_does_not_leave(struct definition *d)
+use_a_timeout_event_that_does_not_leave_the_state(struct definition *d)
 {
     d->states[0].timeout_event = 2;
 }
 
 static void
-time_out_by_what_requires(struct definition *d)
+use_a_timeout_event_that_requires_an_attribute(struct definition *d)
 {
     d->states[0].timeout_event = 1;
 }
 
 static void
-require_and_accept(struct definition *d)
+make_attributes_both_required_and_optional(struct definition *d)
 {
     for (uint16_t i = 0; i < d->rules_count; i++) {
         d->rules[i].accepts.bits[0] |= d->rules[i].requires.bits[0];
@@ -504,19 +506,19 @@ require_and_accept(struct definition *d)
 }
 
 static void
-unique_and_not_required(struct definition *d)
+make_a_unique_attribute_optional(struct definition *d)
 {
     d->attributes[2].required = false;
 }
 
 static void
-an_enum_of_nothing(struct definition *d)
+remove_all_values_of_an_enum(struct definition *d)
 {
     d->attributes[0].values_count = 0;
 }
 
 static void
-unsort_values(struct definition *d)
+unsort_enum_values(struct definition *d)
 {
     struct bytes first = d->texts[d->attributes[0].values];
     d->texts[d->attributes[0].values] = d->texts[d->attributes[0].values + 1];
@@ -532,7 +534,7 @@ unsort_states(struct definition *d)
 }
 
 static void
-double_an_attribute(struct definition *d)
+duplicate_an_attribute_name(struct definition *d)
 {
     d->attributes[1].name = d->attributes[0].name;
 }
@@ -544,37 +546,37 @@ name_an_event_create(struct definition *d)
 }
 
 static void
-misname(struct definition *d)
+put_a_space_in_the_machine_name(struct definition *d)
 {
     d->name = bytes_text("a b");
 }
 
 static void
-start_nowhere(struct definition *d)
+set_an_unknown_initial_state(struct definition *d)
 {
     d->initial = d->states_count;
 }
 
 static void
-be_of_no_version(struct definition *d)
+set_version_to_zero(struct definition *d)
 {
     d->version = 0;
 }
 
 static void
-be_of_a_version_too_high(struct definition *d)
+set_version_above_the_limit(struct definition *d)
 {
     d->version = DEFINITION_VERSION_MAX + 1;
 }
 
 static void
-stand_nowhere(struct definition *d)
+set_source_line_to_zero(struct definition *d)
 {
     d->line = 0;
 }
 
 static void
-rejects_tables_that_no_definition_has(void **state)
+rejects_forms_with_invalid_tables(void **state)
 {
     static const struct {
         const char *name;
@@ -582,30 +584,30 @@ rejects_tables_that_no_definition_has(void **state)
     } table[] = {
 #define ROW(function) {#function, function}
         ROW(unsort_rules),
-        ROW(double_a_rule),
+        ROW(duplicate_a_rule),
         ROW(leave_a_rule_unused),
         ROW(leave_an_event_unused),
         ROW(unsort_edges),
-        ROW(lead_out_of_a_final_state),
-        ROW(lead_to_no_state),
-        ROW(restart_on_a_way_out),
-        ROW(time_out_on_a_final_state),
-        ROW(time_out_too_soon),
-        ROW(time_out_too_late),
-        ROW(time_out_by_what_does_not_leave),
-        ROW(time_out_by_what_requires),
-        ROW(require_and_accept),
-        ROW(unique_and_not_required),
-        ROW(an_enum_of_nothing),
-        ROW(unsort_values),
+        ROW(start_an_edge_at_a_final_state),
+        ROW(point_an_edge_to_an_unknown_state),
+        ROW(set_restart_on_an_edge_to_another_state),
+        ROW(give_a_final_state_a_timeout),
+        ROW(make_a_timeout_too_short),
+        ROW(make_a_timeout_too_long),
+        ROW(use_a_timeout_event_that_does_not_leave_the_state),
+        ROW(use_a_timeout_event_that_requires_an_attribute),
+        ROW(make_attributes_both_required_and_optional),
+        ROW(make_a_unique_attribute_optional),
+        ROW(remove_all_values_of_an_enum),
+        ROW(unsort_enum_values),
         ROW(unsort_states),
-        ROW(double_an_attribute),
+        ROW(duplicate_an_attribute_name),
         ROW(name_an_event_create),
-        ROW(misname),
-        ROW(start_nowhere),
-        ROW(be_of_no_version),
-        ROW(be_of_a_version_too_high),
-        ROW(stand_nowhere),
+        ROW(put_a_space_in_the_machine_name),
+        ROW(set_an_unknown_initial_state),
+        ROW(set_version_to_zero),
+        ROW(set_version_above_the_limit),
+        ROW(set_source_line_to_zero),
 #undef ROW
     };
     struct machine *machine = open_text("plain", plain);
@@ -636,11 +638,11 @@ main(void)
         cmocka_unit_test(place_of_the_version_is_not_part_of_the_checksum),
         cmocka_unit_test(different_content_gives_different_checksum),
         cmocka_unit_test(a_list_of_resources_needs_level_5),
-        cmocka_unit_test(reads_the_period_that_data_is_kept),
+        cmocka_unit_test(reads_the_retention_period),
         cmocka_unit_test(opens_what_was_compiled),
         cmocka_unit_test(examples_of_the_readme_compile),
         cmocka_unit_test(rejects_shorter_and_longer_forms),
-        cmocka_unit_test(rejects_tables_that_no_definition_has),
+        cmocka_unit_test(rejects_forms_with_invalid_tables),
         cmocka_unit_test(rejects_forms_that_it_would_not_write),
     };
     return cmocka_run_group_tests_name("machine/canonical", tests, NULL, NULL);

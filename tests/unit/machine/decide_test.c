@@ -419,7 +419,7 @@ refuses_the_event_before_its_attributes(void **state)
 }
 
 static void
-staying_restarts_the_timeout_only_on_request(void **state)
+staying_in_a_state_restarts_its_timeout_only_on_request(void **state)
 {
     static const struct {
         const char *state, *event, *to;
@@ -496,7 +496,7 @@ main(void)
         cmocka_unit_test(integer_must_be_exact_as_a_number),
         cmocka_unit_test(event_records_the_brought_attributes),
         cmocka_unit_test(refuses_the_event_before_its_attributes),
-        cmocka_unit_test(staying_restarts_the_timeout_only_on_request),
+        cmocka_unit_test(staying_in_a_state_restarts_its_timeout_only_on_request),
         cmocka_unit_test(describes_the_parts_of_a_machine),
     };
     return cmocka_run_group_tests_name("machine/decide", tests, open_rules, close_rules);

@@ -102,7 +102,7 @@ reports_every_mistake_once(void **state)
 #define HEAD "machine: m\nversion: 1\ninitial: A\n"
 
 static void
-names_characters_that_only_look_common(void **state)
+names_characters_that_only_look_like_ascii(void **state)
 {
     (void)state;
     expect_findings("machine:\xc2\xa0 m\nversion: 1\n",
@@ -211,7 +211,7 @@ warns_about_numbers_of_another_unit(void **state)
 }
 
 static const struct machine *
-find_among(void *context, struct bytes name)
+find_machine(void *context, struct bytes name)
 {
     struct machine *const *machines = context;
     while (*machines != NULL && !bytes_equal(machine_name(*machines), name)) {
@@ -221,7 +221,7 @@ find_among(void *context, struct bytes name)
 }
 
 static uint64_t
-three_live(void *context, struct bytes name)
+report_three_live_orders(void *context, struct bytes name)
 {
     (void)context;
     (void)name;
@@ -250,7 +250,7 @@ warns_about_effects_that_other_machines_will_refuse(void **state)
                           "  ring: {from: A}\n"),
         NULL,
     };
-    const struct machine_others others = {find_among, three_live, machines};
+    const struct machine_others others = {find_machine, report_three_live_orders, machines};
     (void)state;
     expect_findings_with(
         &others,
@@ -280,7 +280,7 @@ warns_about_effects_that_other_machines_will_refuse(void **state)
 }
 
 static void
-warns_about_live_orders_that_hold_less(void **state)
+warns_if_a_new_version_holds_resources_that_live_orders_do_not(void **state)
 {
     struct machine *machines[] = {
         open_text("before", HEAD "attributes: {car: {type: string}, items: {type: counts}}\n"
@@ -289,7 +289,7 @@ warns_about_live_orders_that_hold_less(void **state)
                                  "events: {go: {from: A, to: B}, end: {from: B, to: C}}\n"),
         NULL,
     };
-    const struct machine_others others = {find_among, three_live, machines};
+    const struct machine_others others = {find_machine, report_three_live_orders, machines};
     (void)state;
     expect_findings_with(
         &others,
@@ -344,12 +344,12 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reports_every_mistake_once),
-        cmocka_unit_test(names_characters_that_only_look_common),
+        cmocka_unit_test(names_characters_that_only_look_like_ascii),
         cmocka_unit_test(warns_about_events_and_timeouts_without_effect),
         cmocka_unit_test(warns_about_rules_without_effect),
         cmocka_unit_test(warns_about_numbers_of_another_unit),
         cmocka_unit_test(warns_about_effects_that_other_machines_will_refuse),
-        cmocka_unit_test(warns_about_live_orders_that_hold_less),
+        cmocka_unit_test(warns_if_a_new_version_holds_resources_that_live_orders_do_not),
         cmocka_unit_test(shipped_machines_have_no_other_warnings),
     };
     return cmocka_run_group_tests_name("machine/findings", tests, NULL, NULL);

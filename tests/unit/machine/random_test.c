@@ -1,5 +1,8 @@
 /*
  * Goal: every definition with rules has exactly one compiled form, and diagrams of it can be drawn.
+ * A definition *has rules* if it uses keywords such as `when`, `set` or `resources`
+ * (src/machine/README.md, "Rules"). Its compiled form is the byte string that the compiler
+ * produces.
  * Method: random definitions. Each is compiled twice, the second time with its keys and sets in
  * another sequence. Both forms must have the same bytes. If a form is decoded and encoded again,
  * its bytes must not change either. This also holds for forms with random errors that can still be
@@ -44,7 +47,7 @@ expect_pictures(struct bytes form)
 /* Changes some bytes of the form. If it can still be decoded, encoding must return exactly these
  * changed bytes. */
 static void
-expect_strict(struct bytes form, uint64_t *prng, const char *source)
+expect_changed_forms_rejected_or_preserved(struct bytes form, uint64_t *prng, const char *source)
 {
     enum { CHANGES = 20 };
     uint8_t *changed = mem_alloc(form.size);
@@ -92,7 +95,7 @@ random_definitions_have_one_form(void **state)
             }
             expect_same_form(buf_bytes(&form), source);
             expect_pictures(buf_bytes(&form));
-            expect_strict(buf_bytes(&form), &prng, source);
+            expect_changed_forms_rejected_or_preserved(buf_bytes(&form), &prng, source);
         }
         buf_free(&form);
         buf_free(&other);

@@ -91,7 +91,8 @@ expect_timeout(const struct machine *machine, uint16_t state, struct bytes held,
 
 /* Sends random events to an order. Returns the number of timeouts that were tried. */
 static uint32_t
-play(const struct machine *machine, uint64_t *prng, struct arena *arena, const char *source)
+send_random_events(const struct machine *machine, uint64_t *prng, struct arena *arena,
+                   const char *source)
 {
     enum { STEPS = 12 };
     struct buf out = {0};
@@ -136,7 +137,7 @@ timeouts_of_accepted_definitions_are_never_refused(void **state)
         if (machine_compile(bytes_text(source), &compiled, &error) == QO_OK) {
             struct machine *machine = machine_open(buf_bytes(&compiled));
             for (uint32_t i = 0; i < ORDERS; i++) {
-                timeouts += play(machine, &prng, &arena, source);
+                timeouts += send_random_events(machine, &prng, &arena, source);
             }
             machine_close(machine);
             accepted++;

@@ -190,7 +190,7 @@ enum { MACHINES = sizeof expectations / sizeof expectations[0] };
 /* -- Comparing ------------------------------------------------------------------------------- */
 
 static const struct way *
-find_way(const struct expectation *want, struct bytes from, struct bytes event)
+find_expected_transition(const struct expectation *want, struct bytes from, struct bytes event)
 {
     for (size_t i = 0; i < want->ways_count; i++) {
         if (bytes_equal(bytes_text(want->ways[i].from), from) &&
@@ -237,7 +237,7 @@ compare_names(const struct expectation *want, const struct machine *machine)
 /* Appends the attributes that an order has before the event: those in `carry` and `create` that are
  * not in `bring`. */
 static void
-put_held(struct buf *out, const struct expectation *want, const char *bring)
+put_attributes_before_event(struct buf *out, const struct expectation *want, const char *bring)
 {
     struct buf create = {0}, carry = {0}, brought = {0}, all = {0};
     put_list(&create, want->create);
@@ -320,10 +320,10 @@ accepts_exactly_the_expected_events(void **state)
             uint16_t events[QO_EVENTS_MAX];
             uint32_t listed = 0, count = machine_allowed(machine, from, events);
             for (uint16_t event = 0; event < machine_event_count(machine); event++) {
-                const struct way *way = find_way(want, machine_state_name(machine, from),
-                                                 machine_event_name(machine, event));
+                const struct way *way = find_expected_transition(
+                    want, machine_state_name(machine, from), machine_event_name(machine, event));
                 struct buf held = {0}, brought = {0};
-                put_held(&held, want, way == NULL ? "" : way->bring);
+                put_attributes_before_event(&held, want, way == NULL ? "" : way->bring);
                 put_list(&brought, way == NULL ? "" : way->bring);
                 struct machine_command command = {.state = from,
                                                   .event = event,

@@ -1,6 +1,7 @@
 /*
  * Goal: another member, or a client that creates a backup, can fetch a checkpoint in pieces.
- * However the transfer ends, the checkpoint is removed from the disk.
+ * However the transfer ends, the checkpoint is removed from the disk. A checkpoint is a consistent
+ * copy of the store's files.
  * Method: a real store. The test decides when background work runs (test_host.h).
  */
 #include "support/test.h"

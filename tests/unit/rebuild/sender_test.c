@@ -1,6 +1,7 @@
 /*
  * Goal: a member gets the state that it requests, or the reason for a refusal. A checkpoint that no
- * member fetches is removed from the disk.
+ * member fetches is removed from the disk. The state is sent as a checkpoint, a consistent copy of
+ * the store's files.
  * Method: a real store. The test plays the other members, and decides when background work runs.
  */
 #include "support/test.h"

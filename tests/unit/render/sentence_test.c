@@ -1,6 +1,6 @@
 /*
- * Goal: the errors about a machine's rules name what the machine allows, within the length limit of
- * an error message.
+ * Goal: if a machine refuses a command, the error message names what its definition allows, and
+ * stays within the length limit.
  *
  * Method: renders refusals by a real machine with long names and many values.
  */

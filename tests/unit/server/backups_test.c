@@ -1,6 +1,7 @@
 /*
  * Goal: a client that creates a backup gets the checkpoint that it asks for. Meanwhile, other
- * clients are refused. A checkpoint that no client fetches is deleted.
+ * clients are refused. A checkpoint that no client fetches is deleted. A checkpoint is a consistent
+ * copy of the store's files.
  * Method: a real store. Functions of the test replace the connections of the clients, and the test
  * decides when background work runs.
  */

@@ -103,7 +103,7 @@ find_free_port(void)
 }
 
 static struct identity *
-know_nobody(struct node *of, const char *name, struct offered_token *token)
+find_no_identity(struct node *of, const char *name, struct offered_token *token)
 {
     (void)of;
     (void)name;
@@ -116,7 +116,7 @@ start_node(void **state)
 {
     static const struct session_handler handler = {.handle = ignore_request,
                                                    .greets_as_peer = never_greets,
-                                                   .identify = know_nobody,
+                                                   .identify = find_no_identity,
                                                    .page = write_page,
                                                    .ended = ignore_end};
     static char address[32];

@@ -10,7 +10,7 @@
 #include "process/memory.h"
 
 static void
-the_limit_is_within_the_machine(void **state)
+the_limit_is_at_most_the_physical_memory(void **state)
 {
     uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     (void)state;
@@ -29,7 +29,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_limit_is_within_the_machine),
+        cmocka_unit_test(the_limit_is_at_most_the_physical_memory),
         cmocka_unit_test(the_cache_is_a_share_but_never_tiny),
     };
     return cmocka_run_group_tests_name("server/memory", tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /*
  * Goal: each read job runs once, on a view with everything that was committed to the store before
- * the job was submitted. The memory of jobs is limited.
+ * the job was submitted. The memory of jobs is limited. A view is a snapshot of the store.
  * Method: the real threads on a store that grows between the jobs.
  */
 #include "support/test.h"

@@ -1,6 +1,6 @@
 /*
  * Goal: a session passes each request on once, answers all of them before it ends, and keeps its
- * limits, whatever the client does.
+ * limits, whatever the client does. A session is the node's side of one client connection.
  * Method: real connections over the loopback interface to a node in which only the sessions run.
  * The test handles the requests, and runs the loop until the expected event has happened. It does
  * not wait for timeouts, but passes times in the future to sessions_expire().

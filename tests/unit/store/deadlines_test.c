@@ -82,7 +82,7 @@ leave(struct fixture *fixture, const char *id, int64_t given_at)
 }
 
 static uint32_t
-due(struct fixture *fixture)
+count_due_orders(struct fixture *fixture)
 {
     struct store_deadline rows[8];
     struct deadline_place next;
@@ -91,7 +91,7 @@ due(struct fixture *fixture)
 }
 
 static uint64_t
-deletes(const struct fixture *fixture)
+count_deletes(const struct fixture *fixture)
 {
     return store_counters(fixture->store).deletes;
 }
@@ -108,13 +108,13 @@ a_row_is_deleted_with_the_last_order(void **state)
     put_deadline(&fixture, "two", DEADLINE);
     fixture.applied.seq = 2;
     commit(&fixture);
-    assert_int_equal(due(&fixture), 2);
+    assert_int_equal(count_due_orders(&fixture), 2);
     leave(&fixture, "one", 1);
-    assert_int_equal(due(&fixture), 1);
-    assert_int_equal(deletes(&fixture), 0);
+    assert_int_equal(count_due_orders(&fixture), 1);
+    assert_int_equal(count_deletes(&fixture), 0);
     leave(&fixture, "two", 1);
-    assert_int_equal(due(&fixture), 0);
-    assert_int_equal(deletes(&fixture), 1);
+    assert_int_equal(count_due_orders(&fixture), 0);
+    assert_int_equal(count_deletes(&fixture), 1);
     assert_int_equal(fixture.store->deadlines.count, 0);
     close_store(&fixture);
 }
@@ -130,7 +130,7 @@ an_order_from_before_a_restart_deletes_no_row(void **state)
     fixture.store = world_store(fixture.directory, 0);
     enter(&fixture, "new");
     leave(&fixture, "old", old);
-    assert_int_equal(due(&fixture), 1);
+    assert_int_equal(count_due_orders(&fixture), 1);
     close_store(&fixture);
 }
 
@@ -155,9 +155,9 @@ an_order_without_a_counter_deletes_no_row(void **state)
     assert_int_equal(fixture.store->deadlines.count, QO_DEADLINE_COUNTERS_MAX);
 
     leave(&fixture, "uncounted", uncounted);
-    assert_int_equal(due(&fixture), 1);
+    assert_int_equal(count_due_orders(&fixture), 1);
     leave(&fixture, "counted", counted);
-    assert_int_equal(due(&fixture), 0);
+    assert_int_equal(count_due_orders(&fixture), 0);
     assert_int_equal(fixture.store->deadlines.count, QO_DEADLINE_COUNTERS_MAX - 1);
     close_store(&fixture);
 }
@@ -286,7 +286,7 @@ a_finished_scan_continues_after_its_end(void **state)
 }
 
 static void
-a_passed_row_is_swept_once_it_is_stale(void **state)
+a_stale_row_is_swept_after_its_deadline(void **state)
 {
     struct fixture fixture;
     (void)state;
@@ -297,11 +297,11 @@ a_passed_row_is_swept_once_it_is_stale(void **state)
     enter(&fixture, "two");
     leave(&fixture, "one", one);
     assert_int_equal(store_sweep(fixture.store, 1), 0);
-    assert_int_equal(due(&fixture), 1);
+    assert_int_equal(count_due_orders(&fixture), 1);
     fixture.applied.time = DEADLINE + 1;
     commit(&fixture);
     assert_int_equal(store_sweep(fixture.store, 100), 1);
-    assert_int_equal(due(&fixture), 1); /* Order `two` still has the deadline. */
+    assert_int_equal(count_due_orders(&fixture), 1); /* Order `two` still has the deadline. */
     assert_int_equal(store_sweep(fixture.store, 100), 0);
     close_store(&fixture);
 }
@@ -317,7 +317,7 @@ main(void)
         cmocka_unit_test(finds_every_order_of_a_deadline),
         cmocka_unit_test(a_scan_passes_any_number_of_stale_orders),
         cmocka_unit_test(a_finished_scan_continues_after_its_end),
-        cmocka_unit_test(a_passed_row_is_swept_once_it_is_stale),
+        cmocka_unit_test(a_stale_row_is_swept_after_its_deadline),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests_name("store/deadlines", tests, NULL, NULL);

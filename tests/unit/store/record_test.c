@@ -77,7 +77,7 @@ static encode_fn *const formats[] = {order_record_encode, order_record_pack};
 
 /* Sets the numbers to values that occur in practice. Without this call they are random. */
 static void
-make_usual(uint64_t *prng, struct order_record *record)
+set_realistic_numbers(uint64_t *prng, struct order_record *record)
 {
     record->definition %= 3;
     record->state %= 5;
@@ -100,7 +100,7 @@ decodes_an_order_as_encoded(void **state)
         encode_fn *encode = formats[round % 2];
         random_order(&prng, &input);
         if (seed_below(&prng, 2) == 0) {
-            make_usual(&prng, &input.record);
+            set_realistic_numbers(&prng, &input.record);
         }
         buf_clear(&first);
         buf_clear(&second);
@@ -138,7 +138,7 @@ struct event_input {
 };
 
 static struct bytes
-maybe(uint64_t *prng, uint8_t *memory, size_t min, size_t max)
+random_bytes_or_none(uint64_t *prng, uint8_t *memory, size_t min, size_t max)
 {
     return seed_below(prng, 3) == 0 ? BYTES_NONE : random_bytes(prng, memory, min, max);
 }
@@ -170,12 +170,12 @@ random_event(uint64_t *prng, struct event_input *input)
         .entered_at = (int64_t)seed_next(prng),
         .deadline = (int64_t)seed_next(prng),
         .id = random_bytes(prng, input->id, 1, sizeof input->id),
-        .request_id = maybe(prng, input->request_id, 1, sizeof input->request_id),
-        .trace = maybe(prng, input->trace, 0, sizeof input->trace),
-        .actor = maybe(prng, input->actor, 0, sizeof input->actor),
-        .reason = maybe(prng, input->reason, 0, sizeof input->reason),
-        .attributes = maybe(prng, input->attributes, 2, sizeof input->attributes),
-        .held = maybe(prng, input->held, 2, sizeof input->held),
+        .request_id = random_bytes_or_none(prng, input->request_id, 1, sizeof input->request_id),
+        .trace = random_bytes_or_none(prng, input->trace, 0, sizeof input->trace),
+        .actor = random_bytes_or_none(prng, input->actor, 0, sizeof input->actor),
+        .reason = random_bytes_or_none(prng, input->reason, 0, sizeof input->reason),
+        .attributes = random_bytes_or_none(prng, input->attributes, 2, sizeof input->attributes),
+        .held = random_bytes_or_none(prng, input->held, 2, sizeof input->held),
     };
     fill(prng, &input->event.content, sizeof input->event.content);
     fill(prng, &input->event.chain, sizeof input->event.chain);

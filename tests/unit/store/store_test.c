@@ -1,6 +1,7 @@
 /*
  * Goal: the store contains the results of all executed log entries, also after a restart. After a
- *     crash, it contains those up to some entry, and never a part of an entry.
+ *     crash, it contains those up to some entry, and never a part of an entry. Readers use *views*,
+ *     which are snapshots of the store.
  * Method: random entries, compared with a model in memory (world.h); a killed process; a checkpoint
  *     that replaces a store; a reader with views while another thread commits.
  */

@@ -200,7 +200,7 @@ struct sweeping {
 };
 
 static void *
-sweep_beside(void *arg)
+run_sweeper_thread(void *arg)
 {
     struct sweeping *sweeping = arg;
     while (!atomic_load(&sweeping->stop)) {
@@ -235,7 +235,7 @@ deletes_stale_rows_and_keeps_valid_ones(void **state)
     world_directory(directory);
     lists_open(&lists, directory);
     struct sweeping sweeping = {.store = lists.store};
-    assert_int_equal(pthread_create(&thread, NULL, sweep_beside, &sweeping), 0);
+    assert_int_equal(pthread_create(&thread, NULL, run_sweeper_thread, &sweeping), 0);
     move_until(&lists, 9 * SWEEP_BLOCK_SEQS / 2);
     check_lists(&lists);
     atomic_store(&sweeping.stop, true);

@@ -9,7 +9,7 @@
 
 /* Reads `cell` in a table that also has the cells `others`, which are separated by `|`. */
 static const char *
-read_in(const char *others, const char *cell, struct buf *out)
+read_cell_in_table(const char *others, const char *cell, struct buf *out)
 {
     struct amount_style style = {.has_points = false};
     struct bytes rest = bytes_text(others);
@@ -30,7 +30,7 @@ read_in(const char *others, const char *cell, struct buf *out)
 }
 
 static void
-the_table_decides_about_its_numbers(void **state)
+other_cells_determine_the_decimal_mark(void **state)
 {
     static const struct {
         const char *others, *cell, *plain;
@@ -70,7 +70,8 @@ the_table_decides_about_its_numbers(void **state)
     struct buf out = {0};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        assert_string_equal(read_in(cases[i].others, cases[i].cell, &out), cases[i].plain);
+        assert_string_equal(read_cell_in_table(cases[i].others, cases[i].cell, &out),
+                            cases[i].plain);
     }
     buf_free(&out);
 }
@@ -101,7 +102,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_decides_about_its_numbers),
+        cmocka_unit_test(other_cells_determine_the_decimal_mark),
         cmocka_unit_test(factors_move_the_decimal_point),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -202,7 +202,7 @@ make_answer(int node, int term, const char *state, int applied, int committed)
 }
 
 static void
-members_have_their_own_positions(void **state)
+each_member_is_shown_with_its_own_log_indexes(void **state)
 {
     (void)state;
     json_t *answers = json_array();
@@ -250,7 +250,7 @@ an_answer_with_a_leader_is_newer(void **state)
 }
 
 static void
-not_found_names_the_subject(void **state)
+not_found_names_the_missing_object(void **state)
 {
     (void)state;
     static const struct {
@@ -310,9 +310,9 @@ main(void)
         cmocka_unit_test(a_shell_can_run_the_repeated_command),
         cmocka_unit_test(the_command_for_refused_orders_names_their_file),
         cmocka_unit_test(every_command_is_unique_and_has_an_example),
-        cmocka_unit_test(members_have_their_own_positions),
+        cmocka_unit_test(each_member_is_shown_with_its_own_log_indexes),
         cmocka_unit_test(an_answer_with_a_leader_is_newer),
-        cmocka_unit_test(not_found_names_the_subject),
+        cmocka_unit_test(not_found_names_the_missing_object),
         cmocka_unit_test(the_default_address_gets_the_advice_to_start_a_node),
         cmocka_unit_test(arguments_have_names),
         cmocka_unit_test(help_texts_fit_their_command),

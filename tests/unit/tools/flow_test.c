@@ -82,7 +82,7 @@ every_form_is_read(void **state)
 }
 
 static void
-strings_can_contain_signs(void **state)
+strings_can_contain_syntax_characters(void **state)
 {
     (void)state;
     assert_step(
@@ -100,7 +100,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(consecutive_lines_are_one_flow),
         cmocka_unit_test(every_form_is_read),
-        cmocka_unit_test(strings_can_contain_signs),
+        cmocka_unit_test(strings_can_contain_syntax_characters),
     };
     return cmocka_run_group_tests_name("tools/flow", tests, NULL, NULL);
 }

@@ -215,7 +215,7 @@ times_and_status_imply_steps(void **state)
 }
 
 static void
-each_step_brings_its_time(void **state)
+each_step_sends_its_time_as_an_attribute(void **state)
 {
     (void)state;
     struct rows rows;
@@ -304,7 +304,7 @@ main(void)
         cmocka_unit_test(the_form_of_a_file_does_not_matter),
         cmocka_unit_test(a_repeated_order_names_both_lines),
         cmocka_unit_test(times_and_status_imply_steps),
-        cmocka_unit_test(each_step_brings_its_time),
+        cmocka_unit_test(each_step_sends_its_time_as_an_attribute),
         cmocka_unit_test(steps_of_all_rows_are_sorted_by_time),
         cmocka_unit_test(generated_rows_resemble_real_ones),
     };

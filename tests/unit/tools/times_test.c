@@ -55,7 +55,7 @@ times_are_read_as_written(void **state)
 }
 
 static void
-the_format_of_programs_has_an_offset(void **state)
+iso_times_need_a_utc_offset(void **state)
 {
     static const char *const wrong[] = {
         "2017-10-02T10:56:00",  "2017-10-02",         "2017-10-02 10:56:00Z", "now",
@@ -218,7 +218,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(times_are_read_as_written),
-        cmocka_unit_test(the_format_of_programs_has_an_offset),
+        cmocka_unit_test(iso_times_need_a_utc_offset),
         cmocka_unit_test(ambiguous_and_invalid_times_are_rejected),
         cmocka_unit_test(relative_times_count_from_now),
         cmocka_unit_test(now_can_be_set),

@@ -67,7 +67,7 @@ lines_are_read_and_written_unchanged(void **state)
 }
 
 static void
-scalars_are_strings_unless_json_has_them(void **state)
+scalars_that_are_not_json_literals_are_strings(void **state)
 {
     char why[YAML_WHY_SIZE];
     static const char *const texts[] = {"no", "True", "007", "0x1F", "1_000", "12:30"};
@@ -101,7 +101,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_are_written_as_yaml),
         cmocka_unit_test(lines_are_read_and_written_unchanged),
-        cmocka_unit_test(scalars_are_strings_unless_json_has_them),
+        cmocka_unit_test(scalars_that_are_not_json_literals_are_strings),
         cmocka_unit_test(invalid_yaml_is_rejected),
     };
     return cmocka_run_group_tests_name("tools/yaml", tests, NULL, NULL);

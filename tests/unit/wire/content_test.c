@@ -1,7 +1,7 @@
 /*
- * Goal: equal values have the same canonical form. The content of a request is a hash that
- * identifies repeats (wire/request.h): two requests have the same content if, and only if, the
- * protocol defines one as a repeat of the other.
+ * Goal: equal values have the same canonical form, a unique encoding in MessagePack. The content of
+ * a request is a hash that identifies repeats (wire/request.h): two requests have the same content
+ * if, and only if, the protocol defines one as a repeat of the other.
  * Method: requests in classes: two requests must have the same content if they are in the same
  * class, and different ones otherwise. Known digests, which must never change. Random values, whose
  * canonical form must not change if it is converted again.
@@ -16,7 +16,7 @@
 #include "wire/reader.h"
 
 static bool
-same(const struct wire_content *a, const struct wire_content *b)
+contents_are_equal(const struct wire_content *a, const struct wire_content *b)
 {
     return memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
@@ -88,12 +88,13 @@ equal_requests_have_equal_contents(void **state)
         struct wire_request r = decode_valid(cases[i].text);
         contents[i] = r.operations[0].content;
         if (r.atomic) {
-            assert_true(same(&r.content, &contents[i]));
+            assert_true(contents_are_equal(&r.content, &contents[i]));
         }
     }
     for (size_t i = 0; i < CASES; i++) {
         for (size_t j = 0; j < i; j++) {
-            if (same(&contents[i], &contents[j]) != (cases[i].class == cases[j].class)) {
+            if (contents_are_equal(&contents[i], &contents[j]) !=
+                (cases[i].class == cases[j].class)) {
                 fail_msg("%s\n%s", cases[i].text, cases[j].text);
             }
         }

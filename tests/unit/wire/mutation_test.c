@@ -3,7 +3,7 @@
  * requests are valid.
  * Method: 100,000 streams of random bytes and of valid requests in which bytes were changed,
  * removed, repeated, inserted or mixed. Each must have the properties of property.h: half of them
- * at the lowest cluster level, the others at the newest.
+ * at the lowest cluster level (set of enabled features, common/level.h), the others at the newest.
  */
 #include "support/test.h"
 

@@ -3,9 +3,10 @@
  *
  * A stream is cut into the same messages whether it arrives whole or byte by byte. Each message is
  * accepted or rejected. A rejection becomes an answer that a client can read. The attributes of an
- * accepted request are canonical. If it is encoded and decoded again, it is the same request, and
- * `content`, the hash by which nodes recognize a repeated request, is the same too. A client that
- * reads the bytes as an answer does not crash or hang. A violation fails an assertion (QO_POST).
+ * accepted request are canonical (sorted by name, with one encoding for each value). If it is
+ * encoded and decoded again, it is the same request, and `content`, the hash by which nodes
+ * recognize a repeated request, is the same too. A client that reads the bytes as an answer does
+ * not crash or hang. A violation fails an assertion (QO_POST).
  */
 #ifndef UNIT_WIRE_PROPERTY_H
 #define UNIT_WIRE_PROPERTY_H

@@ -29,7 +29,7 @@ static const struct bytes names[] = {{(const uint8_t *)"a", 1}, {(const uint8_t 
 
 /* Reads one object and writes it again. Returns whether it was valid. */
 static bool
-receipt_again(struct wire_reader *reader, struct buf *out)
+reencode_receipt(struct wire_reader *reader, struct buf *out)
 {
     struct wire_receipt receipt;
     bool right = wire_read_receipt(reader, &receipt);
@@ -47,7 +47,7 @@ make_list(struct bytes *attributes)
 }
 
 static bool
-order_again(struct wire_reader *reader, struct buf *out)
+reencode_order(struct wire_reader *reader, struct buf *out)
 {
     struct wire_order order;
     bool right = wire_read_order(reader, &arena, &order);
@@ -57,7 +57,7 @@ order_again(struct wire_reader *reader, struct buf *out)
 }
 
 static bool
-event_again(struct wire_reader *reader, struct buf *out)
+reencode_event(struct wire_reader *reader, struct buf *out)
 {
     struct wire_event event;
     bool right = wire_read_event(reader, &event);
@@ -67,7 +67,7 @@ event_again(struct wire_reader *reader, struct buf *out)
 }
 
 static bool
-version_again(struct wire_reader *reader, struct buf *out)
+reencode_version(struct wire_reader *reader, struct buf *out)
 {
     struct wire_machine_version version;
     bool right = wire_read_machine_version(reader, &version);
@@ -76,7 +76,7 @@ version_again(struct wire_reader *reader, struct buf *out)
 }
 
 static bool
-status_again(struct wire_reader *reader, struct buf *out)
+reencode_status(struct wire_reader *reader, struct buf *out)
 {
     struct wire_status status;
     bool right = wire_read_status(reader, &arena, &status);
@@ -93,28 +93,28 @@ writes_and_reads_the_same(void **state)
         bool (*again)(struct wire_reader *reader, struct buf *out);
         const char *text;
     } cases[] = {
-        {receipt_again,
+        {reencode_receipt,
          "{'id': 'i', 'machine': 'm', 'machine_version': 18446744073709551615, 'event': 'e', "
          "'from': 'f', 'to': 't', 'version': 300, 'seq': 18446744073709551614, "
          "'at': -9223372036854775808, 'epoch': 7, 'replayed': true, 'chosen': 'd-7'}"},
-        {receipt_again,
+        {reencode_receipt,
          "{'id': nil, 'machine': nil, 'machine_version': 0, 'event': nil, 'from': nil, 'to': nil, "
          "'version': 0, 'seq': 0, 'at': 0, 'epoch': 0, 'replayed': false}"},
-        {order_again,
+        {reencode_order,
          "{'id': 'i', 'machine': nil, 'machine_version': 6, 'state': 's', 'version': 3, " ATTRIBUTES
          ", 'created_at': 1, 'updated_at': 2, 'entered_at': 3, 'seq': 4, 'final': true, "
          "'allowed': ['a', 'b', 'c'], 'deadline': {'at': 5, 'event': 'e'}}"},
-        {order_again,
+        {reencode_order,
          "{'id': 'i', 'machine': 'm', 'machine_version': 0, 'state': nil, 'version': 0, " ATTRIBUTES
          ", 'created_at': 0, 'updated_at': 0, 'entered_at': 0, 'seq': 0, 'final': false, "
          "'allowed': [], 'deadline': nil}"},
-        {event_again,
+        {reencode_event,
          "{'seq': 9, 'kind': 'order', 'epoch': 1, 'id': 'i', 'machine': 'm', 'machine_version': 2, "
          "'shard': 4294967295, 'version': 3, 'event': 'e', 'from': 'f', 'to': 't', 'at': 4, "
          "'actor': 'timer', 'reason': nil, 'request_id': 'r', 'trace': '', " ATTRIBUTES
          ", 'cause': {'id': 'p-1', 'seq': 5}, 'resources': {'k': 1}}"},
-        {version_again, "{'version': 2, 'checksum': 'ab', 'at': 5}"},
-        {status_again,
+        {reencode_version, "{'version': 2, 'checksum': 'ab', 'at': 5}"},
+        {reencode_status,
          "{'cluster_id': 'c', 'node_id': 1, 'leader': nil, 'term': 3, 'epoch': 2, 'shards': 16, "
          "'members': [{'id': 1, 'address': 'h:1', 'role': 'voter', 'state': 'leader', "
          "'applied_index': 5, 'committed_index': 6, 'lag': 0, 'version': '1', 'disk': 7, "

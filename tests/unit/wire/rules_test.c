@@ -171,7 +171,7 @@ rejects_new_methods_and_parameters_below_level_4(void **state)
 }
 
 static void
-first_of_is_part_of_the_content(void **state)
+parameter_first_of_is_part_of_the_request_hash(void **state)
 {
     /* The digest of ["order.transition", {"event": "e", "first_of": {"d": ["x", "y"]}, "id": "a"}],
      * calculated with another MessagePack library and another SHA-256. */
@@ -305,7 +305,7 @@ main(void)
         cmocka_unit_test(accepts_requests_up_to_the_limits),
         cmocka_unit_test(accepts_since_from_level_4_on),
         cmocka_unit_test(rejects_new_methods_and_parameters_below_level_4),
-        cmocka_unit_test(first_of_is_part_of_the_content),
+        cmocka_unit_test(parameter_first_of_is_part_of_the_request_hash),
         cmocka_unit_test(decodes_the_fields),
         cmocka_unit_test(encodes_what_it_decodes),
         cmocka_unit_test(warnings_are_optional),

@@ -1,6 +1,7 @@
 /*
  * Goal: if a member loses its directory and returns with a new one, the other members recognise
- * this, also after their own restart.
+ * this, also after their own restart. They compare its *incarnation*, the number that identifies a
+ * data directory (links/incarnations.h).
  *
  * Method: a real directory. Each start reads the file of the previous start.
  */

@@ -1,7 +1,8 @@
 /*
  * Goal: each message on a link, the connection of two members, arrives complete, once and in order,
  * or its callback reports a failure. A member that does not read occupies a limited amount of
- * memory.
+ * memory. Links also carry notes (small messages that may be lost) and parcels (data of other
+ * modules); see links.h.
  *
  * Method: real members over sockets of this machine, by IPv4, IPv6 and name. To stop a member from
  * reading, a test does not run the member's loop.
@@ -145,14 +146,14 @@ appends_stay_complete_and_in_order(void **state)
 }
 
 static bool
-note_is_there(void *context)
+note_has_arrived(void *context)
 {
     const struct member *member = context;
     return member->notes_count > 0;
 }
 
 static bool
-parcels_are_there(void *context)
+three_parcels_have_arrived(void *context)
 {
     const struct member *member = context;
     return member->parcels_count == 3;
@@ -174,7 +175,7 @@ parcels_stay_complete_and_in_order(void **state)
         expected = hash_digest(expected, bytes_make(body, sizes[i]));
         assert_true(a.transport.parcel(a.transport.context, 2, 9, bytes_make(body, sizes[i])));
     }
-    assert_true(world_run(&loop, parcels_are_there, &b));
+    assert_true(world_run(&loop, three_parcels_have_arrived, &b));
     assert_memory_equal(&b.parcels, &expected, sizeof expected);
     assert_false(a.transport.parcel(a.transport.context, 7, 9, BYTES_NONE)); /* Not a member. */
     member_stop(&b);
@@ -233,13 +234,13 @@ carries_notes_while_there_is_a_link(void **state)
     memset(body, 'n', sizeof body);
     member_pair(&a, &b, &loop, "127.0.0.1");
     a.transport.note(a.transport.context, 2, 200, bytes_make(body, sizeof body));
-    assert_true(world_run(&loop, note_is_there, &b));
+    assert_true(world_run(&loop, note_has_arrived, &b));
     assert_int_equal(b.note_kind, 200);
     assert_int_equal(b.note_bytes, sizeof body);
     assert_memory_equal(b.note, body, sizeof body);
     b.notes_count = 0;
     b.transport.note(b.transport.context, 1, 1, BYTES_NONE);
-    assert_true(world_run(&loop, note_is_there, &a));
+    assert_true(world_run(&loop, note_has_arrived, &a));
     assert_int_equal(a.note_bytes, 0);
     a.transport.note(a.transport.context, 7, 1, BYTES_NONE); /* Not a member. */
     member_stop(&b);
@@ -344,7 +345,8 @@ closes_on_invalid_frames_and_messages(void **state)
 /* Two members with a link and separate loops: a member does not read while its loop does not run.
  */
 static void
-pair_apart(struct member *a, struct member *b, uv_loop_t *other, uint32_t peer_timeout_ms)
+start_pair_on_separate_loops(struct member *a, struct member *b, uv_loop_t *other,
+                             uint32_t peer_timeout_ms)
 {
     struct member *pair[2] = {a, b};
     assert_int_equal(uv_loop_init(other), 0);
@@ -360,7 +362,8 @@ pair_apart(struct member *a, struct member *b, uv_loop_t *other, uint32_t peer_t
     }
 }
 
-/* After pair_apart() the loop of member 2 no longer runs. Soon the buffers of its socket are full.
+/* After start_pair_on_separate_loops() the loop of member 2 no longer runs. Soon the buffers of its
+ * socket are full.
  */
 static void
 a_member_that_does_not_read_occupies_limited_memory(void **state)
@@ -373,7 +376,7 @@ a_member_that_does_not_read_occupies_limited_memory(void **state)
     uint32_t busy = 0, sent = 0, lost = 0;
     uint64_t most = 0;
     (void)state;
-    pair_apart(&a, &b, &other, 2000);
+    start_pair_on_separate_loops(&a, &b, &other, 2000);
     for (int i = 0; i < 200; i++) { /* 200 MiB. */
         struct raft_message message = append_to(2, (uint64_t)i + 1, &entry, 1);
         (void)send_from(&a, &message);
@@ -418,7 +421,7 @@ votes_and_heartbeats_overtake_bulk_data(void **state)
     struct links_status before = {0}, status = {0};
     uint32_t ahead = 0, passed = 0;
     (void)state;
-    pair_apart(&a, &b, &other, WORLD_WAIT_MS);
+    start_pair_on_separate_loops(&a, &b, &other, WORLD_WAIT_MS);
     for (uint32_t i = 0; i < BULK; i++) {
         struct raft_message message = append_to(2, i + 1, &entry, 1);
         (void)send_from(&a, &message);

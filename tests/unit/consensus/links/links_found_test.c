@@ -1,6 +1,7 @@
 /*
  * Goal: a member distinguishes the end of another member's process from a broken network, and
- * connects again after a restart. If a member refuses a link, both sides log the reason.
+ * connects again after a restart. If a member refuses a link, both sides log the reason. A link is
+ * the authenticated connection between two members (links.h).
  *
  * Method: real members that stop and start, connected by sockets of this machine.
  */
@@ -36,14 +37,14 @@ delays_between_dials_grow_and_vary(void **state)
 }
 
 static bool
-told_gone(void *context)
+ended_process_was_reported(void *context)
 {
     const struct member *member = context;
     return member->gone_count > 0;
 }
 
 static bool
-dialled_some_more(void *context)
+has_dialled_eight_times(void *context)
 {
     const struct member *member = context;
     struct links_status status;
@@ -68,9 +69,9 @@ reports_an_ended_process_and_finds_it_again(void **state)
         a.gone_count = 0;
         port = b.port;
         member_stop(&b);
-        assert_true(world_run(&loop, told_gone, &a));
+        assert_true(world_run(&loop, ended_process_was_reported, &a));
         assert_int_equal(a.gone_member, 2);
-        assert_true(world_run(&loop, dialled_some_more, &a));
+        assert_true(world_run(&loop, has_dialled_eight_times, &a));
         assert_int_equal(a.gone_count, 1); /* Reported once, although every dial is refused. */
         member_listen(&b, &loop, 2, "127.0.0.1", port);
         member_start(&b, (struct links_options){0});
@@ -88,7 +89,7 @@ reports_an_ended_process_and_finds_it_again(void **state)
 static uint64_t until_ms;
 
 static bool
-time_has_come(void *context)
+deadline_has_passed(void *context)
 {
     (void)context;
     return uv_now(&loop) >= until_ms;
@@ -107,13 +108,13 @@ dials_immediately_after_a_short_link(void **state)
     member_pair(&a, &b, &loop, "127.0.0.1");
     uint16_t port = b.port;
     member_stop(&b);
-    assert_true(world_run(&loop, dialled_some_more, &a));
+    assert_true(world_run(&loop, has_dialled_eight_times, &a));
     member_listen(&b, &loop, 2, "127.0.0.1", port);
     member_start(&b, (struct links_options){0});
     member_meets(&b, (const struct member *const *)pair, 2);
     assert_true(world_run(&loop, a_is_up, &a));
     until_ms = uv_now(&loop) + QO_LINK_STEADY_MS;
-    assert_true(world_run(&loop, time_has_come, NULL));
+    assert_true(world_run(&loop, deadline_has_passed, NULL));
     assert_true(links_status(a.links, 2, &before) && before.up);
     member_stop(&b);
     assert_true(world_run(&loop, is_down, &a));
@@ -123,7 +124,7 @@ dials_immediately_after_a_short_link(void **state)
 }
 
 static bool
-opened_again(void *context)
+link_was_reopened(void *context)
 {
     const struct member *member = context;
     struct links_status status;
@@ -143,14 +144,14 @@ reports_gone_only_for_ended_processes(void **state)
     member_meets(&a, three, 3);
     /* Member b closes the link and still listens. */
     links_ended(links_peer(b.links, 1)->link, UV_ETIMEDOUT);
-    assert_true(world_run(&loop, opened_again, &a));
+    assert_true(world_run(&loop, link_was_reopened, &a));
     /* Member b is removed from the configuration, and then ends. */
     member_meets(&a, (const struct member *const *)pair, 1);
     struct links_status status;
     assert_false(links_status(a.links, 2, &status));
     member_stop(&b);
     member_meets(&a, three, 3);
-    assert_true(world_run(&loop, dialled_some_more, &a));
+    assert_true(world_run(&loop, has_dialled_eight_times, &a));
     assert_int_equal(a.gone_count, 0);
     member_stop(&a);
 }
@@ -169,7 +170,7 @@ struct in_front {
 /* Inserts the addresses into the next dial. Returns whether that dial has ended. Called in every
  * turn of the loop, so that it does not miss the time in which the dial looks up the host name. */
 static bool
-were_tried(void *context)
+inserted_addresses_were_tried(void *context)
 {
     struct in_front *front = context;
     struct conn *dial = links_peer(front->member->links, 2)->dial;
@@ -220,7 +221,7 @@ an_unusable_address_does_not_hide_a_refusal(void **state)
         assert_int_equal(shutdown(b.listener, SHUT_RDWR), 0);
         member_meets(&b, (const struct member *const *)pair, 0);
         struct in_front front = {&a, cases[i].kinds, b.port, false};
-        assert_true(world_run(&loop, were_tried, &front));
+        assert_true(world_run(&loop, inserted_addresses_were_tried, &front));
         assert_int_equal(a.gone_count, cases[i].gone);
         member_stop(&a);
         member_stop(&b);

@@ -1,7 +1,8 @@
 /*
  * Goal: a decoded message equals the encoded one, and bytes of any other length are rejected.
  * Messages are sent in frames, whose checksum detects damage. A large message is split into parts,
- * and votes and heartbeats can be sent between them.
+ * and votes and heartbeats can be sent between them. links.h explains links (the connections
+ * between members), parts and notes.
  * Method: messages of each type are encoded and decoded, cut off at every length, and changed at
  * random. The bytes that a link's queue writes are read with frame_read().
  */
@@ -322,7 +323,7 @@ splits_and_joins_large_messages(void **state)
 /* Returns the type of the message in a frame, or 0 if the frame does not contain a complete
  * message. */
 static uint8_t
-type_in(const struct frame *frame)
+message_type_of_frame(const struct frame *frame)
 {
     return frame->type == FRAME_MESSAGE ? frame->payload.data[0] : 0;
 }
@@ -352,14 +353,14 @@ votes_and_heartbeats_overtake_parts(void **state)
     buf_clear(&out);
     assert_int_equal(write_out(&queue, &out), 2);
     assert_int_equal(frame_read(buf_bytes(&out), &frame), FRAME_WHOLE);
-    assert_int_equal(type_in(&frame), RAFT_IO_APPEND_ENTRIES);
+    assert_int_equal(message_type_of_frame(&frame), RAFT_IO_APPEND_ENTRIES);
     assert_int_equal(message_decode(frame.payload, NULL, &got), MESSAGE_GOOD);
     assert_int_equal(got.append_entries.term, heartbeat.append_entries.term);
     assert_int_equal(got.append_entries.prev_log_index, 0);
     assert_int_equal(got.append_entries.leader_commit, 0);
     size_t at = FRAME_HEADER + frame.payload.size;
     assert_int_equal(frame_read(bytes_make(out.data + at, out.size - at), &frame), FRAME_WHOLE);
-    assert_int_equal(type_in(&frame), RAFT_IO_REQUEST_VOTE);
+    assert_int_equal(message_type_of_frame(&frame), RAFT_IO_REQUEST_VOTE);
     at += FRAME_HEADER + frame.payload.size;
     assert_int_equal(frame_read(bytes_make(out.data + at, out.size - at), &frame), FRAME_WHOLE);
     assert_int_equal(frame.type, FRAME_PART);

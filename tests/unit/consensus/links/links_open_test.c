@@ -40,7 +40,7 @@ tear_down(void **state)
 }
 
 static struct hello
-honest(void)
+valid_hello(void)
 {
     struct hello hello = {.version = HELLO_VERSION, .from = 2, .to = 1, .process = 7};
     memcpy(hello.cluster_id, "c", 2);
@@ -56,7 +56,7 @@ start_one(struct member *one, struct links_options options)
     member_listen(one, &loop, 1, "127.0.0.1", 0);
     member_start(one, options);
     member_meets(one, all, 2);
-    member_saw(one, 2, honest().process);
+    member_saw(one, 2, valid_hello().process);
 }
 
 /* -- Refusals ---------------------------------------------------------------------------------- */
@@ -96,7 +96,7 @@ refusals_name_the_cause(void **state)
         char text[HELLO_TEXT_MAX + 1];
         print_message("%s\n", cases[i].name);
         raw_dial(&raw, one.port);
-        raw.own = honest();
+        raw.own = valid_hello();
         raw.own.version = cases[i].version;
         raw.own.from = cases[i].from;
         raw.own.to = cases[i].to;
@@ -126,7 +126,7 @@ needs_the_same_origin(void **state)
     start_one(&one, (struct links_options){.origin = 17});
     for (uint64_t origin = 17; origin <= 18; origin++) {
         raw_dial(&raw, one.port);
-        raw.own = honest();
+        raw.own = valid_hello();
         raw.own.origin = origin;
         raw_send_hello(&raw);
         assert_true(raw_frame(&raw, &loop, &frame));
@@ -148,7 +148,7 @@ needs_the_same_directory(void **state)
         struct raw raw;
         struct frame frame;
         raw_dial(&raw, one.port);
-        raw.own = honest();
+        raw.own = valid_hello();
         raw.own.incarnation = incarnation;
         raw_send_hello(&raw);
         assert_true(raw_frame(&raw, &loop, &frame));
@@ -162,7 +162,7 @@ needs_the_same_directory(void **state)
 /* Opens an empty list of incarnations (the numbers of the other members' data directories) in a new
  * directory. */
 static void
-met_open(struct incarnations *known)
+open_incarnations(struct incarnations *known)
 {
     char directory[] = "links-XXXXXX";
     assert_non_null(mkdtemp(directory));
@@ -170,7 +170,7 @@ met_open(struct incarnations *known)
 }
 
 static void
-met_close(const struct incarnations *known)
+remove_incarnations(const struct incarnations *known)
 {
     char path[QO_PATH_MAX];
     path_in(known->directory, "incarnations", path);
@@ -186,13 +186,13 @@ remembers_only_proved_members(void **state)
     static struct member one;
     static struct incarnations known;
     (void)state;
-    met_open(&known);
+    open_incarnations(&known);
     start_one(&one,
               (struct links_options){.secret = bytes_text("open sesame"), .incarnations = &known});
     for (uint32_t right = 0; right < 2; right++) {
         struct raw raw;
         raw_dial(&raw, one.port);
-        raw.own = honest();
+        raw.own = valid_hello();
         raw.own.has_secret = true;
         raw.own.incarnation = 6 + right;
         bool opened = raw_open(&raw, &loop, bytes_text(right == 1 ? "open sesame" : "open barley"));
@@ -203,7 +203,7 @@ remembers_only_proved_members(void **state)
     assert_false(incarnations_differ(&known, 2, 7));
     assert_true(incarnations_differ(&known, 2, 6));
     member_stop(&one);
-    met_close(&known);
+    remove_incarnations(&known);
 }
 
 /* Two processes with different directories claim to be member 2. Both hellos arrive before the
@@ -216,11 +216,11 @@ accepts_one_of_two_directories_at_the_same_time(void **state)
     struct raw raws[2];
     struct frame frame;
     (void)state;
-    met_open(&known);
+    open_incarnations(&known);
     start_one(&one, (struct links_options){.incarnations = &known});
     for (uint32_t i = 0; i < 2; i++) {
         raw_dial(&raws[i], one.port);
-        raws[i].own = honest();
+        raws[i].own = valid_hello();
         raws[i].own.incarnation = 6 + i;
         assert_true(raw_greet(&raws[i], &loop));
     }
@@ -233,7 +233,7 @@ accepts_one_of_two_directories_at_the_same_time(void **state)
     raw_close(&raws[0]);
     raw_close(&raws[1]);
     member_stop(&one);
-    met_close(&known);
+    remove_incarnations(&known);
 }
 
 static void
@@ -245,7 +245,7 @@ needs_the_secret(void **state)
     (void)state;
     start_one(&one, (struct links_options){.secret = bytes_text("open sesame")});
     raw_dial(&raw, one.port);
-    raw.own = honest();
+    raw.own = valid_hello();
     raw.own.has_secret = true;
     assert_false(raw_open(&raw, &loop, bytes_text("open barley")));
     assert_false(member_up(&one, 2));
@@ -254,7 +254,7 @@ needs_the_secret(void **state)
     /* raw_open() does not return the reason of the refusal, so the test does the same steps
      * itself. */
     raw_dial(&raw, one.port);
-    raw.own = honest();
+    raw.own = valid_hello();
     raw.own.has_secret = true;
     raw_send_hello(&raw);
     assert_true(raw_frame(&raw, &loop, &frame));
@@ -268,7 +268,7 @@ needs_the_secret(void **state)
     raw_close(&raw);
 
     raw_dial(&raw, one.port);
-    raw.own = honest();
+    raw.own = valid_hello();
     raw.own.has_secret = true;
     assert_true(raw_open(&raw, &loop, bytes_text("open sesame")));
     assert_true(member_up(&one, 2));
@@ -281,7 +281,7 @@ needs_the_secret(void **state)
 static void
 a_proof_is_valid_for_one_connection_and_role(void **state)
 {
-    struct hello hello = honest();
+    struct hello hello = valid_hello();
     uint8_t dial[HELLO_BYTES], accept[HELLO_BYTES];
     (void)state;
     hello_random(hello.nonce, sizeof hello.nonce);
@@ -318,7 +318,7 @@ closes_connections_without_an_opening(void **state)
     static struct member one;
     static uint8_t noise[4096];
     uint64_t seed = seed_init();
-    struct hello hello = honest();
+    struct hello hello = valid_hello();
     uint8_t bad[HELLO_PREFIX_BYTES + 1 + HELLO_BYTES];
     (void)state;
     start_one(&one, (struct links_options){0});
@@ -337,7 +337,7 @@ closes_connections_without_an_opening(void **state)
         } else if (i % 3 == 1) {
             raw_send(&raw, bytes_make(bad, sizeof bad));
         } else { /* A valid hello, then random bytes instead of the proof. */
-            raw.own = honest();
+            raw.own = valid_hello();
             raw_send_hello(&raw);
             raw_send(&raw, bytes_make(noise, sizeof noise));
         }
@@ -360,7 +360,7 @@ ends_an_opening_that_stops(void **state)
     start_one(&one, (struct links_options){.opening_ms = 100});
     for (int i = 0; i < 4; i++) {
         raw_dial(&raws[i], one.port);
-        raws[i].own = honest();
+        raws[i].own = valid_hello();
     }
     raw_send(&raws[1], bytes_make(hello_prefix, 7));
     raw_send(&raws[2], bytes_make(hello_prefix, HELLO_PREFIX_BYTES));
@@ -375,7 +375,7 @@ ends_an_opening_that_stops(void **state)
 }
 
 static bool
-all_came(void *context)
+openings_are_at_the_limit(void *context)
 {
     const struct member *one = context;
     return one->links->openings == QO_LINK_OPENINGS_MAX;
@@ -391,9 +391,9 @@ limits_openings_and_still_accepts_members(void **state)
     for (uint32_t i = 0; i < QO_LINK_OPENINGS_MAX; i++) {
         raw_dial(&crowd[i], one.port);
     }
-    assert_true(world_run(&loop, all_came, &one));
+    assert_true(world_run(&loop, openings_are_at_the_limit, &one));
     raw_dial(&late, one.port);
-    late.own = honest();
+    late.own = valid_hello();
     assert_true(raw_open(&late, &loop, BYTES_NONE));
     assert_true(raw_ends(&crowd[0], &loop));
     assert_true(member_up(&one, 2));
@@ -419,7 +419,7 @@ conns_of(const struct member *member)
 
 /* Returns whether both members have the same link, and no other connection. */
 static bool
-exactly_one(void *context)
+have_exactly_one_link(void *context)
 {
     struct member *const *pair = context;
     struct peer *a = links_peer(pair[0]->links, pair[1]->id);
@@ -441,11 +441,11 @@ one_of_two_simultaneous_dials_remains(void **state)
         member_start(&b, (struct links_options){0});
         member_meets(pair[i % 2], (const struct member *const *)pair, 2);
         member_meets(pair[1 - i % 2], (const struct member *const *)pair, 2);
-        assert_true(world_run(&loop, exactly_one, pair));
+        assert_true(world_run(&loop, have_exactly_one_link, pair));
         /* Exactly one link also remains after a link has broken on both sides at the same time. */
         links_ended(links_peer(a.links, 2)->link, UV_ETIMEDOUT);
         links_ended(links_peer(b.links, 1)->link, UV_ETIMEDOUT);
-        assert_true(world_run(&loop, exactly_one, pair));
+        assert_true(world_run(&loop, have_exactly_one_link, pair));
         member_stop(&a);
         member_stop(&b);
     }
@@ -461,10 +461,10 @@ the_other_side_replaces_a_dead_link_of_the_decider(void **state)
     (void)state;
     start_one(&one, (struct links_options){0});
     raw_dial(&old, one.port);
-    old.own = honest();
+    old.own = valid_hello();
     assert_true(raw_open(&old, &loop, BYTES_NONE));
     raw_dial(&young, one.port);
-    young.own = honest();
+    young.own = valid_hello();
     young.own.process = 8; /* The number of the new process. */
     member_saw(&one, 2, 8);
     assert_true(raw_open(&young, &loop, BYTES_NONE));
@@ -490,10 +490,10 @@ a_late_open_does_not_replace_a_newer_one(void **state)
     member_listen(&nine, &loop, 9, "127.0.0.1", 0);
     member_start(&nine, (struct links_options){0});
     member_meets(&nine, all, 2);
-    member_saw(&nine, 2, honest().process);
+    member_saw(&nine, 2, valid_hello().process);
     for (int i = 0; i < 2; i++) {
         raw_dial(&raws[i], nine.port);
-        raws[i].own = honest();
+        raws[i].own = valid_hello();
         raws[i].own.to = 9;
         assert_true(raw_greet(&raws[i], &loop));
         raw_prove(&raws[i], BYTES_NONE);
@@ -519,7 +519,7 @@ a_late_open_does_not_replace_a_newer_one(void **state)
 }
 
 static bool
-somebody_dialled(void *context)
+try_accept(void *context)
 {
     struct raw *raw = context;
     int fd = accept(raw->fd, NULL, NULL);
@@ -531,7 +531,7 @@ somebody_dialled(void *context)
 }
 
 static bool
-prefix_came(void *context)
+try_receive_hello(void *context)
 {
     struct raw *raw = context;
     uint8_t bytes[HELLO_PREFIX_BYTES + 1 + HELLO_BYTES];
@@ -543,7 +543,7 @@ prefix_came(void *context)
 }
 
 static bool
-order_is_two(void *context)
+link_number_is_two(void *context)
 {
     const struct member *nine = context;
     const struct conn *link = links_peer(nine->links, 2)->link;
@@ -566,9 +566,9 @@ keeps_its_dial_after_sending_the_proof(void **state)
     dialled.fd = dup(two.listener);
     member_start(&nine, (struct links_options){0});
     member_meets(&nine, all, 2);
-    assert_true(world_run(&loop, somebody_dialled, &dialled));
-    assert_true(world_run(&loop, prefix_came, &dialled));
-    dialled.own = honest();
+    assert_true(world_run(&loop, try_accept, &dialled));
+    assert_true(world_run(&loop, try_receive_hello, &dialled));
+    dialled.own = valid_hello();
     dialled.own.to = 9;
     hello_write(&dialled.own, dialled.own_bytes);
     raw_send_frame(&dialled, FRAME_HELLO, bytes_make(dialled.own_bytes, HELLO_BYTES));
@@ -587,7 +587,7 @@ keeps_its_dial_after_sending_the_proof(void **state)
     uint8_t order[8] = {2};
     raw_send_frame(&dialled, FRAME_PROOF, bytes_make(proof.bytes, sizeof proof.bytes));
     raw_send_frame(&dialled, FRAME_OPEN, bytes_make(order, sizeof order));
-    assert_true(world_run(&loop, order_is_two, &nine));
+    assert_true(world_run(&loop, link_number_is_two, &nine));
     assert_true(raw_ends(&first, &loop));
     raw_close(&first);
     raw_close(&dialled);

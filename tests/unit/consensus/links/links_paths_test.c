@@ -1,6 +1,7 @@
 /*
  * Goal: two members dial each other while connections between them are slow and break. As soon as
- * the network works again, the members have exactly one link, and it carries data.
+ * the network works again, the members have exactly one link, and it carries data. A link is the
+ * authenticated connection between two members (links.h).
  *
  * Method: a proxy between the members delays data by random times, breaks connections, and
  * sometimes lets only one end notice that. Then the proxy breaks no more connections, the members
@@ -60,7 +61,7 @@ close_end(struct path *path, int end)
 }
 
 static void
-let_in(int door, uint16_t port)
+accept_at_proxy(int door, uint16_t port)
 {
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(port)};
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -94,7 +95,7 @@ close_half_open_path(struct path *path, int from)
 }
 
 static void
-carry(struct path *path, int from)
+forward_with_delay(struct path *path, int from)
 {
     struct direction *way = &path->directions[from];
     uint64_t now_ms = uv_now(&loop);
@@ -129,15 +130,15 @@ carry(struct path *path, int from)
 static void
 pump(void)
 {
-    let_in(doors[0], members[0].port);
-    let_in(doors[1], members[1].port);
+    accept_at_proxy(doors[0], members[0].port);
+    accept_at_proxy(doors[1], members[1].port);
     for (uint32_t i = 0; i < paths_count; i++) {
         struct path *path = &paths[i];
         if (path->ends[0] < 0 && path->ends[1] < 0) {
             continue;
         }
-        carry(path, 0);
-        carry(path, 1);
+        forward_with_delay(path, 0);
+        forward_with_delay(path, 1);
         if (!wild) {
             close_half_open_path(path, 0);
             close_half_open_path(path, 1);
@@ -160,7 +161,7 @@ pump(void)
 }
 
 static bool
-turns_are_over(void *context)
+faulty_phase_is_over(void *context)
 {
     (void)context;
     pump();
@@ -182,7 +183,7 @@ conns_of(const struct member *member)
  * lost, and the other member still has the previous link. Each member detects that its link is dead
  * only by sending on it. */
 static void
-talk(void)
+send_heartbeats(void)
 {
     uint8_t byte = HEARTBEAT;
     for (int i = 0; i < 2; i++) {
@@ -192,11 +193,11 @@ talk(void)
 }
 
 static bool
-exactly_one(void *context)
+have_exactly_one_link(void *context)
 {
     (void)context;
     pump();
-    talk();
+    send_heartbeats();
     const struct conn *a = links_peer(members[0].links, 2)->link;
     const struct conn *b = links_peer(members[1].links, 1)->link;
     return a != NULL && b != NULL && a->link_number == b->link_number &&
@@ -205,7 +206,7 @@ exactly_one(void *context)
 
 /* Prints the connections of a member after a failure. */
 static void
-show(int i)
+print_connections(int i)
 {
     const struct peer *peer = links_peer(members[i].links, i == 0 ? 2 : 1);
     print_message("member %d: link of order %llu, dial in state %d, %u connections, %u tries, %u "
@@ -216,7 +217,7 @@ show(int i)
 }
 
 static bool
-both_noted(void *context)
+both_received_the_last_note(void *context)
 {
     (void)context;
     pump();
@@ -224,7 +225,7 @@ both_noted(void *context)
 }
 
 static int
-open_door(char address_out[QO_ADDRESS_MAX + 1])
+open_proxy_port(char address_out[QO_ADDRESS_MAX + 1])
 {
     struct sockaddr_in name = {.sin_family = AF_INET};
     socklen_t size = sizeof name;
@@ -251,16 +252,16 @@ one_link_remains(void **state)
         for (uint32_t i = 0; i < 2; i++) {
             member_listen(&members[i], &loop, i + 1, "127.0.0.1", 0);
             member_start(&members[i], (struct links_options){.opening_ms = 150});
-            doors[i] = open_door(members[i].address);
+            doors[i] = open_proxy_port(members[i].address);
         }
         wild = true;
         member_meets(&members[round % 2], all, 2);
         member_meets(&members[1 - round % 2], all, 2);
-        assert_true(world_run(&loop, turns_are_over, NULL));
+        assert_true(world_run(&loop, faulty_phase_is_over, NULL));
         wild = false;
-        if (!world_run(&loop, exactly_one, NULL)) {
-            show(0);
-            show(1);
+        if (!world_run(&loop, have_exactly_one_link, NULL)) {
+            print_connections(0);
+            print_connections(1);
             fail_msg("no single link in round %llu", (unsigned long long)round);
         }
         for (int i = 0; i < 2; i++) {
@@ -270,9 +271,9 @@ one_link_remains(void **state)
             assert_true(links_status(members[i].links, i == 0 ? 2 : 1, &status));
             opened += status.opened;
         }
-        assert_true(world_run(&loop, both_noted, NULL));
-        assert_true(
-            exactly_one(NULL)); /* The notes arrived on this link, which is still the only one. */
+        assert_true(world_run(&loop, both_received_the_last_note, NULL));
+        assert_true(have_exactly_one_link(
+            NULL)); /* The notes arrived on this link, which is still the only one. */
         for (uint32_t i = 0; i < paths_count; i++) {
             close_end(&paths[i], 0);
             close_end(&paths[i], 1);

@@ -1,7 +1,8 @@
 /*
  * Goal: of all processes that claim to be a member, only the one at that member's address gets a
  * link. Any other process is refused, and receives the reason. The refused process exits only if
- * the reason comes from a member that knows the cluster's secret. A removed member is notified.
+ * the reason comes from a member that knows the cluster's secret. A removed member is notified. A
+ * link is the authenticated connection between two members (links.h).
  *
  * Method: members that are connected by sockets of this machine. Two of the members have the same
  * id. Where a test needs a member that breaks the protocol, it sends the bytes itself.
@@ -59,7 +60,7 @@ pair_is_up(void *context)
 }
 
 static bool
-is_copied(void *context)
+was_reported_as_a_copy(void *context)
 {
     return ((const struct member *)context)->copied_by != 0;
 }
@@ -71,7 +72,7 @@ is_removed(void *context)
 }
 
 static uint64_t
-life_of_link(const struct member *member, uint32_t other)
+process_at_other_end(const struct member *member, uint32_t other)
 {
     return links_peer(member->links, other)->link->theirs.process;
 }
@@ -93,7 +94,7 @@ a_copy_is_refused_without_disturbing_others(void **state)
         member_listen(&copy, &loop, i + 1, "127.0.0.1", 0);
         member_start(&copy, with_secret("open sesame"));
         member_meets(&copy, all, 2);
-        assert_true(world_run(&loop, is_copied, &copy));
+        assert_true(world_run(&loop, was_reported_as_a_copy, &copy));
         assert_int_equal(copy.copied_by, 2 - i);
         assert_ptr_equal(links_peer(members[1 - i].links, i + 1)->link, link);
         assert_true(pair_is_up(pair));
@@ -140,8 +141,8 @@ waits_while_no_process_is_at_its_address(void **state)
     member_start(&two, with_secret("open sesame"));
     member_meets(&two, all, 2);
     assert_true(world_run(&loop, pair_is_up, pair));
-    assert_true(world_run(&loop, is_copied, &copy));
-    assert_int_equal(life_of_link(&one, 2), two.links->process);
+    assert_true(world_run(&loop, was_reported_as_a_copy, &copy));
+    assert_int_equal(process_at_other_end(&one, 2), two.links->process);
     assert_int_equal(two.copied_by, 0);
     member_stop(&copy);
     member_stop(&one);
@@ -174,7 +175,7 @@ a_stranger_at_its_address_ends_no_member(void **state)
 }
 
 static bool
-somebody_dialled(void *context)
+try_accept(void *context)
 {
     struct raw *raw = context;
     raw->fd = accept(raw->fd, NULL, NULL);
@@ -184,7 +185,7 @@ somebody_dialled(void *context)
 /* A process without the secret claims to be member 1, and reports that member 2 is a copy or was
  * removed. */
 static void
-ignores_verdicts_without_the_secret(void **state)
+ignores_refusals_from_a_process_without_the_secret(void **state)
 {
     static struct member one, two;
     const struct member *all[2] = {&one, &two};
@@ -197,7 +198,7 @@ ignores_verdicts_without_the_secret(void **state)
     member_meets(&two, all, 2);
     for (uint32_t i = 0; i < 2; i++) {
         struct raw raw = {.fd = one.listener};
-        while (!somebody_dialled(&raw)) {
+        while (!try_accept(&raw)) {
             raw.fd = one.listener;
             (void)uv_run(&loop, UV_RUN_ONCE);
         }
@@ -271,7 +272,7 @@ refuses_with_frames_that_every_build_knows(void **state)
 }
 
 static bool
-knows_of_its_address(void *context)
+has_checked_its_own_address(void *context)
 {
     const struct member *member = context;
     const struct peer *own = &member->links->own;
@@ -295,7 +296,7 @@ checks_its_own_address(void **state)
         (void)snprintf(wrong.address, sizeof wrong.address, "%s",
                        i == 1 ? two.address : "127.0.0.1:1");
         member_meets(&one, lists[i], 2);
-        assert_true(world_run(&loop, knows_of_its_address, &one));
+        assert_true(world_run(&loop, has_checked_its_own_address, &one));
         assert_int_equal(one.links->own.answering == one.links->process, i == 0);
         member_stop(&one);
         member_stop(&two);
@@ -325,7 +326,7 @@ dials_only_after_its_port_is_open(void **state)
     assert_int_equal(status.attempts, 1);
     member_meets(&two, members, 2);
     assert_true(world_run(&loop, pair_is_up, pair));
-    assert_true(world_run(&loop, knows_of_its_address, &one));
+    assert_true(world_run(&loop, has_checked_its_own_address, &one));
     assert_int_equal(one.links->own.answering, one.links->process);
     member_stop(&one);
     member_stop(&two);
@@ -340,7 +341,7 @@ main(void)
         TEST(a_copy_is_refused_without_disturbing_others),
         TEST(waits_while_no_process_is_at_its_address),
         TEST(a_stranger_at_its_address_ends_no_member),
-        TEST(ignores_verdicts_without_the_secret),
+        TEST(ignores_refusals_from_a_process_without_the_secret),
         TEST(a_removed_member_is_notified),
         TEST(refuses_with_frames_that_every_build_knows),
         TEST(checks_its_own_address),

@@ -1,6 +1,7 @@
 /*
  * Goal: members stay linked while their secret is introduced, replaced or removed, one member after
- * the other. Members without a common secret are never linked.
+ * the other. Members without a common secret are never linked. Members are *linked* if they have a
+ * connection on which both have passed the handshake (links.h).
  * Method: two real members with different combinations of secrets. Each combination is tested
  * twice, the second time with the ids of the members exchanged, because the member with the lower
  * id decides which connection becomes the link (links.h).

@@ -114,7 +114,7 @@ member_removed(void *context, uint32_t by)
  * Unlike the server, does not wait for these bytes, and does not check whether they begin a
  * link. */
 static void
-somebody_came(uv_poll_t *poll, int status, int events)
+accept_connections(uv_poll_t *poll, int status, int events)
 {
     struct member *member = poll->data;
     uint8_t first[64];
@@ -158,7 +158,7 @@ member_listen(struct member *member, uv_loop_t *loop, uint32_t id, const char *h
                    (unsigned)member->port);
     member->incoming.data = member;
     assert_int_equal(uv_poll_init(loop, &member->incoming, member->listener), 0);
-    assert_int_equal(uv_poll_start(&member->incoming, UV_READABLE, somebody_came), 0);
+    assert_int_equal(uv_poll_start(&member->incoming, UV_READABLE, accept_connections), 0);
 }
 
 void
@@ -268,7 +268,7 @@ time_is_up(uv_timer_t *timer)
 }
 
 static void
-look_again(uv_timer_t *timer)
+wake_loop(uv_timer_t *timer)
 {
     (void)timer; /* Only wakes the loop, which does not watch the sockets of `struct raw`. */
 }
@@ -289,7 +289,7 @@ world_run(uv_loop_t *loop, world_fn until, void *context)
     (void)uv_timer_init(loop, &look);
     end.data = look.data = &late;
     (void)uv_timer_start(&end, time_is_up, WORLD_WAIT_MS, 0);
-    (void)uv_timer_start(&look, look_again, 1, 1);
+    (void)uv_timer_start(&look, wake_loop, 1, 1);
     bool reached = until(context);
     while (!reached && !late) {
         (void)uv_run(loop, UV_RUN_ONCE);

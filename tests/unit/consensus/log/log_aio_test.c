@@ -122,7 +122,7 @@ skip_unless_supported(const struct world *world)
 }
 
 static void
-begin_surely(struct world *world, uint64_t block, uint64_t count, char content)
+begin_with_retries(struct world *world, uint64_t block, uint64_t count, char content)
 {
     for (unsigned tries = 0; !begin(world, block, count, content); tries++) {
         assert_true(tries < 1000);
@@ -130,7 +130,7 @@ begin_surely(struct world *world, uint64_t block, uint64_t count, char content)
 }
 
 static void
-wait_until_told(struct world *world, unsigned told)
+wait_for_callbacks(struct world *world, unsigned told)
 {
     while (world->told < told) {
         (void)uv_run(&world->loop, UV_RUN_ONCE);
@@ -147,8 +147,8 @@ reports_each_write_once_after_it_is_done(void **state)
     for (unsigned i = 0; i < WRITES; i++) {
         uint64_t count = 1 + i % 3;
         char content = (char)('b' + i % 20);
-        begin_surely(world, i, count, content);
-        wait_until_told(world, i + 1);
+        begin_with_retries(world, i, count, content);
+        wait_for_callbacks(world, i + 1);
         assert_int_equal(world->error, 0);
         memset(world->blocks, 0, FILE_BYTES);
         assert_int_equal(pread(world->file, world->blocks, count * LOG_BLOCK, i * LOG_BLOCK),
@@ -165,13 +165,13 @@ accepts_one_write_at_a_time(void **state)
     struct world *world = *state;
     struct log_io second;
     skip_unless_supported(world);
-    begin_surely(world, 0, 8, 'b');
+    begin_with_retries(world, 0, 8, 'b');
     second = world->io;
     assert_false(log_aio_write(world->aio, &second));
-    wait_until_told(world, 1);
+    wait_for_callbacks(world, 1);
     assert_int_equal(world->error, 0);
-    begin_surely(world, 1, 1, 'c');
-    wait_until_told(world, 2);
+    begin_with_retries(world, 1, 1, 'c');
+    wait_for_callbacks(world, 2);
 }
 
 /* If the kernel has written only a part, the result is EAGAIN: a thread must repeat the write, and
@@ -187,11 +187,11 @@ reports_errors(void **state)
     small.rlim_cur = 2 * LOG_BLOCK;
     (void)signal(SIGXFSZ, SIG_IGN);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &small), 0);
-    begin_surely(world, 2, 1, 'b');
-    wait_until_told(world, 1);
+    begin_with_retries(world, 2, 1, 'b');
+    wait_for_callbacks(world, 1);
     assert_int_equal(world->error, EFBIG);
-    begin_surely(world, 1, 2, 'b');
-    wait_until_told(world, 2);
+    begin_with_retries(world, 1, 2, 'b');
+    wait_for_callbacks(world, 2);
     assert_int_equal(world->error, EAGAIN);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
 }
@@ -201,7 +201,7 @@ closing_waits_for_the_write(void **state)
 {
     struct world *world = *state;
     skip_unless_supported(world);
-    begin_surely(world, 3, 16, 'z');
+    begin_with_retries(world, 3, 16, 'z');
     log_aio_close(world->aio);
     world->aio = NULL;
     /* The data is on the disk, although the callback never runs. */

@@ -129,7 +129,7 @@ fill(uint64_t id, uint8_t *data, uint32_t size)
 }
 
 static bool
-holds(struct bytes bytes, uint64_t id, uint32_t size)
+has_expected_content(struct bytes bytes, uint64_t id, uint32_t size)
 {
     static uint8_t want[DATA_MAX];
     fill(id, want, size);
@@ -150,7 +150,7 @@ replay(struct world *world, uint64_t count)
 }
 
 static bool
-wrong(struct world *world, const char *what)
+record_failure(struct world *world, const char *what)
 {
     world->wrong = what;
     return false;
@@ -165,14 +165,14 @@ check_manifest(struct world *world, const struct log_loaded *loaded, unsigned *m
     }
     const struct published *manifest = &world->manifests[i];
     if (i < world->manifests_stored) {
-        return wrong(world, "an older snapshot has returned");
+        return record_failure(world, "an older snapshot has returned");
     }
     if (i > 0 && (loaded->snapshot_term != manifest->term ||
-                  !holds(loaded->manifest, manifest->id, manifest->size))) {
-        return wrong(world, "the manifest is not what was published");
+                  !has_expected_content(loaded->manifest, manifest->id, manifest->size))) {
+        return record_failure(world, "the manifest is not what was published");
     }
     *manifest_out = i;
-    return i > 0 || loaded->snapshot_index == 0 || wrong(world, "an unknown snapshot");
+    return i > 0 || loaded->snapshot_index == 0 || record_failure(world, "an unknown snapshot");
 }
 
 /* Compares an opened log with the model. The log must have at least `bound` records. */
@@ -184,33 +184,33 @@ check(struct world *world, const struct log *log, uint64_t bound, uint64_t *coun
     struct log_status status;
     log_status(log, &status);
     if (status.sequence > world->count) {
-        return wrong(world, "the log has records that were never appended");
+        return record_failure(world, "the log has records that were never appended");
     }
     if (status.sequence < bound) {
-        return wrong(world, "acknowledged records are missing");
+        return record_failure(world, "acknowledged records are missing");
     }
     if (!check_manifest(world, loaded, manifest_out)) {
         return false;
     }
     replay(world, status.sequence);
     if (loaded->first_index > loaded->snapshot_index + 1) {
-        return wrong(world, "the log begins at another index");
+        return record_failure(world, "the log begins at another index");
     }
     if (loaded->first_index + loaded->count != world->last + 1) {
-        return wrong(world, "the log ends at another index");
+        return record_failure(world, "the log ends at another index");
     }
     for (size_t i = 0; i < loaded->count; i++) {
         const struct appended *want = &world->records[world->sequences[loaded->first_index + i]];
         const struct log_entry *entry = &loaded->entries[i];
         if (entry->term != want->term || entry->type != (uint8_t)want->id ||
-            !holds(entry->data, want->id, want->size)) {
-            return wrong(world, "an entry differs");
+            !has_expected_content(entry->data, want->id, want->size)) {
+            return record_failure(world, "an entry differs");
         }
     }
     bool new_vote = loaded->term == world->term && loaded->vote == world->vote;
     bool old_vote = loaded->term == world->old_term && loaded->vote == world->old_vote;
     *count_out = status.sequence;
-    return new_vote || old_vote || wrong(world, "another term or vote");
+    return new_vote || old_vote || record_failure(world, "another term or vote");
 }
 
 /* -- Random operations ------------------------------------------------------------------------- */
@@ -324,7 +324,7 @@ vote(struct world *world)
 
 /* Updates `detectable` from the status of the log. */
 static void
-observe(struct world *world)
+update_detectable(struct world *world)
 {
     struct log_status status;
     log_status(world->log, &status);
@@ -338,7 +338,7 @@ observe(struct world *world)
 }
 
 static void
-act(struct world *world)
+do_random_action(struct world *world)
 {
     uint64_t chance = seed_below(&world->prng, 100);
     if (seed_below(&world->prng, 400) == 0) {
@@ -359,7 +359,7 @@ act(struct world *world)
     } else {
         (void)sim_step(&world->sim);
     }
-    observe(world);
+    update_detectable(world);
 }
 
 /* -- Crashes and flips ------------------------------------------------------------------------- */
@@ -457,7 +457,7 @@ restart(struct world *world)
     world->log = open_log(world, &world->sim, &failure);
     if (world->log == NULL) {
         (void)snprintf(world->text, sizeof world->text, "refused: %s", failure.text);
-        return wrong(world, world->text);
+        return record_failure(world, world->text);
     }
     if (!check(world, world->log, world->stored, &count, &manifest)) {
         return false;
@@ -488,8 +488,9 @@ settle(struct world *world)
     log_tick(world->log);
     while (sim_step(&world->sim)) {
     }
-    return world->wrong == NULL && ((world->stored == world->count && !world->publishing) ||
-                                    wrong(world, "an append or a snapshot never completes"));
+    return world->wrong == NULL &&
+           ((world->stored == world->count && !world->publishing) ||
+            record_failure(world, "an append or a snapshot never completes"));
 }
 
 /* -- Cleaning ---------------------------------------------------------------------------------- */
@@ -515,7 +516,7 @@ is_on_disk(const struct world *world, const struct appended *record)
 /* Calls log_clean(). After some more entries and snapshots, the disk must not contain records from
  * before this call. */
 static bool
-cleans(struct world *world)
+cleaning_removes_old_records(struct world *world)
 {
     enum { ROUNDS_MAX = 40, LOOKS = 10 };
     uint64_t before = world->count;
@@ -534,13 +535,13 @@ cleans(struct world *world)
         }
     }
     if (!log_is_clean(world->log)) {
-        return wrong(world, "the log does not become clean");
+        return record_failure(world, "the log does not become clean");
     }
     world->cleaned++;
     for (unsigned i = 0; i < LOOKS && before > 0; i++) {
         const struct appended *record = &world->records[1 + seed_below(&world->prng, before)];
         if (record->size >= 8 && is_on_disk(world, record)) {
-            return wrong(world, "a segment has an old record after log_clean()");
+            return record_failure(world, "a segment has an old record after log_clean()");
         }
     }
     return true;
@@ -571,12 +572,12 @@ run(struct world *world, uint64_t seed, unsigned without, bool lies)
         }
         world->sim.crash_in = (int64_t)seed_below(&world->prng, STEPS);
         for (unsigned step = 0; right && step < STEPS && !world->sim.crashed; step++) {
-            act(world);
+            do_random_action(world);
             right = world->wrong == NULL;
         }
     }
     right = right && (world->sim.crashed || settle(world));
-    right = right && (world->sim.crashed || seed % 16 != 0 || cleans(world));
+    right = right && (world->sim.crashed || seed % 16 != 0 || cleaning_removes_old_records(world));
     if (world->log != NULL) {
         world->settled += right && !world->sim.crashed;
         log_free(world->log);

@@ -80,7 +80,7 @@ end(void **state)
 }
 
 static void
-told(struct log_append *request)
+append_completed(struct log_append *request)
 {
     world.in_order = world.in_order && request == &world.appends[world.told];
     world.told++;
@@ -96,7 +96,7 @@ published(struct log_publish *request)
 static void
 append(const struct log_entry *entry)
 {
-    log_append(world.log, &world.appends[world.appended++], entry, 1, told);
+    log_append(world.log, &world.appends[world.appended++], entry, 1, append_completed);
 }
 
 static void

@@ -177,7 +177,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "A consumer of the feed at {{ $labels.instance }} is {{ $value }} events behind"
-          description: "It reads events more slowly than they are written, or has stopped granting credit."
+          description: "It reads events more slowly than they are written, or has stopped asking for more."
 
       - alert: QuorderConsumerStopped
         expr: max by (job, consumer) (quorder_consumer_stopped) == 1
@@ -185,14 +185,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The consumer {{ $labels.consumer }} is stopped"
-          description: "`quorderctl consumer list` shows the reason, and `quorderctl consumer start` continues."
+          description: "`quorderctl consumer list` shows the reason, and `quorderctl consumer start` restarts it."
 
       - alert: QuorderConsumerBlocked
         expr: max by (job, consumer) (quorder_consumer_blocked) == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The events of the consumer {{ $labels.consumer }} fail"
+          summary: "The consumer {{ $labels.consumer }} fails to process its events"
           description: "It tries one event in 10 seconds until one succeeds. `quorderctl consumer status` shows the errors."
 
       - alert: QuorderConsumerDeadLetters

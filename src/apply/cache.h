@@ -59,7 +59,7 @@ void cache_trim(struct cache *cache);
 bool cache_full(const struct cache *cache);
 uint64_t cache_bytes(const struct cache *cache); /* Current size, including the table. */
 uint64_t cache_count(const struct cache *cache);
-/* Estimates how many orders of typical size fit within the cache's limit. */
+/* Estimates how many orders fit in the empty cache, assuming about 200 bytes for each. */
 uint64_t cache_usual_count(const struct cache *cache);
 
 #endif

@@ -71,7 +71,7 @@ struct bytes link_stream_binding(const struct link_stream *stream);
 /* Writes the address of the other end. */
 void link_stream_name(const struct link_stream *stream, char name_out[LINK_STREAM_NAME_MAX]);
 
-/* Sends a few bytes, which are copied. */
+/* Copies and sends a message of the link's handshake. No callback reports its completion. */
 void link_stream_send(struct link_stream *stream, struct bytes bytes);
 
 /* Starts a write. Only one write may be in progress at a time. The array `pieces` is copied, but

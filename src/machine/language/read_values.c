@@ -50,8 +50,8 @@ read_boolean(struct draft *draft, struct pair pair, bool *out)
     bool is_text = pair.key != NULL && value->kind == NODE_TEXT && value->plain;
     *out = is_text && bytes_equal(value->text, bytes_text("true"));
     if (pair.key != NULL && !*out && !(is_text && bytes_equal(value->text, bytes_text("false")))) {
-        /* The invalid value may be that of a state's `final`. Then it is unknown whether the state
-         * needs an outgoing edge, so the checks of edges are skipped. */
+        /* This function also reads the key `final` of a state. If that value is invalid, it is
+         * unknown whether the state needs an outgoing edge, so the checks of edges are skipped. */
         draft->edges_unknown = true;
         (void)DRAFT_ERROR(draft, read_blame(pair), "`%s` must be true or false, without quotes",
                           QUOTE(pair.key->text));
@@ -199,9 +199,8 @@ read_report_undeclared(struct draft *draft, const struct draft_names *names,
     }
     struct nearest nearest = {.typed = name};
     for (uint16_t i = 0; i < names->count; i++) {
-        /* If `names` lists the kinds of resources, it includes those that appear only under
-         * `supplies` of an event. These kinds are not declared, so their `value` is NULL and they
-         * are not suggested. */
+        /* Suggests only names that the definition declares; the others have no `value`. (An event
+         * may add resources of an undeclared kind, with the key `supplies`.) */
         if (names->sorted[i].value != NULL) {
             nearest_try(&nearest, names->sorted[i].name);
         }

@@ -500,6 +500,9 @@ node_events(const struct node *node)
 void
 node_ready(struct node *node, short events)
 {
+    if (node->state == NODE_IDLE) {
+        return; /* lose_outdated() has closed the socket since poll() returned. */
+    }
     if (node->state == NODE_CONNECTING) {
         finish_connecting(node);
         node_flush(node);

@@ -16,6 +16,7 @@
 
 #include "address.h"
 #include "common/clock.h"
+#include "nodes/cluster.h"
 #include "peer.h"
 
 /* -- Invalid messages ------------------------------------------------------------------------- */
@@ -323,10 +324,25 @@ accepts_brackets_only_around_ipv6_addresses(void **state)
     }
 }
 
+/* One poll() can report two sockets. If the first one brings a newer epoch, the client closes the
+ * second one before it handles that socket's events. */
+static void
+events_of_a_closed_connection_are_ignored(void **state)
+{
+    static struct cluster cluster;
+    (void)state;
+    cluster_init(&cluster, NULL);
+    struct node *node = cluster_find(&cluster, bytes_text("127.0.0.1:1"), false);
+    node_ready(node, POLLIN);
+    assert_int_equal(node->state, NODE_IDLE);
+    assert_int_equal(node->failures, 0);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(events_of_a_closed_connection_are_ignored),
         cmocka_unit_test(repeats_a_call_after_an_invalid_answer),
         cmocka_unit_test(reports_an_invalid_answer_as_a_protocol_error),
         cmocka_unit_test(ignores_unknown_notifications),

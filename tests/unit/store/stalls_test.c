@@ -27,6 +27,9 @@ static const struct bound bounds[] = {
     {"level0_stop_writes_trigger", "4", "36"},
 };
 
+/* RocksDB asserts that no bound is below the number of files that starts a compaction. */
+static const struct bound compaction_trigger = {"level0_file_num_compaction_trigger", "4", "4"};
+
 static bool
 write_would_wait(struct store *store)
 {
@@ -98,6 +101,7 @@ stalls_at_a_bound_until_compactions_have_caught_up(struct store *store, struct w
 {
     rocksdb_env_t *env = rocksdb_create_default_env(); /* All databases of a process share it. */
     rocksdb_env_set_background_threads(env, 0);
+    set_bound(store, family, &compaction_trigger, true);
     for (uint32_t file = 0; file < FILES; file++) {
         assert_false(store_stalls(store));
         add_file(store, world, family);

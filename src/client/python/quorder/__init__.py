@@ -6,8 +6,8 @@
         q.send("o-1", "pay", payment_id="p-1", request_id="p-1")
         for event in q.feed(from_seq=1): ...
 
-AsyncClient has the same methods for asyncio. To read this package, start with errors.py, judge.py (which decides
-whether a call is repeated after an answer) and core.py.
+AsyncClient has the same methods for asyncio. To read this package, start with errors.py, judge.py (which
+decides whether a call is repeated after an answer) and core.py.
 """
 
 from .blocking import Client

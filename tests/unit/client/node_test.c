@@ -17,6 +17,7 @@
 #include "address.h"
 #include "common/clock.h"
 #include "nodes/cluster.h"
+#include "nodes/node.h"
 #include "peer.h"
 
 /* -- Invalid messages ------------------------------------------------------------------------- */

@@ -398,10 +398,10 @@ rocks_row(const struct rocks_walk *walk)
 
 /* Returns a key of the family `events` that no row has, a little below the newest row.
  *
- * A flush normally writes a file of events that overlaps no older file, so RocksDB moves it through
- * its levels without rewriting it. The deletion of a low key would make the file overlap all older
- * ones. The key is rounded down to a multiple of MERGED_EVENTS, so that the small files of frequent
- * checkpoints do overlap, and are merged. */
+ * A flushed file of events normally overlaps no older file, so its compaction rewrites no older
+ * events. The deletion of a low key would make the file overlap all older ones. The key is rounded
+ * down to a multiple of MERGED_EVENTS, so that the small files of frequent checkpoints do overlap,
+ * and are merged. */
 static struct key
 key_near_last_event(struct rocks *rocks)
 {

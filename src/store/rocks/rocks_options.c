@@ -118,33 +118,23 @@ no_state(void *state)
 static void
 options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memtable_bytes)
 {
-    static const int all_but_flushed[] = {rocksdb_no_compression, rocksdb_lz4_compression};
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
-    rocksdb_options_set_compression(options, rocksdb_lz4_compression);
-    switch (family) {
-    case FAMILY_EVENTS:
-        /* All levels have the same compression. Otherwise RocksDB could not move a flushed file to
-         * the next level without rewriting it. */
-        break;
-    case FAMILY_ORDERS:
-        /* Every flush has orders from the whole range of keys, so a compaction rewrites many old
-         * rows for each new one. It rewrites fewer if it merges more flushes at once, and if
-         * neighbouring levels differ less in size. Only the last level keeps rows long enough for
-         * compression to pay. */
-        rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_FLUSHES_MERGED);
-        rocksdb_options_set_max_bytes_for_level_base(options,
-                                                     ORDERS_FLUSHES_MERGED * memtable_bytes);
-        rocksdb_options_set_max_bytes_for_level_multiplier(options, ORDERS_LEVEL_GROWTH);
-        rocksdb_options_set_compression(options, rocksdb_no_compression);
-        rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
-        break;
-    case FAMILY_META:
-    case FAMILY_INDEX:
-    case FAMILIES:
+    if (family != FAMILY_ORDERS) {
         /* Flushed files are compacted soon, so compressing them is not worth the time. */
-        rocksdb_options_set_compression_per_level(options, all_but_flushed, 2);
-        break;
+        static const int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
+        rocksdb_options_set_compression(options, rocksdb_lz4_compression);
+        rocksdb_options_set_compression_per_level(options, compression, 2);
+        return;
     }
+    /* Every flush has orders from the whole range of keys, so a compaction rewrites many old rows
+     * for each new one. It rewrites fewer if it merges more flushes at once, and if neighbouring
+     * levels differ less in size. Only the last level keeps rows long enough for compression to be
+     * worth the time. */
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_FLUSHES_MERGED);
+    rocksdb_options_set_max_bytes_for_level_base(options, ORDERS_FLUSHES_MERGED * memtable_bytes);
+    rocksdb_options_set_max_bytes_for_level_multiplier(options, ORDERS_LEVEL_GROWTH);
+    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
 }
 
 static void

@@ -223,7 +223,7 @@ judge_result(struct call *call, const struct qo_result *result)
         }
     }
     const struct call_facts state = {.is_write = call->request.is_write,
-                                     .is_recognised = call->request.is_recognised,
+                                     .is_deduplicated = call->request.is_deduplicated,
                                      .doubt = call->doubt,
                                      .live = call->sent_live};
     enum verdict verdict = judge_answer(result->facts, state);

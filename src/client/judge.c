@@ -25,7 +25,7 @@ judge_answer(struct answer_facts facts, struct call_facts call)
         return VERDICT_AGAIN;
     }
     bool denied = facts.code == QO_CODE_UNAUTHORIZED || facts.code == QO_CODE_FORBIDDEN;
-    if (call.is_write && call.doubt && (!call.is_recognised || denied)) {
+    if (call.is_write && call.doubt && (!call.is_deduplicated || denied)) {
         return VERDICT_UNKNOWN;
     }
     return call.is_write && call.live ? VERDICT_AGAIN_LATE

@@ -52,10 +52,10 @@ struct answer_facts {
 
 /* The state of a call when an answer arrives. */
 struct call_facts {
-    bool is_write;      /* The call may have an effect. */
-    bool is_recognised; /* The cluster recognises a repeat of it. */
-    bool doubt;         /* An earlier copy is in doubt. */
-    bool live;          /* An earlier copy was live when the answered copy was sent. */
+    bool is_write;        /* The call may have an effect. */
+    bool is_deduplicated; /* The cluster detects repeats, so sending it again is safe. */
+    bool doubt;           /* An earlier copy is in doubt. */
+    bool live;            /* An earlier copy was live when the answered copy was sent. */
 };
 
 /* Judges one answer. */

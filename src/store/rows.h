@@ -29,14 +29,16 @@ uint64_t row_get_number(struct rocks *rocks, const struct rocks_snapshot *snapsh
 void row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint32_t shards,
                      struct applied_point *applied_out);
 
-/* Finds an event in the row that stores it together with its neighbours (lists/runs.h), and appends
- * it to `out`. `events` must be an iterator over the whole column family `events`. Returns false if
- * the event does not exist. */
+/* Appends the event `seq` to `out`. Consecutive events share one row (lists/runs.h). `events` must
+ * be an iterator over the whole column family `events`. Returns false if the event does not
+ * exist. */
 bool row_find_event(struct rocks_walk *events, uint64_t seq, struct buf *out);
 
-/* Puts a row into the open batch, which the next store_commit() writes. Thread: state. */
+/* Puts a row into the open batch, which the next store_commit() writes. `value` is stored
+ * unchanged, so it must already have any format byte. Thread: state. */
 void row_put(struct store *store, enum family family, const struct key *key, struct bytes value);
-/* Like row_put(), but adds the format byte. `value` must not be in store->scratch. */
+/* Like row_put(), but puts the format byte before `value`. `value` must not be in
+ * store->scratch. */
 void row_put_value(struct store *store, enum family family, const struct key *key,
                    struct bytes value);
 /* Deletes a row in the column family `index`. Thread: state. */

@@ -21,8 +21,8 @@ struct named {
     struct bytes method; /* BYTES_NONE if the request was not made by name. */
     struct bytes params; /* Keys and values, alternating, without `timeout_ms` and `trace`. */
     uint32_t count;      /* Pairs in `params`. */
-    /* If set, the answer is decoded into the API's structs for `wire.method` of struct prepared.
-     * Otherwise only qo_result_value() can read it. */
+    /* If set, the answer is decoded into the API's result struct for the method. Otherwise only
+     * qo_result_value() can read it. */
     bool has_struct;
 };
 
@@ -33,7 +33,7 @@ struct prepared {
     struct named named;
     char node_address[QO_ADDRESS_MAX + 1]; /* The only node to send to, or "" for any node. */
     bool is_write;
-    bool is_recognised; /* The cluster can tell if it has already executed the request. */
+    bool is_deduplicated; /* The cluster detects repeats, so sending it again is safe. */
     bool wants_leader;
     uint32_t timeout_ms; /* The timeout of one copy. */
     int64_t deadline_us; /* The deadline of the call, on the monotonic clock. */

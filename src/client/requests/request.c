@@ -365,7 +365,7 @@ request_prepare(const struct qo_request *request, const struct request_defaults 
     /* The cluster recognises a repeated request by its request id. machine.put has no request id,
      * but is just as safe to repeat, because the cluster accepts a definition that it already
      * has. */
-    prepared->is_recognised =
+    prepared->is_deduplicated =
         prepared_ids_count(prepared) > 0 || prepared->wire.method == WIRE_MACHINE_PUT;
     prepared->limit = -1;
     if (preparation.invalid == NULL) {

@@ -348,7 +348,7 @@ static enum qo_outcome
 item_outcome(struct answer_facts facts, bool doubt)
 {
     const struct call_facts call = {
-        .is_write = true, .is_recognised = true, .doubt = doubt, .live = doubt};
+        .is_write = true, .is_deduplicated = true, .doubt = doubt, .live = doubt};
     switch (judge_answer(facts, call)) {
     case VERDICT_DONE:
         return QO_OUTCOME_OK;

@@ -1,6 +1,6 @@
-/* Checks that an accepted connection comes from the process that listens at the member's configured
- * address (its place), and not from a process that runs on a copy of the member's data directory.
- * To find out, this member dials that address, while the accepted connection waits in the state
+/* Checks that an accepted connection comes from the process that listens at the peer's configured
+ * address (its place). This detects a process that runs on a copy of the peer's data directory. For
+ * the check, this member dials that address, while the accepted connection waits in the state
  * CONN_PLACE. See links.h, "Place". Thread: the loop. */
 #include "common/assert.h"
 #include "link_state.h"
@@ -27,10 +27,10 @@ is_connecting(const struct conn *dial)
     return dial->state == CONN_CONNECTING && !link_stream_is_accepted(dial->stream);
 }
 
-/* Dials the member's address if accepted connections wait for this check. If an earlier dial has
- * already connected, it is kept instead: it will be answered soon, and the other side may depend on
- * it. An earlier dial that is still connecting is replaced, because its first packets may have been
- * lost while the address was not reachable. */
+/* Dials the peer's address if accepted connections wait for this check. Does not dial again if an
+ * earlier dial has already connected: the peer will answer it soon, and may already have accepted
+ * it as the link. An earlier dial that is still connecting is replaced, because its first packets
+ * may have been lost while the address was not reachable. */
 void
 place_dial(struct peer *peer)
 {
@@ -55,8 +55,8 @@ place_check(struct conn *conn)
     }
     conn->state = CONN_PLACE;
     link_stream_name(conn->stream, conn->from);
-    /* The other side gives up after `opening_ms`. Waits for only half of that time, so that the
-     * other half remains for sending a refusal. */
+    /* The peer gives up after `opening_ms`. This member waits only half as long, which leaves time
+     * to send a refusal. */
     conn_limit(conn, conn->links->opening_ms / 2);
     place_dial(peer);
 }
@@ -77,16 +77,16 @@ refuse_displaced(struct conn *conn)
     conn_refuse(conn, REFUSED_PLACE);
 }
 
-/* Refuses the waiting connections that were accepted before a certain dial started. `before` is the
- * number of that dial; dials and accepted connections are numbered in one sequence. The dial has
- * shown that these connections do not come from the process at the member's address. */
+/* Refuses the waiting connections that were accepted before the dial `dial_number` started. Dials
+ * and accepted connections are numbered in one sequence. The dial has shown that these connections
+ * do not come from the process at the member's address. */
 static void
-refuse_waiting(const struct peer *peer, uint64_t before, void (*refuse)(struct conn *conn))
+refuse_waiting(const struct peer *peer, uint64_t dial_number, void (*refuse)(struct conn *conn))
 {
     struct conn *next;
     for (struct conn *conn = peer->links->conns; conn != NULL; conn = next) {
         next = conn->next;
-        if (!waits_for_place(conn, peer) || conn->number > before) {
+        if (!waits_for_place(conn, peer) || conn->number > dial_number) {
             continue;
         }
         refuse(conn);

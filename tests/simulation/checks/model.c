@@ -439,7 +439,7 @@ timer(const struct command *command, struct model_result *result)
 
 /* Erases the personal data from the events of an ended order, as far as the limit for one entry
  * allows. Once all its events are erased, adds the event EVENT_FORGET. If `begins` is false, the
- * command is the leader's, and only continues an erasure. */
+ * leader has generated the command to continue an earlier erasure. */
 static enum forget_progress
 erase(uint32_t number, size_t events_before, bool begins)
 {
@@ -541,14 +541,14 @@ remember_versions(size_t events_before)
     }
 }
 
-/* Returns the seq before which the command `keep` removes events. The events of the current entry
- * are never removed. `before` is the seq of the last event before this entry. `other` is the value
- * that this function has returned for an earlier command of the entry, or 0. */
+/* Returns the seq of the first event that COMMAND_KEEP retains; older events are removed. It always
+ * retains the events of the current entry, which follow `last_seq`. `earlier_end` is not 0 if the
+ * entry already had a removal, which fails the check. */
 static uint64_t
-removal_end(const struct keep *keep, uint64_t before, uint64_t other)
+removal_end(const struct keep *keep, uint64_t last_seq, uint64_t earlier_end)
 {
-    EXPECT(other == 0, "entry %llu has two removals", (unsigned long long)index_now);
-    return keep->seq <= before + 1 ? keep->seq : before + 1;
+    EXPECT(earlier_end == 0, "entry %llu has two removals", (unsigned long long)index_now);
+    return keep->seq <= last_seq + 1 ? keep->seq : last_seq + 1;
 }
 
 struct model_entry

@@ -1,8 +1,10 @@
 /*
- * Goal: a search in a page finds all versions of an order that have a given fingerprint. A
- *     fingerprint is a short hash of a request id, and a page stores the fingerprints of older
- *     versions. An order has a fixed number of rows for pages, called places, and each page belongs
- *     in one of them (apply/pages.h). A page is rejected if it is damaged or in the wrong place.
+ * Each version of an order has a fingerprint, a short hash of the request id that created it. The
+ * fingerprints of older versions are stored in pages. The pages of an order use a ring of rows, and
+ * a page's number determines its row, called its place (apply/pages.h).
+ *
+ * Goal: a search in a page finds every version with a given fingerprint. A page is rejected if it
+ *     is damaged or in the wrong place.
  * Method: pages are filled with random fingerprints, leaving some versions without one, and
  *     searches in them are compared with searches in plain arrays. A table lists valid and invalid
  *     pages.
@@ -77,11 +79,11 @@ rejects_pages_of_other_places(void **state)
         bool valid;
     } cases[] = {
         {"a page", whole.size, page_place(NUMBER), end, true},
-        {"older than the order", whole.size, page_place(NUMBER), end + 100000, true},
+        {"ends before the current version", whole.size, page_place(NUMBER), end + 100000, true},
         {"without blocks", 8, page_place(NUMBER), FIRST, true},
         {"of another place", whole.size, page_place(NUMBER) + 1, end, false},
-        {"newer than the order", whole.size, page_place(NUMBER), end - 1, false},
-        {"much newer", whole.size, page_place(NUMBER), 32, false},
+        {"ends after the current version", whole.size, page_place(NUMBER), end - 1, false},
+        {"begins after the current version", whole.size, page_place(NUMBER), 32, false},
         {"cut in a block", whole.size - 1, page_place(NUMBER), end, false},
         {"cut in its number", 7, page_place(NUMBER), end, false},
         {"empty", 0, page_place(NUMBER), end, false},

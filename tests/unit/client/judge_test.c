@@ -62,10 +62,10 @@ judges_every_code(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct judge_case *c = &cases[i];
         const struct answer_facts facts = {c->code, c->unknown_effect, c->names_leader};
-        const struct call_facts write = {.is_write = true, .is_recognised = true};
+        const struct call_facts write = {.is_write = true, .is_deduplicated = true};
         const struct call_facts read = {.doubt = true, .live = true};
         const struct call_facts late = {
-            .is_write = true, .is_recognised = true, .doubt = true, .live = true};
+            .is_write = true, .is_deduplicated = true, .doubt = true, .live = true};
         if (judge_answer(facts, write) != c->alone || judge_answer(facts, read) != c->alone ||
             judge_answer(facts, late) != c->in_live || judge_doubtful(facts) != c->doubtful) {
             fail_msg("%d (%s) is judged wrongly", (int)c->code, qo_code_name(c->code));

@@ -1,8 +1,8 @@
 /*
  * Goal: the shim, the layer between libraft and the disk and network (raft/shim.h), keeps its
  * promises about the order of callbacks, candidacies, limits and a disk that does not respond.
- * Method: the shim between a libraft and an I/O interface that the test controls (shim_below.h).
- * Cases that end the process run in a child.
+ * Method: the test plays both libraft and the I/O interface around the shim (shim_below.h). Cases
+ * that end the process run in a child.
  */
 #include "support/test.h"
 
@@ -27,8 +27,8 @@ sends_without_a_callback(void **state)
     assert_int_equal(fake->completed, 0);
 }
 
-/* The leader's process ended while this member was writing its entries. So libraft no longer knows
- * the leader, and addresses its answer to the member id 0, which does not exist. */
+/* The leader's process ended while this member was writing entries from that leader. So libraft no
+ * longer knows the leader, and addresses its answer to the member id 0, which does not exist. */
 static void
 drops_the_answer_to_a_forgotten_leader(void **state)
 {

@@ -220,8 +220,8 @@ read_list_pages(struct question *question, uint32_t limit, int orders_out[ORDERS
 
 /* -- Tests ------------------------------------------------------------------------------------- */
 
-/* Returns the position of an order in a list. Lists of orders with certain attributes (`match`) are
- * sorted by creation, all others by the event with which the order entered its state. */
+/* Returns the position of an order in a list. Lists that are filtered by attributes (`match`) are
+ * sorted by creation. Other lists are sorted by the seq at which each order entered its state. */
 static uint64_t
 position(bool by_creation, int order)
 {

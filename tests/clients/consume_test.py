@@ -30,7 +30,7 @@ events:
 ORDERS = integration.scale(10, 20, 100)
 STEPS = 20  # The number of events of each order.
 IDLE_MS = 10_000  # After this time without events, a worker ends.
-LEASE_MS = 6_000  # Long enough that a lease is renewed in time on a busy machine.
+LEASE_MS = 6_000  # Long enough that a lease is renewed in time on a busy host.
 
 
 class Consume(integration.Test):

@@ -41,7 +41,7 @@ KILLS = scale(1, 4, 20)
 PART = COMMANDS // KILLS
 WORKERS, ORDERS = 100, 40
 SHORT_S = 0.05  # The timeout of some calls. It is shorter than a change of the leader takes.
-SLACK_S = 30.0  # How late a call may end on an overloaded machine.
+SLACK_S = 30.0  # How late a call may end on an overloaded host.
 
 
 class Played:

@@ -23,7 +23,7 @@ REMOVED = 19  # The exit status of a node that was removed from its cluster.
 
 def ending(told):
     """Returns the output of quorderctl without the lines about waiting, which depend on the speed of the
-    machine."""
+    host."""
     return "".join(line for line in told.splitlines(True) if not line.startswith("Waiting: "))
 
 

@@ -2,7 +2,7 @@
 """
 Goal: the example of a notification service sends each message, even if the provider that delivers the
 messages fails.
-Method: runs the example with a cluster and a provider on this machine, which rejects the first request.
+Method: runs the example with a cluster and a provider on this host, which rejects the first request.
 
     notify_test.py PROGRAM [ARGUMENT ...]
 """

@@ -29,7 +29,7 @@ FILE = ROOT / "src" / "client" / "scenarios.yaml"
 ORDERS = 20  # The number of orders that the class Load sends events to.
 STEPS = 100  # The number of commands that Load sends before, and again after, a change of the leader.
 FEED_PIECE = 100  # Number of events that one question asks for.
-SLACK_S = 60.0  # Added to the time limit of a call, because the machine may be busy.
+SLACK_S = 60.0  # Added to the time limit of a call, because the host may be busy.
 METHODS = {"create": "order.create", "send": "order.transition", "get": "order.get"}
 
 

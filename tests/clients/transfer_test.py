@@ -23,7 +23,7 @@ class Transfer(integration.Test):
     machines = (integration.TOGGLE,)
 
     def transfer(self, asked, **params):
-        """Repeats leader.transfer until it succeeds, since the target may be too slow on a busy machine."""
+        """Repeats leader.transfer until it succeeds, since the target may be too slow on a busy host."""
 
         def done():
             try:
@@ -89,7 +89,7 @@ class Transfer(integration.Test):
         count = integration.scale(2, 6, 12)
         steady = Steady(STEADY, self.cluster, "ended")
         # A stopping leader has one second to transfer its leadership. That may be too short on a busy
-        # machine, so the test requires only one successful transfer.
+        # host, so the test requires only one successful transfer.
         handed_over = 0
         for _ in range(count):
             self.wait_for_events()

@@ -5,7 +5,7 @@ Method: one client process for each gateway has a plain socket for each customer
 of orders. It measures the delay of each event, from the event's time `at` until the customer has
 received it.
 
-QO_SCALE=full has 50,000 customers. All connections are on this machine. The test fails after 10 minutes.
+QO_SCALE=full has 50,000 customers. All connections are on this host. The test fails after 10 minutes.
 On two busy cores, 50,100 customers received an event after 88 ms (median; 99 %: 417 ms).
 """
 

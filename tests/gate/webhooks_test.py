@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: the gateway delivers events as webhooks, as its README describes.
-Method: receivers on this machine store the requests, and answer as each case requires. The tests check the
+Method: receivers on this host store the requests, and answer as each case requires. The tests check the
 signatures.
 """
 

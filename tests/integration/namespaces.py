@@ -27,7 +27,7 @@ PLACES = 60  # Node numbers must be below this limit.
 
 # Script that connects a new namespace with the test's namespace by a pair of virtual interfaces, and
 # then runs the node with exec. Arguments: <number> <numbers of neighbours> -- <command>.
-MACHINE = f"""
+HOST = f"""
 set -e
 n=$1
 ip link set lo up
@@ -89,7 +89,7 @@ class NamespaceCluster(quorder.Cluster):
     def __init__(self, name, nodes=3, flags=(), environment=""):  # pylint: disable=super-init-not-called
         self.begin(name, nodes)
         self.server = str(quorder.BUILD / "src" / "server" / "quorderd")
-        self.machines = {}
+        self.hosts = {}
         self.flags = flags
         self.variables = dict(os.environ, **dict(v.split("=", 1) for v in environment.split()))
         self.build_network()
@@ -99,7 +99,7 @@ class NamespaceCluster(quorder.Cluster):
                 run(self.server, "init", "--data", str(self.data(n)), "--id", str(n),
                     "--cluster", f"namespaces-{os.getpid()}", *members)
             for n in self.all():
-                self.start_machine(n)
+                self.start_host(n)
             self.leader()
         except BaseException as fault:
             self.end()
@@ -114,19 +114,19 @@ class NamespaceCluster(quorder.Cluster):
         run("ip", "link", "set", "switch", "up")
         run("ip", "link", "set", "elsewhere", "up")
 
-    def start_machine(self, n, *words):
+    def start_host(self, n, *words):
         """Starts node n, with the command in `words` if there is one (such as `join`)."""
         neighbours = " ".join(str(other) for other in [TEST, *range(1, PLACES)] if other != n)
         # The kernel kills the node when this thread ends, for any reason.
         line = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net",
-                "/bin/sh", "-c", MACHINE, "machine", f"{n}", neighbours, "--",
+                "/bin/sh", "-c", HOST, "host", f"{n}", neighbours, "--",
                 self.server, *words, "--data", str(self.data(n)), *self.flags]
         with open(self.log(n), "ab") as log:
-            self.machines[n] = subprocess.Popen(line, env=self.variables, stdin=subprocess.DEVNULL,
+            self.hosts[n] = subprocess.Popen(line, env=self.variables, stdin=subprocess.DEVNULL,
                                                 stdout=log, stderr=log)
         run("ip", "neighbour", "replace", f"{NETWORK}.{n}", "lladdr", hardware(n), "dev", "switch")
         quorder.eventually(lambda: os.path.exists(f"/proc/self/net/dev_snmp6/node-{n}")
-                           or self.machines[n].poll() is not None,
+                           or self.hosts[n].poll() is not None,
                            what=f"the network interface of node {n}")
 
     def disconnect(self, n):
@@ -146,7 +146,7 @@ class NamespaceCluster(quorder.Cluster):
                 # The kernel can remove the interface shortly before it reports the end of the process.
                 if os.path.exists(f"/proc/self/net/dev_snmp6/node-{n}"):
                     raise
-                self.machines[n].wait(quorder.HANG)
+                self.hosts[n].wait(quorder.HANG)
 
     def partition(self, numbers):
         """Separates these nodes from all others. They can still reach each other."""
@@ -162,15 +162,15 @@ class NamespaceCluster(quorder.Cluster):
             return self.connect(n)
 
     def end(self):
-        for machine in self.machines.values():
-            machine.terminate()
-            machine.send_signal(signal.SIGCONT)  # A suspended process ends only after SIGCONT.
-        for n, machine in self.machines.items():
+        for host in self.hosts.values():
+            host.terminate()
+            host.send_signal(signal.SIGCONT)  # A suspended process ends only after SIGCONT.
+        for n, host in self.hosts.items():
             try:
-                machine.wait(60)
+                host.wait(60)
             except subprocess.TimeoutExpired:
-                machine.kill()
-                machine.wait()
+                host.kill()
+                host.wait()
             self.unplug(n)
         run("ip", "link", "delete", "switch")
         run("ip", "link", "delete", "elsewhere")
@@ -181,12 +181,12 @@ class NamespaceCluster(quorder.Cluster):
         subprocess.run(["ip", "link", "delete", f"node-{n}"], capture_output=True, check=False)
 
     def kill(self, n):
-        self.machines[n].kill()
-        self.machines[n].wait()
+        self.hosts[n].kill()
+        self.hosts[n].wait()
         self.unplug(n)
 
     def pid(self, n):
-        return self.machines[n].pid
+        return self.hosts[n].pid
 
     def address(self, n):
         return f"{NETWORK}.{n}:{PORT}"

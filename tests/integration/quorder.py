@@ -50,14 +50,14 @@ LINK_OPENING = b"\x94\x00\x01\xa9peer.link\x91\xc4"
 # Errors after which Client repeats a request. If the request was already applied, its request id makes the
 # repeat harmless.
 TRY_AGAIN = {300, 301, 302, 303, 400}
-# Errors that a correct node can return on a slow machine, because there was an election or a link between
+# Errors that a correct node can return on a slow host, because there was an election or a link between
 # members has not been reconnected yet.
 UNSETTLED = {300, 301, 302, 303}
 # Flags of quorderd for tests that are not about elections. The long election timeout prevents unwanted
-# elections on slow machines.
+# elections on slow hosts.
 CALM = ("--election-ms", "3000")
 
-# Time limit in seconds for everything that a test waits for. Even on a busy machine, nothing takes
+# Time limit in seconds for everything that a test waits for. Even on a busy host, nothing takes
 # longer.
 HANG = 300.0
 
@@ -540,7 +540,7 @@ class Cluster:
 
     def suspend(self, numbers):
         """Stops several nodes with SIGSTOP at the same time. `cluster/local pause` is not enough: it stops
-        only one node, and on a slow machine the other nodes could elect a leader before the next node is
+        only one node, and on a slow host the other nodes could elect a leader before the next node is
         stopped."""
         for n in numbers:
             os.kill(self.pid(n), signal.SIGSTOP)

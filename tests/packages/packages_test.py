@@ -183,7 +183,7 @@ class Debian(unittest.TestCase):
         self.assertIn(f"project(quorder VERSION {self.tag} ", (ROOT / "CMakeLists.txt").read_text())
         self.assertEqual(self.process["args"], ["container-node"])
         self.assertEqual(self.process["user"], {"uid": 7401, "gid": 7401})
-        self.assertFalse((self.debian / "etc/hostname").exists(), "the name of the build machine")
+        self.assertFalse((self.debian / "etc/hostname").exists(), "the name of the build host")
 
     def check_service(self):
         self.assertEqual(self.inside("stat", "-c", "%U %a", "/var/lib/quorder"), "quorder 700\n")

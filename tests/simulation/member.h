@@ -94,7 +94,7 @@ bool member_lost(unsigned id);
 /* Returns whether the member has learned that it was removed, and has ended permanently. */
 bool member_removed(unsigned id);
 
-/* Pauses the member for `for_us`, like a stopped process or a sleeping machine. */
+/* Pauses the member for `for_us`, like a stopped process or a sleeping host. */
 void member_stop(unsigned id, int64_t for_us);
 int64_t member_stopped_until_us(unsigned id);
 

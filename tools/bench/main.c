@@ -2,7 +2,7 @@
  * quorder-bench: measures the speed of a cluster and checks every answer.
  *
  * The measured requests are written directly to sockets, because the client library, libquorder,
- * would need more CPU time. The program often runs on the same machine as the nodes, and must leave
+ * would need more CPU time. The program often runs on the same host as the nodes, and must leave
  * the processors to them. Thread: main.
  */
 #include <stdio.h>

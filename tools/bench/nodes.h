@@ -1,5 +1,5 @@
 /*
- * nodes: measures the CPU time and disk writes of the nodes' processes on this machine.
+ * nodes: measures the CPU time and disk writes of the nodes' processes on this host.
  *
  * Thread: main.
  */

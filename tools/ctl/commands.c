@@ -316,7 +316,7 @@ const struct command commands[] = {
      run_member_list},
     {"member", "replace", "ID", 1, 1, OWN(KEY_WITH), "Replace a lost member with a new one.",
      "  quorderctl member replace 3 --with 10.0.0.4:7401\n\n"
-     "You can run this before or after `quorderd join` on the new machine.\n",
+     "You can run this before or after `quorderd join` on the new host.\n",
      run_member_replace},
     {"member", "remove", "ID", 1, 1, OWN(KEY_FORCE),
      "Remove a member from the cluster permanently. Its node stops.",
@@ -375,7 +375,7 @@ const struct command commands[] = {
     {"cert", "ca", "DIR", 1, 1, 0, "Create an authority for certificates, without a server.",
      "  quorderctl cert ca certs\n\n"
      "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can pretend to be a\n"
-     "node: keep it on one machine.\n",
+     "node: keep it on one host.\n",
      run_cert_ca},
     {"cert", "make", "DIR NAME [HOST ...]", 2, 1 + TLS_HOSTS_MAX, 0,
      "Create or renew a certificate for a node or a client, without a server.",

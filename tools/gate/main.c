@@ -260,7 +260,7 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
     return given || endpoints_parse(NULL, &line->endpoints) ? EXIT_OK : EXIT_USAGE;
 }
 
-/* By default, half of the processors are left for nodes and clients on the same machine. */
+/* By default, half of the processors are left for nodes and clients on the same host. */
 static uint32_t
 threads_default(void)
 {

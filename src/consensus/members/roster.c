@@ -140,7 +140,7 @@ static _Noreturn void
 end_removed_node(void)
 {
     qo_fatal(FATAL_REMOVED, "this node was removed from its cluster, and its id is never used "
-                            "again. Delete its directory; the machine may join as a new member");
+                            "again. Delete its directory; the host may join as a new member");
 }
 
 void

@@ -43,7 +43,7 @@ have_others_a_majority(const char *directory, const struct consensus_identity *i
                         "%.200s is one of two members, which cannot elect a leader while one of "
                         "them abstains. If the other one leads, remove this member from the "
                         "cluster; otherwise run `quorderd recover` on the other one. Then let this "
-                        "machine join as a new member",
+                        "host join as a new member",
                         directory);
 }
 

@@ -251,7 +251,7 @@ print_summary(const struct restore *restore)
                  restore->options->directory, identity->node_id, identity->cluster_id,
                  restore->point.seq, time,
                  identity->members_count > 1
-                     ? "Restore the other members from the same backup, each on its machine. "
+                     ? "Restore the other members from the same backup, each on its host. "
                      : "",
                  restore->options->directory);
 }

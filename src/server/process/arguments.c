@@ -38,7 +38,7 @@ static const char help_text[] =
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
     "          [--until TIME|SEQ|@ENTRY] [--drop-tokens]\n"
     "      Create a member of a new cluster from a backup (quorderctl backup). Run it once for\n"
-    "      each member, on its machine, with the same --member list. --until restores the state\n"
+    "      each member, on its host, with the same --member list. --until restores the state\n"
     "      after the events up to a time or an event, and needs a directory that was written by\n"
     "      `backup follow`. Events of one step, like those of an atomic batch, stay together.\n"
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"

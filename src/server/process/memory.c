@@ -55,9 +55,9 @@ group_limit(void)
 uint64_t
 memory_limit(void)
 {
-    uint64_t machine = uv_get_total_memory(), group = group_limit();
+    uint64_t physical = uv_get_total_memory(), group = group_limit();
     uint64_t constrained = uv_get_constrained_memory(); /* The limit under cgroup v1. */
-    uint64_t limit = machine < group ? machine : group;
+    uint64_t limit = physical < group ? physical : group;
     return constrained > 0 && constrained < limit ? constrained : limit;
 }
 

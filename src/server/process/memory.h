@@ -5,8 +5,7 @@
 
 #include <stdint.h>
 
-/* Returns the memory of the machine, or the limit of the process's control group if that is lower.
- */
+/* Returns the memory of the host, or the limit of the process's control group if that is lower. */
 uint64_t memory_limit(void);
 
 /* Returns the default of the setting `cache_bytes`: an eighth of memory_limit(), but no less than

@@ -20,15 +20,15 @@ address_valid(const char *address, char *why_out)
     struct host_port parts;
     char all[QO_ADDRESS_MAX + 1] = "";
     const char *colon = strrchr(address, ':');
-    /* Rejects "*" and an empty host. The user means all addresses of this machine, but the resolver
+    /* Rejects "*" and an empty host. The user means all local addresses, but the resolver
      * would return only the loopback address. `all` is the address to suggest instead. */
     if (colon == address || strncmp(address, "*:", 2) == 0) {
         (void)snprintf(all, sizeof all, "0.0.0.0%s", colon);
     }
     if (host_port_split(bytes_text(all), &parts)) {
         (void)snprintf(why_out, ADDRESS_WHY_MAX,
-                       "\"%.64s\" is not host:port; use %.64s for all addresses of this machine",
-                       address, all);
+                       "\"%.64s\" is not host:port; use %.64s for all local addresses", address,
+                       all);
         return false;
     }
     if (!host_port_split(bytes_text(address), &parts) || strpbrk(parts.host, "/ ") != NULL) {

@@ -24,7 +24,7 @@ import quorder
 
 ROUNDS = int(os.environ.get("QO_ROUNDS", quorder.scale(1, 2, 10)))
 STORM_S = 6.0  # Duration of the faults in each round.
-REPAIRED_S = 60.0  # Time limit for all members to follow one leader afterwards, on a busy machine.
+REPAIRED_S = 60.0  # Time limit for all members to follow one leader afterwards, on a busy host.
 PATIENCE_S = 2.0  # Time limit for an answer of a node that may be separated.
 FIRST, MEMBERS_MAX = 3, 5
 NOT_JOINED, REMOVED = 11, 19  # Exit statuses of quorderd.
@@ -60,23 +60,23 @@ class ChangingCluster(namespaces.NamespaceCluster):
         also resumes an interrupted join."""
         for n in numbers:
             join = ("join", "--listen", self.address(n), "--from", ",".join(self.addresses()))
-            self.start_machine(n, *(join if n > FIRST else ()))
+            self.start_host(n, *(join if n > FIRST else ()))
 
     def newest_leader(self):
         """Returns the node that became leader last, according to the logs. The other members may not
         have noticed its election yet."""
-        return max((when, n) for n in self.machines for when in LEADING.findall(self.log_text(n)))[1]
+        return max((when, n) for n in self.hosts for when in LEADING.findall(self.log_text(n)))[1]
 
     def leaders(self):
         """Returns the leaders of each term, as reported in the logs of all members."""
         named = collections.defaultdict(set)
-        for n in self.machines:
+        for n in self.hosts:
             for leader, term in FOLLOWS.findall(self.log_text(n)):
                 named[int(term)].add(int(leader))
         return named
 
     def changes(self):
-        return sum(len(CHANGED.findall(self.log_text(n))) for n in self.machines)
+        return sum(len(CHANGED.findall(self.log_text(n))) for n in self.hosts)
 
     def log_text(self, n):
         return self.log(n).read_text(errors="replace")
@@ -85,7 +85,7 @@ class ChangingCluster(namespaces.NamespaceCluster):
         """Marks removed nodes, which have exited. Restarts nodes that failed to join because
         there was no leader."""
         for n in self.all():
-            status = self.machines[n].poll()
+            status = self.hosts[n].poll()
             if status == REMOVED:
                 self.left.add(n)
             elif status == NOT_JOINED and n > FIRST:
@@ -190,7 +190,7 @@ class Changes(quorder.Test):
 
     def crash(self, numbers):
         for n in numbers:
-            self.cluster.machines[n].kill()
+            self.cluster.hosts[n].kill()
         for n in numbers:
             self.cluster.kill(n)
         return self.cluster.start_nodes
@@ -203,7 +203,7 @@ class Changes(quorder.Test):
 
     def signal(self, numbers, number):
         for n in numbers:
-            self.cluster.machines[n].send_signal(number)
+            self.cluster.hosts[n].send_signal(number)
 
     def repair(self, until):
         for fault in [fault for fault in self.hurt if fault[0] <= until]:

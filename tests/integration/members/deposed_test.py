@@ -98,7 +98,7 @@ class Deposed(quorder.Test):
                 finally:
                     self.cluster.resume(others)
                 self.collect_answers(connection, sent)
-            # Further rounds are needed if no receipt has arrived. On a slow machine, an election may
+            # Further rounds are needed if no receipt has arrived. On a slow host, an election may
             # take longer than QO_UNKNOWN_GRACE_MS, the time that the old leader waits for the outcome.
             if i + 1 >= ROUNDS and self.kinds["receipt"]:
                 break

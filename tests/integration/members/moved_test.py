@@ -35,7 +35,7 @@ class Moved(quorder.Test):
             try:
                 self.request("leader.transfer", to=n)
             except quorder.Refused as refused:
-                # The member may not answer yet, or may take too long on a busy machine.
+                # The member may not answer yet, or may take too long on a busy host.
                 if "cannot become the leader" not in refused.text:
                     raise
                 return False

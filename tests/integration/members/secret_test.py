@@ -46,7 +46,7 @@ class Secret(quorder.Test):
 
     def loses_outcome(self, leader, other, write):
         """Sends a write to the leader while the other member is stopped. Returns whether its outcome is
-        unknown. On a slow machine, the leader may reject it before it is in the log."""
+        unknown. On a slow host, the leader may reject it before it is in the log."""
         with self.cluster.connect(leader) as connection:
             connection.call("ping")
             self.cluster.suspend([other])

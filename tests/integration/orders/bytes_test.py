@@ -28,7 +28,7 @@ AT_ONCE = 32
 # The node's memory may grow by this much during the test, because of memtables and the allocator. A leak
 # would cause more growth.
 GROWTH_MAX = 64 << 20
-# Maximum duration of a request of the well-behaved client. On a busy machine, it can take 10 s, and with
+# Maximum duration of a request of the well-behaved client. On a busy host, it can take 10 s, and with
 # AddressSanitizer more than 30 s. A request that had to wait behind all the other requests of the test would
 # take minutes.
 LATE_SECONDS = scale(60.0, 30.0, 30.0)

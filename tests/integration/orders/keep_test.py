@@ -57,7 +57,7 @@ class Keep(quorder.Test):
     @contextlib.contextmanager
     def nothing_removed(self):
         """Prevents all removals during the `with` block. This is for steps that may take longer than the
-        period on a busy machine."""
+        period on a busy host."""
         self.call("keep.hold", name="test")
         yield
         self.call("keep.release", name="test")

@@ -22,7 +22,7 @@ REPLAY = BUILD / "tools" / "replay" / "quorder-replay"
 MACHINE = (quorder.ROOT / "cluster" / "machines" / "marketplace.yaml").read_text()
 REAL = os.environ.get("QO_ORDERS")
 ORDERS = scale(300, 2000, 2000)
-# RATE is in events per second. A slow machine needs seconds for a kill, an election and a start, and all
+# RATE is in events per second. A slow host needs seconds for a kill, an election and a start, and all
 # three kills must happen during the replay. So the replay is divided into SHARES equal parts, and the
 # leader is killed after each of the first KILLS parts.
 RATE = scale(50, 200, 200)

@@ -56,7 +56,7 @@ class Timers(quorder.Test):
     sent = itertools.count(1)
 
     def send(self, method, requests):
-        """Sends requests to the leader in a single write, and returns the results. On a slow machine,
+        """Sends requests to the leader in a single write, and returns the results. On a slow host,
         sending them one by one could take as long as the orders' timeout."""
         requests = [dict(r, request_id=f"{method}-{next(self.sent)}") for r in requests]
         with self.cluster.connect(self.cluster.leader()) as connection:
@@ -163,7 +163,7 @@ class Timers(quorder.Test):
 
     def test_does_not_fire_after_the_order_has_left_the_state(self):
         done = next(filter(None, map(self.move, range(5))), None)
-        self.assertIsNotNone(done, "the machine is too slow")
+        self.assertIsNotNone(done, "the host is too slow")
         moved, deadlines = done
         for order, history in self.final_histories(deadlines).items():
             self.check_fired(history, deadlines[order])
@@ -206,7 +206,7 @@ class Timers(quorder.Test):
     def test_command_at_the_deadline(self):
         """A client sends `done` at the time of the deadline. Either this event or the timeout
         succeeds, never both."""
-        for attempt in range(5):  # On a busy machine, all events of an attempt may be late.
+        for attempt in range(5):  # On a busy host, all events of an attempt may be late.
             outcomes = self.race(f"race-{attempt}")
             print(outcomes, flush=True)
             if min(outcomes.values()) > 0:

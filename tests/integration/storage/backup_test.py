@@ -271,7 +271,7 @@ class Backups(WithBackups):
                            re.sub(r".*\bfollower\b.*", "", self.ctl("member", "list").stdout),
                            what="a member that is not reachable")
         path = self.cluster.directory / "connected.tar"
-        # On a busy machine, quorderctl may also wait for another member.
+        # On a busy host, quorderctl may also wait for another member.
         quorder.eventually(lambda: self.ctl("backup", "create", "--force", str(path)).stderr == "",
                            what="a backup without waiting")
         self.assertNotIn(" backup_begun ", self.cluster.log(cut_off).read_text()[before:])

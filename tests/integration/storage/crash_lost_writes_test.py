@@ -19,7 +19,7 @@ class CrashLostWrites(crash_test.Crash):
     kills = scale(2, 8, 50)
     all_of = 2
     # Delays each write by up to 10 ms. If a node does not wait for its disk, it then sends its
-    # answers before the write is complete, even on a busy machine.
+    # answers before the write is complete, even on a busy host.
     environment = f"LD_PRELOAD={LIBRARY} QO_LOST_DELAY_US=10000"
 
     def test_nothing_acknowledged_is_lost(self):

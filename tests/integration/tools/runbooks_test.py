@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: the commands on each page of cluster/runbooks work exactly as printed.
-Method: simulate the machines of the pages, 10.0.0.1 to 10.0.0.4, in a network namespace and a mount
-namespace. Create the situation of each page, and run all its commands on the machines that the page
+Method: simulate the hosts of the pages, 10.0.0.1 to 10.0.0.4, in a network namespace and a mount
+namespace. Create the situation of each page, and run all its commands on the hosts that the page
 names.
 """
 
@@ -24,23 +24,23 @@ NETWORK = "10.0.0"
 TOOLS = quorder.ROOT / "tests" / "support" / "machine"
 LINES = 60  # Maximum length of a page.
 
-# Prepares the network and the mount points of the machines. All of them disappear with this process.
+# Prepares the network and the mount points of the hosts. All of them disappear with this process.
 STAGE = """
 set -e
 mount --make-rprivate /
 ip link set lo up
 for n in 1 2 3 4; do ip address add 10.0.0.$n/24 dev lo; done
-mount -t tmpfs machines /var/lib
+mount -t tmpfs hosts /var/lib
 mkdir -p /var/lib/quorder /var/lib/etc
 cp -a /etc/. /var/lib/etc 2>/dev/null || true
 mount --bind /var/lib/etc /etc
 mkdir -p /etc/quorder
-mount -t tmpfs machines /srv
+mount -t tmpfs hosts /srv
 mkdir /srv/quorder
 """
 
-# Runs commands with the directories of one machine.
-ON_MACHINE = """
+# Runs commands with the directories of one host.
+ON_HOST = """
 set -e
 mount --bind "$MACHINE/data" /var/lib/quorder
 mount --bind "$MACHINE/settings" /etc/quorder
@@ -79,7 +79,7 @@ def enter_namespaces():
 
 
 def steps_of(page):
-    """Returns (machine, commands) of each block of a page. The machine is None if the commands
+    """Returns (host, commands) of each block of a page. The host is None if the commands
     can run anywhere."""
     steps = []
     for before, block in re.findall(r"(.*?)^ *```\n(.*?)^ *```$", page, re.S | re.M):
@@ -99,7 +99,7 @@ class Runbooks(unittest.TestCase):
         self.environment = dict(os.environ, PATH=":".join([str(TOOLS), *builds, os.environ["PATH"]]))
         self.secret = secrets.token_hex(32)
         for n in 1, 2, 3, 4:
-            self.create_machine(n)
+            self.create_host(n)
         self.addCleanup(self.lose_all)
         ((_, self.export),) = steps_of((PAGES / "README.md").read_text())
         members = " ".join(f"--member {n}={NETWORK}.{n}:7401" for n in (1, 2, 3))
@@ -108,13 +108,13 @@ class Runbooks(unittest.TestCase):
                            f"--cluster orders-eu {members}; systemctl enable --now quorderd")
         quorder.eventually(self.is_healthy, what="a healthy cluster")
 
-    def machine(self, n):
-        return self.directory / f"machine-{n}"
+    def host(self, n):
+        return self.directory / f"host-{n}"
 
-    def create_machine(self, n):
+    def create_host(self, n):
         for name in "data", "settings", "disk":
-            (self.machine(n) / name).mkdir(parents=True)
-        settings = self.machine(n) / "settings"
+            (self.host(n) / name).mkdir(parents=True)
+        settings = self.host(n) / "settings"
         text = (quorder.ROOT / "cluster" / "quorderd.yaml").read_text()
         (settings / "quorderd.yaml").write_text(
             text.replace("#secret_file:", "secret_file:"))
@@ -122,7 +122,7 @@ class Runbooks(unittest.TestCase):
         (settings / "secret").write_text(self.secret)
 
     def pid(self, n):
-        path = self.machine(n) / "pid"
+        path = self.host(n) / "pid"
         return int(path.read_text()) if path.exists() else None
 
     def lose_all(self):
@@ -135,13 +135,13 @@ class Runbooks(unittest.TestCase):
             shutil.rmtree(self.directory, ignore_errors=True)
 
     def lose(self, n):
-        """Kills the node of a machine and deletes its directory."""
+        """Kills the node of a host and deletes its directory."""
         if self.pid(n) is not None:
             try:
                 os.kill(self.pid(n), signal.SIGKILL)
             except ProcessLookupError:
                 pass
-        shutil.rmtree(self.machine(n) / "data" / "node", ignore_errors=True)
+        shutil.rmtree(self.host(n) / "data" / "node", ignore_errors=True)
 
     def call(self, line, **variables):
         done = subprocess.run(line, env=dict(self.environment, **variables), text=True,
@@ -150,9 +150,9 @@ class Runbooks(unittest.TestCase):
         return done.returncode, done.stdout
 
     def run_on(self, n, commands):
-        status, output = self.call(["unshare", "--mount", "bash", "-c", ON_MACHINE, "machine", commands],
-                                   MACHINE=str(self.machine(n)))
-        self.assertEqual(status, 0, f"on machine {n}:\n{commands}\n{output}{self.logs()}")
+        status, output = self.call(["unshare", "--mount", "bash", "-c", ON_HOST, "host", commands],
+                                   MACHINE=str(self.host(n)))
+        self.assertEqual(status, 0, f"on host {n}:\n{commands}\n{output}{self.logs()}")
         return output
 
     def anywhere(self, commands):
@@ -160,7 +160,7 @@ class Runbooks(unittest.TestCase):
 
     def logs(self):
         return "".join(f"\n-- {path}\n" + path.read_text(errors="replace")[-1500:]
-                       for path in sorted(self.directory.glob("machine-*/log")))
+                       for path in sorted(self.directory.glob("host-*/log")))
 
     def is_healthy(self):
         return self.anywhere("quorderctl cluster status --check")[0] == 0
@@ -199,7 +199,7 @@ class Runbooks(unittest.TestCase):
         output = self.follow("add-a-member.md")
         self.assertIn("Member 4 votes", output[1])
         self.assertEqual(self.members()[0], [1, 2, 3])
-        self.assertFalse((self.machine(4) / "data" / "node").exists())
+        self.assertFalse((self.host(4) / "data" / "node").exists())
 
     def test_move_the_leader(self):
         def moved():
@@ -224,7 +224,7 @@ class Runbooks(unittest.TestCase):
 
     def test_slow_disk(self):
         self.follow("slow-disk.md")
-        self.assertTrue((self.machine(2) / "disk" / "node").exists())
+        self.assertTrue((self.host(2) / "disk" / "node").exists())
 
     def test_no_majority(self):
         self.lose(2)
@@ -244,14 +244,14 @@ class Runbooks(unittest.TestCase):
         self.assertRegex(self.run_on(4, nightly), r"(?s)\.tar.*The backup is intact")
         self.run_on(4, VERIFY_UNITS)
         self.assertIn("healthy: the only voter answers", self.run_on(4, rehearsal))
-        self.assertEqual([path.suffix for path in (self.machine(4) / "disk").iterdir()], [".tar"])
+        self.assertEqual([path.suffix for path in (self.host(4) / "disk").iterdir()], [".tar"])
 
         for n in 1, 2:
             self.lose(n)
         self.run_on(3, "systemctl stop quorderd")
-        (backup,) = (self.machine(4) / "disk").iterdir()
+        (backup,) = (self.host(4) / "disk").iterdir()
         for n in 1, 2, 3:
-            shutil.copy(backup, self.machine(n) / "data" / "backup.tar")
+            shutil.copy(backup, self.host(n) / "data" / "backup.tar")
             self.run_on(n, restore.replace("--id 1", f"--id {n}"))
         quorder.eventually(self.is_healthy, what="a healthy cluster")
         self.assertEqual(self.anywhere(check)[0], 0)

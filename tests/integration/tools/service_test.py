@@ -124,7 +124,7 @@ class Service(quorder.Test):
         self.assertEqual(node.wait(quorder.HANG), 0)
 
     @unittest.skipUnless(pathlib.Path("/proc/sys/kernel/core_pattern").read_text() == "core\n",
-                         "this machine stores core files in another place")
+                         "this host stores core files in another place")
     def test_core_file_has_no_data(self):
         node = self.run_node()
         try:

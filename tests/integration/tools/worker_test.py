@@ -164,7 +164,7 @@ class Worker(quorder.Test):
         self.assertEqual(self.state("slow-2")["state"], "COOKED")
 
     def test_pauses_after_several_failures(self):
-        """A signal ends the pause. On a busy machine, ending a worker can take longer than the pause, so one
+        """A signal ends the pause. On a busy host, ending a worker can take longer than the pause, so one
         success in five attempts is enough."""
         self.assertTrue(any(self.signal_ends_pause(f"bad-{turn}") for turn in range(5)))
 

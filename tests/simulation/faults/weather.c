@@ -454,7 +454,7 @@ jump_wall_clocks(unsigned id)
     if (climate.clocks_jump) {
         int64_t seconds =
             chance_permille(500) ? chance_between(-600, 600) : chance_between(-36000, 36000);
-        /* All clocks jump, as on machines that were paused together. */
+        /* All clocks jump, as on hosts that were paused together. */
         bool all = chance_permille(200);
         truth_look_at_clocks();
         for (unsigned other = 1; other <= members_count(); other++) {

@@ -11,7 +11,7 @@
 #include "wire/writer.h"
 
 /* The client sends copies of a request until it knows the outcome. A node does not start to execute
- * a copy that is older than COPY_MS. This time is so long that even a slow machine sends the second
+ * a copy that is older than COPY_MS. This time is so long that even a slow host sends the second
  * copy before the first one has expired. */
 enum { COPY_MS = 1500 };
 

@@ -16,7 +16,7 @@
 #include "late.h"
 #include "peer.h"
 
-enum { COPY_MS = 3000 }; /* Long enough for a second copy on a slow machine. */
+enum { COPY_MS = 3000 }; /* Long enough for a second copy on a slow host. */
 
 /* -- Copies of the same call ------------------------------------------------------------------- */
 

@@ -88,7 +88,7 @@ ignores_unknown_notifications(void **state)
 
 /* -- Nodes that do not respond ----------------------------------------------------------------- */
 
-/* The leader's machine has lost power, so the client does not even receive a TCP reset. */
+/* The leader's host has lost power, so the client does not even receive a TCP reset. */
 static void
 leaves_a_node_that_stops_responding(void **state)
 {

@@ -19,7 +19,7 @@
 #include "world.h"
 
 enum { SEEDS = SEED_ROUNDS(250), SEEDS_MIN = 10, FAULTS_MS = 25000, HEALED_MS = 60000 };
-static const int64_t budget_us = 25000000; /* Real time. A slow machine runs fewer seeds. */
+static const int64_t budget_us = 25000000; /* Real time. A slow host runs fewer seeds. */
 
 static struct world *world; /* The cluster under test. */
 

@@ -357,7 +357,7 @@ run(const struct node *node, int socket)
         .directory = node->directory,
         .loop = &loop,
         .log_bytes_max = node->log_bytes_max,
-        .election_ms = 1000, /* A build with sanitizers can pause on a busy machine. */
+        .election_ms = 1000, /* A build with sanitizers can pause on a busy host. */
         .client = {.context = &process,
                    .room = has_room,
                    .deliver = deliver,

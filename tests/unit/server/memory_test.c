@@ -12,9 +12,9 @@
 static void
 the_limit_is_at_most_the_physical_memory(void **state)
 {
-    uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    uint64_t physical = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     (void)state;
-    assert_in_range(memory_limit(), 1, machine);
+    assert_in_range(memory_limit(), 1, physical);
 }
 
 static void

@@ -2,7 +2,7 @@
  * Goal: the fetchers, threads that read orders in parallel, return the same orders as a single
  *     thread does. They are woken only for reads that take long.
  * Method: a store with random entries, compared with a model in memory (world.h). Each call asks
- *     for so many orders that it needs all fetchers, even on a fast machine.
+ *     for so many orders that it needs all fetchers, even on a fast host.
  */
 #include "support/test.h"
 

@@ -1,7 +1,7 @@
 /*
  * Measures the CPU time that src/wire needs for one command, for
  * src/decisions/0003-messagepack.md. This is not a test; build a release and run it on an idle
- * machine:
+ * host:
  *   cmake --preset release && cmake --build build/release --target wire_benchmark
  *   build/release/tests/wire_benchmark
  */

@@ -265,7 +265,7 @@ warn_of_one_voter(struct ctl *ctl, json_int_t removed)
     json_decref(members);
     if (voters == 1) {
         fprintf(stderr,
-                "quorderctl: only one member has a vote now. If its machine is lost, everything "
+                "quorderctl: only one member has a vote now. If its host is lost, everything "
                 "since the last backup is lost too. Add members with quorderd join.\n");
     }
 }

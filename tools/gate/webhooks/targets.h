@@ -35,7 +35,7 @@ enum target {
 bool targets_add(struct targets *targets, const char *origin);
 enum target targets_find(const struct targets *targets, const char *url);
 
-/* Reports whether an address belongs to a host on the internet: not to this machine, a private
+/* Reports whether an address belongs to a host on the internet: not to the local host, a private
  * network, or a range with a special purpose (IANA's registries of special-purpose addresses). */
 bool address_is_public(const struct sockaddr *address);
 

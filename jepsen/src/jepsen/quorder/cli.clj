@@ -94,9 +94,9 @@
     :default  #{}
     :parse-fn #(disj (set (map keyword (str/split % #","))) :none)
     :validate [(partial every? nemesis/faults) (str "must be none, or some of " fault-names)]]
-   [nil "--program FILE" "quorderd on this machine" :default (str build "/src/server/quorderd")]
+   [nil "--program FILE" "quorderd on this host" :default (str build "/src/server/quorderd")]
    [nil "--old FILE" "quorderd of an earlier release, for update"]
-   [nil "--ctl FILE" "quorderctl on this machine" :default (str build "/tools/ctl/quorderctl")]
+   [nil "--ctl FILE" "quorderctl on this host" :default (str build "/tools/ctl/quorderctl")]
    [nil "--libraries DIRECTORY" "Where lost_writes.so and wrong_clock.so are, for lost-writes and clock"
     :default (str build "/tests/integration")]
    [nil "--flags WORDS" "More arguments for quorderd" :default ""]

@@ -1,5 +1,5 @@
 (ns jepsen.quorder.delay
-  "Delays the packets of nodes with netem. For nodes on the local machine, it uses the script `local-delay` instead,
+  "Delays the packets of nodes with netem. For nodes on the local host, it uses the script `local-delay` instead,
   because not every kernel has netem."
   (:require [clojure.java.shell :refer [sh]]
             [jepsen [control :as c]

@@ -36,7 +36,7 @@ def _reason(fault: Exception) -> str:
 async def dial(host: str, port: int) -> socket.socket:
     """Connects to a host. Raises OSError if none of its addresses accepts the connection.
 
-    If a node on this machine is stopped, the kernel may choose the node's port as the local port of this
+    If a node on this host is stopped, the kernel may choose the node's port as the local port of this
     connection. With SO_REUSEADDR, the node can nevertheless listen on that port when it starts again.
     """
     loop = asyncio.get_running_loop()

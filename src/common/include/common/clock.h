@@ -10,10 +10,10 @@
 
 /* Microseconds since the Unix epoch, UTC. May jump. */
 int64_t clock_wall_us(void);
-/* Microseconds of a clock that never goes back and continues while the machine is suspended. */
+/* Microseconds of a clock that never goes back and continues while the host is suspended. */
 int64_t clock_monotonic_us(void);
 /* Converts a time of clock_monotonic_us() to a deadline for a condition variable that uses
- * CLOCK_MONOTONIC. Unlike clock_monotonic_us(), that clock stops while the machine is suspended, so
+ * CLOCK_MONOTONIC. Unlike clock_monotonic_us(), that clock stops while the host is suspended, so
  * a suspension makes the wait end late. */
 struct timespec clock_condition_until(int64_t at_us);
 /* CPU time of this process, in microseconds. */

@@ -2,7 +2,7 @@
  * dial: creates sockets for outgoing connections, such that their local port stays available to
  * servers.
  *
- * The kernel gives each outgoing connection a local port. While a node on this machine is stopped,
+ * The kernel gives each outgoing connection a local port. While a node on this host is stopped,
  * the kernel may choose the port on which the node usually listens. With an ordinary socket, that
  * connection would block the port, and the node could not start again. Thread: any.
  */

@@ -4,7 +4,7 @@
  * memory. Links also carry notes (small messages that may be lost) and parcels (data of other
  * modules); see links.h.
  *
- * Method: real members over sockets of this machine, by IPv4, IPv6 and name. To stop a member from
+ * Method: real members over sockets of this host, by IPv4, IPv6 and name. To stop a member from
  * reading, a test does not run the member's loop.
  */
 #include "support/test.h"

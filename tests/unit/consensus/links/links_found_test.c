@@ -3,7 +3,7 @@
  * connects again after a restart. If a member refuses a link, both sides log the reason. A link is
  * the authenticated connection between two members (links.h).
  *
- * Method: real members that stop and start, connected by sockets of this machine.
+ * Method: real members that stop and start, connected by sockets of this host.
  */
 #include "support/test.h"
 
@@ -191,7 +191,7 @@ inserted_addresses_were_tried(void *context)
 }
 
 /* If the address of a member is a host name, its process has ended only if all IP addresses that
- * can be dialled refuse. No host name of this machine resolves to unusable addresses, so the test
+ * can be dialled refuse. No local host name resolves to unusable addresses, so the test
  * inserts them during the look-up. */
 static void
 an_unusable_address_does_not_hide_a_refusal(void **state)

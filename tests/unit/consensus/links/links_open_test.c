@@ -4,7 +4,7 @@
  * they know the secret. Each refusal names the cause. Two members keep exactly one link, in
  * whatever order they dial: the member with the lower id, the *decider*, chooses the connection and
  * sends `open` (links.h).
- * Method: real members over sockets of this machine. Where a test needs a member that breaks the
+ * Method: real members over sockets of this host. Where a test needs a member that breaks the
  * protocol, it sends the bytes itself.
  */
 #include "support/test.h"

@@ -4,7 +4,7 @@
  * the reason comes from a member that knows the cluster's secret. A removed member is notified. A
  * link is the authenticated connection between two members (links.h).
  *
- * Method: members that are connected by sockets of this machine. Two of the members have the same
+ * Method: members that are connected by sockets of this host. Two of the members have the same
  * id. Where a test needs a member that breaks the protocol, it sends the bytes itself.
  */
 #include "support/test.h"

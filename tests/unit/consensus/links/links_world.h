@@ -1,5 +1,5 @@
 /*
- * links_world: starts members that are connected by real sockets of this machine (links.h), and
+ * links_world: starts members that are connected by real sockets of this host (links.h), and
  * runs their event loop until a condition is true. The kernel chooses the ports. Thread: one.
  */
 #ifndef CONSENSUS_LINKS_WORLD_H

@@ -1,4 +1,4 @@
-# Tests of links, over sockets of this machine.
+# Tests of links, over sockets of this host.
 add_library(qo_links_testing STATIC "${CMAKE_CURRENT_LIST_DIR}/links_world.c"
     "${CMAKE_CURRENT_LIST_DIR}/links_sending.c")
 target_include_directories(qo_links_testing PUBLIC "${PROJECT_SOURCE_DIR}/src/consensus/links")

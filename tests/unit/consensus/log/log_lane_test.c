@@ -4,7 +4,7 @@
  * Method: appends to a file on the real disk. The linker (--wrap) replaces io_submit(), pwrite()
  * and uv_hrtime() by functions of this test. They count the calls, can reject a write in place of
  * the kernel, and set the clock, so that the measured duration of an append does not depend on the
- * load of the machine.
+ * load of the host.
  */
 #include "support/test.h"
 

@@ -70,6 +70,14 @@ class Consuming(quorder.Test):
         self.ctl(0, "consumer", "remove", "mail")
         self.assertIn("consumer", self.ctl(1, "consumer", "start", "mail"))
 
+    def test_failure_is_reported_if_the_last_line_is_unprintable(self):
+        self.ctl(0, "consumer", "put", "post", "--event", "create", "--retry", "1h")
+        self.ctl(0, "order", "create", "refused", "toggle")
+        self.send.write_text("#!/bin/sh\nprintf 'HTTP/1.1 503\\r\\n\\r\\n' >&2\nexit 1\n")
+        self.ctl(1, "consumer", "run", "post", "--exec", str(self.send), "--limit", "1")
+        status = json.loads(self.ctl(0, "consumer", "status", "post", "-o", "json"))
+        self.assertEqual([failed["error"] for failed in status["failed"]], ["HTTP/1.1 503"])
+
 
 if __name__ == "__main__":
     quorder.main()

@@ -119,18 +119,18 @@ copy_line(struct bytes line, char error_out[QO_CONSUMER_ERROR_MAX + 1])
     error_out[size] = '\0';
 }
 
-/* Copies the program's captured error output to standard error. Also copies its last non-empty line
- * to `error_out`. */
+/* Copies the program's captured error output to standard error. Also copies its last line with
+ * printable characters to `error_out`. Never empties `error_out`, because that means success. */
 static void
 copy_messages(FILE *messages, char error_out[QO_CONSUMER_ERROR_MAX + 1])
 {
-    char line[4096];
+    char line[4096], printable[QO_CONSUMER_ERROR_MAX + 1];
     rewind(messages);
     while (fgets(line, sizeof line, messages) != NULL) {
         (void)fputs(line, stderr);
-        line[strcspn(line, "\n")] = '\0';
-        if (line[0] != '\0') {
-            copy_line(bytes_text(line), error_out);
+        copy_line(bytes_text(line), printable);
+        if (printable[0] != '\0') {
+            memcpy(error_out, printable, strlen(printable) + 1);
         }
     }
 }

@@ -377,6 +377,18 @@ class Orders(Files):
                      "order 'r-4' appears in lines 9 and 11; move these rows together"):
             self.assertIn(part, err)
 
+    def test_order_with_a_damaged_row_is_not_imported_in_part(self):
+        self.ctl(0, "machine", "put", "-", text=HISTORY.split("---\n")[0].encode())
+        for rows, message in (
+                ("part,,tea=1,cup=1\n", "line 3 of the same order: the row has 4 columns"),
+                ("x,DONE,y\npart,,tea=1,cup=1\n", "order 'part' appears in lines 2 and 4"),
+                (",,tea=1\npart,,cup=1\n", "order 'part' appears in lines 2 and 4"),
+                ('part,,"tea=1\n', "the next row is unreadable")):
+            with self.subTest(rows):
+                sums, err = self.load(1, "id,state,goods\npart,DONE,mug=1\n" + rows, "-m", "sale")
+                self.assertEqual(sums["imported"], 0)
+                self.assertIn(message, err)
+
     def test_numbers_are_read_in_the_format_of_their_file(self):
         maps = ("-m", "shop", "--map", "Total=total")
         table = "id;state;customer;Total\n{0}-1;NEW;a;19,99\n{0}-2;NEW;a;20\n{0}-3;NEW;a;1.035,00\n"

@@ -190,11 +190,17 @@ static void
 read_row(const struct records *records, struct record *record, const struct csv_row *row)
 {
     record->source = json_array();
+    if (row->problem != NULL) {
+        (void)record_reject(record, "%s", row->problem);
+    }
     for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
         struct bytes cell = row->cells[i];
         int32_t content = records->contents[i];
         json_add(record->source, json_stringn_nocheck((const char *)cell.data, cell.size));
-        if (cell.size == 0 || content == COLUMN_IGNORED || row->problem != NULL) {
+        /* The id of a malformed row is read, so that the other rows of its order are rejected
+         * too. Otherwise the order would be imported without one of its items. */
+        if (cell.size == 0 || content == COLUMN_IGNORED ||
+            (row->problem != NULL && content != COLUMN_ID)) {
             continue;
         }
         if (content < 0) {
@@ -205,9 +211,6 @@ read_row(const struct records *records, struct record *record, const struct csv_
         if (content == COLUMN_ID) {
             records_check_id(records, record, cell);
         }
-    }
-    if (row->problem != NULL) {
-        (void)record_reject(record, "%s", row->problem);
     }
 }
 
@@ -394,6 +397,9 @@ read_joined(struct records *records, struct record *record_out)
         records_join(records, record_out, &records->next);
         record_release(&records->next);
         records->has_next = read_next(records, &records->next);
+    }
+    if (!records->has_next && records_failure(records) != NULL) {
+        (void)record_reject(record_out, "the next row is unreadable, and may belong to this order");
     }
     return true;
 }

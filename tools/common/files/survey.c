@@ -122,9 +122,12 @@ observe_id(struct survey *survey, struct bytes cell, uint64_t line, struct buf *
            struct buf *form)
 {
     char id[QO_ID_MAX + 1];
-    if (cell.size == 0 || cell.size > QO_ID_MAX ||
-        (last->size == cell.size && memcmp(last->data, cell.data, cell.size) == 0)) {
-        return; /* Another row of the same order, or invalid. */
+    if (cell.size == 0 || cell.size > QO_ID_MAX) {
+        buf_clear(last); /* The rows before and after this one are not joined. */
+        return;
+    }
+    if (last->size == cell.size && memcmp(last->data, cell.data, cell.size) == 0) {
+        return; /* Another row of the same order. */
     }
     (void)snprintf(id, sizeof id, "%.*s", BYTES_FORMAT(cell));
     buf_clear(last);
@@ -251,6 +254,11 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
     uint64_t rows = 0, last_line = 0;
     bool has_details = false; /* Some row has more than an id and numbers. */
     while (csv_next(csv, &row)) {
+        for (uint32_t i = 0; i < columns; i++) {
+            if (contents[i] == COLUMN_ID) {
+                observe_id(survey, value_from_sheet(row.cells[i]), row.line, &last, &form);
+            }
+        }
         if (row.problem != NULL) {
             continue;
         }
@@ -262,9 +270,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct machine *machin
             continue;
         }
         for (uint32_t i = 0; i < columns; i++) {
-            if (contents[i] == COLUMN_ID) {
-                observe_id(survey, value_from_sheet(row.cells[i]), row.line, &last, &form);
-            } else if (survey_is_key(machine, contents[i])) {
+            if (survey_is_key(machine, contents[i])) {
                 observe_value(survey, i, row.cells[i], row.line);
             } else if (survey_is_number(machine, contents[i])) {
                 struct bytes cell = value_half_width(value_from_sheet(row.cells[i]), &narrow);

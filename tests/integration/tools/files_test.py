@@ -588,6 +588,15 @@ class Orders(Files):
         self.assertEqual((sums["imported"], sums["refused"]), (4, 3))
         self.assertEqual(self.order("m-6")["attributes"]["customer"], "=1+1")
 
+    def test_file_of_rejected_rows_has_all_text_of_malformed_rows(self):
+        refused = self.cluster.directory / "malformed.csv"
+        table = 'id,state,customer,parcel\nwide,NEW,Smith, Ann,Z-1\nquote,NEW,"Al"s shop,Z-2\n'
+        self.load(1, table, "-m", "shop", "--refused", str(refused))
+        text = refused.read_text()
+        self.assertIn("\nwide,NEW,Smith,Ann,Z-1,", text)
+        self.assertIn('\nquote,NEW,"Al""s shop",Z-2,', text)
+        self.assertIn("line 2: the row has 6 columns", self.load(1, text, "-m", "shop")[1])
+
     def test_file_of_rejected_rows_has_the_same_format(self):
         refused = self.cluster.directory / "sheet.csv"
         for number, mark in enumerate(",;\t|"):

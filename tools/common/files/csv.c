@@ -104,8 +104,8 @@ read_cell(struct csv *csv)
     bool quoted = byte == '"';
     if (quoted) {
         byte = skip_blanks(csv, read_quoted(csv));
-        cell.size = csv->text.size - cell.start;
         if (!is_cell_end(csv, byte)) {
+            buf_put_u8(&csv->text, '"'); /* The cell keeps all text, for the user to correct. */
             (void)snprintf(csv->problem, sizeof csv->problem,
                            "column %u has text after its closing quote; write a quote inside "
                            "quoted text twice",
@@ -116,8 +116,8 @@ read_cell(struct csv *csv)
         buf_put_u8(&csv->text, (uint8_t)byte);
         byte = input_next(csv->input);
     }
+    cell.size = csv->text.size - cell.start;
     if (!quoted) {
-        cell.size = csv->text.size - cell.start;
         trim_cell(csv, &cell);
     }
     if (csv->text.size > CSV_ROW_MAX && csv->failure[0] == '\0') {
@@ -374,6 +374,7 @@ check_cells_count(struct csv *csv)
     for (uint32_t i = csv->count; i < csv->columns_count; i++) {
         csv->cells[i] = bytes_make("", 0);
     }
+    csv->count = used > csv->columns_count ? used : csv->columns_count;
 }
 
 bool
@@ -389,7 +390,8 @@ csv_next(struct csv *csv, struct csv_row *row_out)
     check_cells_count(csv);
     *row_out = (struct csv_row){.line = line,
                                 .problem = csv->problem[0] != '\0' ? csv->problem : NULL,
-                                .cells = csv->cells};
+                                .cells = csv->cells,
+                                .count = csv->count};
     return true;
 }
 

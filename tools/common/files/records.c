@@ -193,7 +193,7 @@ read_row(const struct records *records, struct record *record, const struct csv_
     if (row->problem != NULL) {
         (void)record_reject(record, "%s", row->problem);
     }
-    for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
+    for (uint32_t i = 0; i < row->count; i++) {
         struct bytes cell = row->cells[i];
         int32_t content = records->contents[i];
         json_add(record->source, json_stringn_nocheck((const char *)cell.data, cell.size));

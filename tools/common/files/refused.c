@@ -57,20 +57,22 @@ records_put_head(const struct records *records, struct buf *out)
 
 /* Appends a row and the reason why it was refused. A number such as `1.250` can mean 1.25 or 1250,
  * and only other rows of the table show which (amounts.h). These rows may be missing from the new
- * file, so the number is rewritten in an unambiguous form. */
+ * file, so the number is rewritten in an unambiguous form. A row with more cells than columns keeps
+ * all its cells, because their columns are unknown. */
 static void
 put_refused_row(const struct records *records, json_t *cells, const char *reason, struct buf *out)
 {
     struct buf number = {0}, narrow = {0};
-    for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
+    bool is_aligned = json_array_size(cells) == csv_columns_count(records->csv);
+    for (uint32_t i = 0; i < json_array_size(cells); i++) {
         json_t *value = json_array_get(cells, i);
         struct bytes cell = {(const uint8_t *)json_string_value(value), json_string_length(value)};
-        if (records->survey != NULL && cell.size > 0 &&
+        if (is_aligned && records->survey != NULL && cell.size > 0 &&
             survey_is_number(records->machine, records->contents[i])) {
             cell = amount_unambiguous(&records->survey->style, value_half_width(cell, &narrow),
                                       &number);
         }
-        if (!has_old_problems(records, i)) {
+        if (!is_aligned || !has_old_problems(records, i)) {
             put_cell(records, out, (const char *)cell.data, cell.size);
         }
     }

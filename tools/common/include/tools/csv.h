@@ -28,7 +28,8 @@ struct csv;
 struct csv_row {
     uint64_t line;       /* The line in which the row begins, from 1. */
     const char *problem; /* Why the row is invalid, without a full stop; NULL if it is valid. */
-    const struct bytes *cells; /* One for each column. `data` is never NULL. */
+    const struct bytes *cells; /* `data` is never NULL. */
+    uint32_t count; /* The number of cells: one for each column, or more in an invalid row. */
 };
 
 /*

@@ -437,6 +437,12 @@ class Orders(Files):
             self.assertEqual([self.order(f"kept-{number}-{n}")["attributes"]["weight"] for n in (1, 2)],
                              [1250, 1.25])
 
+    def test_dash_in_a_refused_row_still_means_no_value(self):
+        refused = self.cluster.directory / "dash.csv"
+        self.load(1, "id,state,customer,total\ndash,NEW,,-\n", "-m", "shop", "--refused", str(refused))
+        self.load(0, refused.read_text().replace(",NEW,,", ",NEW,a,"), "-m", "shop")
+        self.assertEqual(self.order("dash")["attributes"], {"customer": "a"})
+
     def test_a_wrong_decimal_mark_is_named(self):
         _, err = self.load(1, "id;state;customer;Total\nwrong-mark;NEW;a;19,99\n", "-m", "shop", "--map",
                            "Total*100=total", "--decimal-mark", "point")

@@ -261,7 +261,7 @@ records_read_cell(const struct records *records, struct record *record, uint32_t
     struct buf plain = {0}, narrow = {0};
     uint16_t attribute = (uint16_t)records->contents[column];
     if (records->survey != NULL && !is_text_attribute(records, attribute) &&
-        amount_is_missing(cell)) {
+        amount_is_missing(value_from_sheet(cell))) {
         return;
     }
     const struct survey_decimals *decimals =

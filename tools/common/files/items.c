@@ -20,7 +20,7 @@ struct items {
     /* A page is the output of `order list -o json` or `resource list -o json`: an object whose
      * first key has the list of values. This is the expected key, with its quotes. */
     const char *page_key;
-    bool in_page; /* The file is a page, so text after the list is ignored. */
+    bool in_page; /* The file is a page, whose keys after the list have not been skipped yet. */
     struct buf text;
     uint32_t depth;          /* Open brackets before the next byte of the value. */
     bool in_string, escaped; /* The next byte is inside a string, or after a backslash. */
@@ -104,6 +104,33 @@ skip_page_head(struct items *items)
     }
 }
 
+static void
+track_nesting(struct items *items, int byte)
+{
+    if (items->in_string) {
+        items->in_string = items->escaped || byte != '"';
+        items->escaped = !items->escaped && byte == '\\';
+    } else if (byte == '"') {
+        items->in_string = true;
+    } else if (byte == '{' || byte == '[') {
+        items->depth++;
+    } else if ((byte == '}' || byte == ']') && items->depth > 0) {
+        items->depth--;
+    }
+}
+
+/* Moves past the keys that follow the list of a page, such as `cursor`. */
+static void
+skip_page_tail(struct items *items)
+{
+    int byte = 0;
+    items->depth = 1;
+    while (items->depth > 0 && (byte = input_next(items->input)) != EOF) {
+        track_nesting(items, byte);
+    }
+    items->in_page = false;
+}
+
 /* Skips spaces, and lines that are not JSON: comments (// or #), and the fence (```) around text
  * that was copied from Markdown. Returns the next byte. */
 static int
@@ -147,7 +174,8 @@ skip_to_value(struct items *items)
                        "ends before its list does; it may be truncated");
     }
     if (items->form == FORM_ENDED && items->in_page) {
-        return false;
+        skip_page_tail(items);
+        byte = skip_remarks(items->input);
     }
     if (byte != EOF && items->form == FORM_ENDED) {
         (void)snprintf(items->failure, sizeof items->failure,
@@ -168,21 +196,6 @@ ends_before(struct items *items, int byte)
     }
     return !items->in_string && items->depth == 0 && items->text.size > 0 &&
            (is_json_space(byte) || byte == ',' || byte == ']' || items->text.data[0] == '{');
-}
-
-static void
-track_nesting(struct items *items, int byte)
-{
-    if (items->in_string) {
-        items->in_string = items->escaped || byte != '"';
-        items->escaped = !items->escaped && byte == '\\';
-    } else if (byte == '"') {
-        items->in_string = true;
-    } else if (byte == '{' || byte == '[') {
-        items->depth++;
-    } else if ((byte == '}' || byte == ']') && items->depth > 0) {
-        items->depth--;
-    }
 }
 
 /* Removes a comma at the end of the text: people often leave one before a closing bracket. */

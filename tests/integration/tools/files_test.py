@@ -715,6 +715,12 @@ class Orders(Files):
             self.assertEqual((sums["imported"], sums["refused"]), (2, 6), err)
             self.assertEqual(err.splitlines()[-6:], list(message))
 
+    def test_empty_id_does_not_affect_other_rows(self):
+        text = "".join(json.dumps({"id": name, "state": "NEW", "customer": "a"}) + "\n" for name in ("", "e"))
+        sums, err = self.load(1, text, "-m", "shop", "--dry-run")
+        self.assertEqual((sums["imported"], sums["refused"]), (1, 1))
+        self.assertIn("line 1: the id is missing", err)
+
     def test_existing_order_is_not_changed(self):
         self.ctl(0, "order", "create", "there", "shop", "-a", "customer=me")
         sums, err = self.load(1, "id,state,customer,paid_at\nthere,PAID,you,2026-01-01\n", "-m",

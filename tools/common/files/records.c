@@ -156,7 +156,9 @@ set_id(const struct records *records, struct record *record, struct bytes text)
     char why[VALUE_WHY_SIZE];
     const char *word = records->columns.id_name;
     record->id = record->id == NULL ? duplicate_string(text) : record->id;
-    if (!value_is_text(text, why)) {
+    if (text.size == 0) {
+        (void)record_reject(record, "the %s is missing", word);
+    } else if (!value_is_text(text, why)) {
         (void)record_reject(record, "the %s %s", word, why);
     } else if (text.size > QO_ID_MAX) {
         (void)record_reject(record, "the %s is longer than %u bytes", word, QO_ID_MAX);

@@ -235,6 +235,18 @@ events:
   end: {from: OPEN, to: OVER}
 """
 
+STAIRS = """
+machine: stairs
+version: 1
+initial: LOW
+attributes: {next: {type: string}, note: {type: string}}
+states: {LOW: {}, MIDDLE: {}, TOP: {final: true}}
+events:
+  up:
+    - {from: LOW, to: MIDDLE, accepts: [note], then: [{order: next, event: up}]}
+    - {from: MIDDLE, to: TOP}
+"""
+
 
 class Orders(Files):
     machines = (SHOP,)
@@ -537,6 +549,15 @@ class Orders(Files):
         self.assertIn("the first one does not exist; add --machine NAME", err)
         _, err = self.load(1, "id,state,customer\nship-0,NEW,a\n", "-m", "shop")
         self.assertIn("use `quorderctl order send`", err)
+
+    def test_file_does_not_move_an_order_beyond_its_state(self):
+        """The event of the first row also moves the second order, after the command has read it."""
+        self.ctl(0, "machine", "put", "-", text=STAIRS.encode())
+        self.load(0, "id,state,next\nstep-1,LOW,step-2\nstep-2,LOW,\n", "-m", "stairs")
+        for words in (("--dry-run",), ()):
+            out, _ = self.ctl(1, "order", "send", "-", "--state", "MIDDLE", *words, text=b"id\nstep-1\nstep-2\n")
+            self.assertRegex(out, "2 rows: 1 .*moved, 0 .*, 1 refused")
+        self.assertEqual(self.order("step-2")["state"], "MIDDLE")
 
     def test_import_of_ended_orders_has_no_effects(self):
         """Importing ended orders spends no stock, charges no card and creates no other orders."""

@@ -34,6 +34,7 @@
 struct row {
     struct record record;
     char event[QO_NAME_MAX + 1];
+    char from[QO_NAME_MAX + 1];       /* In another state, the event could lead somewhere else. */
     struct qo_attributes *attributes; /* NULL if no event is sent for this row. */
 };
 
@@ -121,6 +122,7 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
         row->attributes = plan_step_attributes(machine, &step, record->attributes, 0, why);
         (void)snprintf(row->event, sizeof row->event, "%.*s",
                        BYTES_FORMAT(machine_event_name(machine, event)));
+        (void)snprintf(row->from, sizeof row->from, "%s", state);
         if (row->attributes == NULL) {
             (void)record_reject(record, "%s", why);
         }
@@ -180,10 +182,10 @@ try_rows(struct sending *sending, struct row **rows, uint32_t count)
 {
     json_t *writes = json_array();
     for (uint32_t i = 0; i < count; i++) {
-        json_add(writes,
-                 json_pack("[{s:s,s:s,s:s,s:O,s:o}]", "op", "transition", "id", rows[i]->record.id,
-                           "event", rows[i]->event, "attributes", rows[i]->record.attributes,
-                           "actor", json_text(sending->ctl->actor)));
+        json_add(writes, json_pack("[{s:s,s:s,s:s,s:s,s:O,s:o}]", "op", "transition", "id",
+                                   rows[i]->record.id, "event", rows[i]->event, "expect_state",
+                                   rows[i]->from, "attributes", rows[i]->record.attributes, "actor",
+                                   json_text(sending->ctl->actor)));
     }
     int status = forecast_prepare(sending->forecast, writes);
     for (uint32_t i = 0; i < count && status == EXIT_OK; i++) {
@@ -215,6 +217,7 @@ send_rows(struct sending *sending)
             operations[count++] = (struct qo_operation){.method = QO_METHOD_TRANSITION,
                                                         .id = row->record.id,
                                                         .event = row->event,
+                                                        .expect_state = row->from,
                                                         .attributes = row->attributes,
                                                         .actor = sending->ctl->actor};
         }

@@ -559,6 +559,12 @@ class Orders(Files):
             self.assertRegex(out, "2 rows: 1 .*moved, 0 .*, 1 refused")
         self.assertEqual(self.order("step-2")["state"], "MIDDLE")
 
+    def test_file_with_large_rows_moves_orders(self):
+        self.ctl(0, "machine", "put", "-", text=STAIRS.encode())
+        self.load(0, "id\n" + "".join(f"big-{n}\n" for n in range(100)), "-m", "stairs", "--state", "LOW")
+        table = "id,note\n" + "".join(f"big-{n},{'x' * 15000}\n" for n in range(100))
+        self.assertIn("100 moved", self.ctl(0, "order", "send", "-", "--state", "MIDDLE", text=table.encode())[0])
+
     def test_import_of_ended_orders_has_no_effects(self):
         """Importing ended orders spends no stock, charges no card and creates no other orders."""
         for machine in HISTORY.split("---\n"):

@@ -31,6 +31,10 @@
 #include "tools/results.h"
 #include "tools/seen.h"
 
+/* The maximum size, as JSON, of the attributes in one batch. It is well below the limit of a
+ * message, because `1.0,` has 4 bytes in JSON but 9 in MessagePack, and rows have other fields. */
+enum { BATCH_BYTES_MAX = (int)QO_MESSAGE_MAX / 4 };
+
 struct row {
     struct record record;
     char event[QO_NAME_MAX + 1];
@@ -48,6 +52,7 @@ struct sending {
     struct seen forecast_steps; /* In a dry run: the step_key() of each row that can be moved. */
     struct row rows[QO_IDS_MAX];
     uint32_t count;
+    size_t bytes; /* The size of the attributes of `rows`, as JSON. */
     uint64_t total, moved, unchanged;
 };
 
@@ -258,6 +263,7 @@ finish_rows(struct sending *sending)
         *row = (struct row){.attributes = NULL};
     }
     sending->count = 0;
+    sending->bytes = 0;
     return status;
 }
 
@@ -280,10 +286,13 @@ send_file(struct sending *sending)
     struct record record;
     while (status == EXIT_OK && records_next(sending->records, &record)) {
         sending->total++;
-        if (sending->count == QO_IDS_MAX || has_order(sending, record.id)) {
+        size_t size = json_dumpb(record.attributes, NULL, 0, JSON_COMPACT);
+        if (sending->count == QO_IDS_MAX || sending->bytes + size > BATCH_BYTES_MAX ||
+            has_order(sending, record.id)) {
             status = finish_rows(sending);
         }
         sending->rows[sending->count++].record = record;
+        sending->bytes += size;
     }
     int last = finish_rows(sending);
     status = status == EXIT_OK ? last : status;

@@ -171,12 +171,13 @@ plan_rows(struct sending *sending)
     return EXIT_OK;
 }
 
+/* Counts or rejects a row. A row without a final answer is neither moved nor refused. */
 static void
 handle_item(struct sending *sending, struct row *row, const struct qo_item *item)
 {
     if (item->outcome == QO_OUTCOME_OK) {
         sending->moved++;
-    } else {
+    } else if (item->outcome == QO_OUTCOME_REFUSED) {
         refused_set_reason(&row->record, item->failure->message);
     }
 }
@@ -284,24 +285,26 @@ send_file(struct sending *sending)
 {
     int status = EXIT_OK;
     struct record record;
-    while (status == EXIT_OK && records_next(sending->records, &record)) {
-        sending->total++;
+    while (records_next(sending->records, &record)) {
         size_t size = json_dumpb(record.attributes, NULL, 0, JSON_COMPACT);
         if (sending->count == QO_IDS_MAX || sending->bytes + size > BATCH_BYTES_MAX ||
             has_order(sending, record.id)) {
             status = finish_rows(sending);
         }
+        if (status != EXIT_OK) { /* This row could overtake an earlier one of the same order. */
+            record_release(&record);
+            return status;
+        }
+        sending->total++;
         sending->rows[sending->count++].record = record;
         sending->bytes += size;
     }
-    int last = finish_rows(sending);
-    status = status == EXIT_OK ? last : status;
+    status = finish_rows(sending);
     const char *failure = records_failure(sending->records);
     if (failure != NULL) {
         fprintf(stderr, "quorderctl: '%s' %s.\n", sending->ctl->arguments[0], failure);
-        return EXIT_ERROR;
     }
-    return status;
+    return status == EXIT_OK && failure != NULL ? EXIT_ERROR : status;
 }
 
 static void

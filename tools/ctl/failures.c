@@ -211,6 +211,14 @@ explain_unknown_outcome(const struct ctl *ctl, const struct qo_failure *failure,
                         const char *request_id)
 {
     struct buf command = {0};
+    if (ctl->subject_event != NULL) { /* `order take` has no request id. */
+        fprintf(stderr,
+                "quorderctl: outcome unknown (last error: %s).\n"
+                "The event may have been applied, and repeating the command takes other orders. An "
+                "order that was taken waits for the timeout of its state.\n",
+                qo_code_name(failure->code));
+        return;
+    }
     repeat_put_command(ctl, request_id, &command);
     fprintf(stderr,
             "quorderctl: outcome unknown (last error: %s).\n"

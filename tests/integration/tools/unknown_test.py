@@ -60,6 +60,14 @@ class Unknown(quorder.Test):
         self.ctl("'pay'", "order", "send", "-", text="id,state\nsent,PAID\nsent,DONE\n")
         self.assertEqual(self.cluster.call(1, "order.get", id="sent")["state"], "NEW")
 
+    def test_take_is_not_described_as_safe_to_repeat(self):
+        self.cluster.call(1, "order.create", id="taken", machine="parcel")
+        self.cluster.call(1, "order.transition", id="taken", event="pay")
+        for dropped, words in (("order.take", ()), ("order.transition", ("--exec", "true", "--done", "pay"))):
+            err = self.ctl(dropped, "order", "take", "parcel", "PAID", "finish", "--limit", "1", *words)
+            self.assertIn("repeating the command takes other orders", err)
+            self.assertNotIn("--request-id", err)
+
 
 if __name__ == "__main__":
     quorder.main()

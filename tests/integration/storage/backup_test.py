@@ -256,6 +256,12 @@ class Backups(WithBackups):
         self.ctl("backup", "create", "--force", str(path))
         self.ctl("backup", "verify", str(path))
 
+    def test_pipe_is_not_replaced(self):
+        path = self.cluster.directory / "tape"
+        os.mkfifo(path)
+        self.assertIn("not a regular file", self.ctl("backup", "create", "--force", str(path), status=1).stderr)
+        self.assertTrue(path.is_fifo())
+
     def test_member_that_is_cut_off_is_not_asked(self):
         """The other members have no secret, so they reject a node that has one. This node still answers
         clients."""

@@ -168,14 +168,24 @@ finish_target(struct target *target, const struct manifest *manifest)
     return is_durable || report_write_error(target->path);
 }
 
-/* Returns whether the file may be written: it must not exist, unless --force is given. Call this
- * only while holding the lock that open_target() takes. Otherwise another process could create the
- * file after this check. */
+/* Returns whether the file may be written: it must not exist, unless it is a regular file and
+ * --force is given. Call this only while holding the lock that open_target() takes. Otherwise
+ * another process could create the file after this check. */
 static bool
 may_write(const struct ctl *ctl, const struct target *target)
 {
-    if ((ctl->given & OWN(KEY_FORCE)) != 0 || access(target->path, F_OK) != 0 ||
-        is_directory(target->path)) {
+    struct stat found;
+    if (stat(target->path, &found) != 0 || S_ISDIR(found.st_mode)) {
+        return true;
+    }
+    if (!S_ISREG(found.st_mode)) { /* rename() would remove the device or pipe. */
+        fprintf(stderr,
+                "quorderctl: %s is not a regular file; use `backup create -` and redirect the "
+                "output.\n",
+                target->path);
+        return false;
+    }
+    if ((ctl->given & OWN(KEY_FORCE)) != 0) {
         return true;
     }
     fprintf(stderr,

@@ -186,6 +186,16 @@ class Forget(quorder.Test):
         self.create("f-last")
         self.cluster.digests()
 
+    def test_cleaning_reports_a_member_that_is_down(self):
+        leader = self.cluster.leader()
+        down = self.cluster.others(leader)[0]
+        self.cluster.kill(down)
+        self.addCleanup(self.cluster.restart, down)
+        done = subprocess.run([CTL, "keep", "clean", "-e", self.cluster.address(leader)], capture_output=True,
+                              text=True, timeout=quorder.HANG, check=False)
+        self.assertEqual(done.returncode, 3, done.stderr)
+        self.assertIn(f"unreachable: {self.cluster.address(down)}", done.stderr)
+
     def ctl(self, *words, lines=""):
         done = subprocess.run([CTL, *words, "-e", ",".join(self.cluster.addresses())], input=lines,
                               capture_output=True, text=True, timeout=600, check=False)

@@ -33,6 +33,23 @@ clean_member(struct ctl *ctl, const char *address, uint32_t timeout_ms)
     return result;
 }
 
+/* Waits until a member has cleaned its files, and returns the exit status. If the member is down,
+ * reports that at once, because a request would be retried silently for WAIT_MS. */
+static int
+await_member(struct ctl *ctl, const char *address)
+{
+    const char *node = ctl->node;
+    ctl->node = address;
+    int status = ctl_check_node(ctl);
+    if (status == EXIT_OK) {
+        struct qo_result *result = clean_member(ctl, address, WAIT_MS);
+        status = ctl_check_result(ctl, result);
+        qo_result_free(result);
+    }
+    ctl->node = node;
+    return status;
+}
+
 /* Sends two requests to each member. The first ones start the cleaning on all members, so that they
  * work at the same time. The second ones wait until it is done. */
 static int
@@ -49,12 +66,12 @@ clean_all(struct ctl *ctl, json_t *members)
             if (address == NULL || (role != NULL && strcmp(role, "spare") == 0)) {
                 continue; /* This member has no data yet. */
             }
-            struct qo_result *result = clean_member(ctl, address, round == 0 ? START_MS : WAIT_MS);
-            if (round == 1) {
-                int one = ctl_check_result(ctl, result);
+            if (round == 0) {
+                qo_result_free(clean_member(ctl, address, START_MS));
+            } else {
+                int one = await_member(ctl, address);
                 status = one != EXIT_OK ? one : status;
             }
-            qo_result_free(result);
         }
     }
     return status;

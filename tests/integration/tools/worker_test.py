@@ -112,6 +112,12 @@ class Worker(quorder.Test):
         self.assertEqual([order["id"] for order in given], ["w-1", "burnt-1"])
         self.assertEqual(given[0]["state"], "COOKED")
 
+    def test_escapes_control_characters_of_ids(self):
+        self.order("odd\u009b\u202e", guest="odd")
+        out = self.ctl(0, "order", "take", "meal", "PLACED", "cook", "--match", "guest=odd", "--limit", "1",
+                       "--exec", "true", "--done", "serve")
+        self.assertEqual(out, "odd\\u009b\\u202e serve SERVED\n")
+
     def test_finds_the_result_in_the_output(self):
         self.order("out-1", "chatty")
         self.order("out-2", "chatty")

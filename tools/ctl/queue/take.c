@@ -19,6 +19,7 @@
 #include "queue/job.h"
 #include "queue/signals.h"
 #include "queue/skipped.h"
+#include "tools/text.h"
 
 enum {
     WAIT_MS = 30000, /* The longest time that one request waits for an order. */
@@ -147,7 +148,10 @@ send_event(struct worker *worker, const struct qo_order *order, const char *even
     struct qo_result *result = ctl_call(worker->ctl, &request);
     int status = ctl_check_result(worker->ctl, result);
     if (status == EXIT_OK) {
-        printf("%s %s %s\n", order->id, event, qo_result_receipt(result)->to);
+        struct buf id = {0};
+        text_show(&id, bytes_text(order->id));
+        printf("%.*s %s %s\n", BYTES_FORMAT(id), event, qo_result_receipt(result)->to);
+        buf_free(&id);
         (void)fflush(stdout);
     } else {
         worker->status = status;

@@ -245,6 +245,7 @@ events:
   up:
     - {from: LOW, to: MIDDLE, accepts: [note], then: [{order: next, event: up}]}
     - {from: MIDDLE, to: TOP}
+  lift: {from: LOW, to: TOP, when: actor = note and id = next}
 """
 
 
@@ -564,6 +565,13 @@ class Orders(Files):
         self.load(0, "id\n" + "".join(f"big-{n}\n" for n in range(100)), "-m", "stairs", "--state", "LOW")
         table = "id,note\n" + "".join(f"big-{n},{'x' * 15000}\n" for n in range(100))
         self.assertIn("100 moved", self.ctl(0, "order", "send", "-", "--state", "MIDDLE", text=table.encode())[0])
+
+    def test_file_sends_events_whose_conditions_read_actor_and_id(self):
+        self.ctl(0, "machine", "put", "-", text=STAIRS.encode())
+        self.load(0, "id,state,next,note\nlifted,LOW,lifted,eva\n", "-m", "stairs")
+        for status, actor in ((1, "bob"), (0, "eva")):
+            self.ctl(status, "order", "send", "-", "--actor", actor, text=b"id,state\nlifted,TOP\n")
+        self.assertEqual(self.order("lifted")["state"], "TOP")
 
     def test_import_of_ended_orders_has_no_effects(self):
         """Importing ended orders spends no stock, charges no card and creates no other orders."""

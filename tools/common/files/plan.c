@@ -542,7 +542,8 @@ plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
 
 bool
 plan_event(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
-           json_t *brought, uint16_t *event_out, char why[PLAN_WHY_SIZE])
+           json_t *brought, const char *id, const char *actor, uint16_t *event_out,
+           char why[PLAN_WHY_SIZE])
 {
     struct search old = {.machine = machine, .attributes = held};
     struct search new = {.machine = machine, .attributes = brought};
@@ -555,6 +556,8 @@ plan_event(const struct machine *machine, struct bytes from, struct bytes to, js
     struct machine_command command = {.state = (uint16_t)state,
                                       .held = search_make_list(&old, &old.known, &old.held),
                                       .brought = search_make_list(&new, &new.known, &new.brought),
+                                      .id = bytes_text(id),
+                                      .actor = actor != NULL ? bytes_text(actor) : BYTES_NONE,
                                       .now = clock_wall_us(),
                                       .arena = &new.arena};
     for (uint16_t i = 0; state >= 0 && wanted >= 0 && !is_found && i < machine_event_count(machine);

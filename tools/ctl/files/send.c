@@ -114,8 +114,8 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
     json_t *held = json_object_get(order, "attributes");
     if (machine == NULL) {
         (void)record_reject(record, "the machine of order '%s' cannot be read", record->id);
-    } else if (!plan_event(machine, bytes_text(state), wanted, held, record->attributes, &event,
-                           why)) {
+    } else if (!plan_event(machine, bytes_text(state), wanted, held, record->attributes, record->id,
+                           sending->ctl->actor, &event, why)) {
         if (has_passed(sending, record, wanted)) {
             sending->unchanged++;
         } else {

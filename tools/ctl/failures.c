@@ -219,6 +219,8 @@ explain_unknown_outcome(const struct ctl *ctl, const struct qo_failure *failure,
                 qo_code_name(failure->code));
         return;
     }
+    /* If libquorder has generated the id, the command does not accept --request-id. */
+    request_id = ctl->request_id != NULL ? request_id : NULL;
     repeat_put_command(ctl, request_id, &command);
     fprintf(stderr,
             "quorderctl: outcome unknown (last error: %s).\n"

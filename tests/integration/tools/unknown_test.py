@@ -68,6 +68,11 @@ class Unknown(quorder.Test):
             self.assertIn("repeating the command takes other orders", err)
             self.assertNotIn("--request-id", err)
 
+    def test_printed_command_is_valid(self):
+        self.cluster.call(1, "consumer.put", name="mail")
+        err = self.ctl("consumer.take", "consumer", "run", "mail", "--exec", "true")
+        self.assertIn(f"  {CTL} consumer run mail --exec true ", err)
+
 
 if __name__ == "__main__":
     quorder.main()

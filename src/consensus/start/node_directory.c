@@ -32,7 +32,8 @@ static const uint32_t boot_magic = 0x31425151; /* "QQB1" */
 static const char unfinished_name[] = "being-born";
 
 /* The files that create_files() makes, and their temporary names. */
-static const char *const created_names[] = {"log", "identity", "identity.new", "boot", "boot.new"};
+static const char *const created_names[] = {"log",      "identity", "identity.new", "boot",
+                                            "boot.new", "joins",    "joins.new"};
 enum { CREATED_NAMES = sizeof created_names / sizeof created_names[0] };
 
 static bool
@@ -96,28 +97,6 @@ create_first_log(const char *directory, const struct consensus_identity *identit
     return created || write_reason(text_out, "%.300s: %.200s", path, failure.text);
 }
 
-/* Writes the identity last, because a directory counts as a node directory once it has that
- * file. */
-static bool
-create_files(const char *directory, const struct consensus_identity *identity, char *text_out)
-{
-    uint8_t boot[8] = {0};
-    (void)write_reason(text_out, "cannot write in %.300s", directory);
-    return (identity->joined_index != 0 || create_first_log(directory, identity, text_out)) &&
-           checked_write(directory, "boot", boot_magic, bytes_make(boot, sizeof boot)) &&
-           identity_write(directory, identity);
-}
-
-static void
-remove_created_files(const char *directory)
-{
-    char path[QO_PATH_MAX];
-    for (size_t i = 0; i < CREATED_NAMES; i++) {
-        path_in(directory, created_names[i], path);
-        (void)tree_remove(path);
-    }
-}
-
 static bool
 sync_parent(const char *directory)
 {
@@ -130,6 +109,33 @@ sync_parent(const char *directory)
         slash[slash == parent ? 1 : 0] = '\0';
     }
     return checked_sync_directory(parent);
+}
+
+/* Writes the identity last, because a directory counts as a node directory once it has that
+ * file. */
+static bool
+create_files(const char *directory, const struct consensus_identity *identity,
+             consensus_role_writer write_role, char *text_out)
+{
+    uint8_t boot[8] = {0};
+    if (identity->joined_index == 0 && !create_first_log(directory, identity, text_out)) {
+        return false;
+    }
+    bool written = checked_write(directory, "boot", boot_magic, bytes_make(boot, sizeof boot)) &&
+                   (write_role == NULL || write_role(directory)) &&
+                   identity_write(directory, identity) && sync_parent(directory);
+    return written ||
+           write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
+}
+
+static void
+remove_created_files(const char *directory)
+{
+    char path[QO_PATH_MAX];
+    for (size_t i = 0; i < CREATED_NAMES; i++) {
+        path_in(directory, created_names[i], path);
+        (void)tree_remove(path);
+    }
 }
 
 bool
@@ -166,7 +172,8 @@ lock_unfinished(const char *directory, const char *path, char *text_out)
 /* Creates the files in the directory itself, not under a temporary name: the directory may be a
  * mount point, and rename() cannot replace a mount point. */
 static bool
-create_under_lock(const char *directory, const struct consensus_identity *identity, char *text_out)
+create_under_lock(const char *directory, const struct consensus_identity *identity,
+                  consensus_role_writer write_role, char *text_out)
 {
     char path[QO_PATH_MAX];
     path_in(directory, unfinished_name, path);
@@ -181,7 +188,7 @@ create_under_lock(const char *directory, const struct consensus_identity *identi
         if (!identity->recovered) {
             (void)fetched_state_remove(directory); /* Left by a restore that was not completed. */
         }
-        created = create_files(directory, identity, text_out) && sync_parent(directory);
+        created = create_files(directory, identity, write_role, text_out);
         if (!created) {
             remove_created_files(directory);
         }
@@ -192,8 +199,8 @@ create_under_lock(const char *directory, const struct consensus_identity *identi
 }
 
 bool
-consensus_init_directory(const char *directory, const struct consensus_identity *identity,
-                         char *text_out)
+consensus_init_with_role(const char *directory, const struct consensus_identity *identity,
+                         consensus_role_writer write_role, char *text_out)
 {
     char path[QO_PATH_MAX / 2];
     struct consensus_identity complete = *identity;
@@ -222,17 +229,18 @@ consensus_init_directory(const char *directory, const struct consensus_identity 
                             errno == ENOENT ? "its parent directory does not exist"
                                             : strerror(errno));
     }
-    bool created = create_under_lock(path, &complete, text_out);
+    bool created = create_under_lock(path, &complete, write_role, text_out);
     if (!created && is_new) {
         (void)rmdir(path);
     }
     return created;
 }
 
-void
-consensus_undo_init(const char *directory)
+bool
+consensus_init_directory(const char *directory, const struct consensus_identity *identity,
+                         char *text_out)
 {
-    remove_created_files(directory);
+    return consensus_init_with_role(directory, identity, NULL, text_out);
 }
 
 /* -- Opening ----------------------------------------------------------------------------------- */

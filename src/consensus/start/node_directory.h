@@ -5,6 +5,7 @@
  *   boot          how many times the directory was opened; with a checksum
  *   incarnations  the incarnation of each member that has connected to this node: the random number
  *                 that the member's directory got at its creation (links/incarnations.h)
+ *   joins         the role that a member asks for after it has joined (server/members/join_role.h)
  *   being-born    exists only while the directory is being created
  *   log/          entries, term, vote and snapshots (log/log.h). The log's random number `salt` is
  *                 also the incarnation of this directory

@@ -114,23 +114,15 @@ request_join(struct qo_client *client, const struct join_options *options,
 /* -- Joining ----------------------------------------------------------------------------------- */
 
 static bool
-write_directory(const struct join_options *options, const struct consensus_identity *identity,
-                char *why_out)
+write_voter(const char *directory)
 {
-    enum join_role role = options->standby ? JOIN_ROLE_STANDBY : JOIN_ROLE_VOTER;
-    if (!consensus_init_directory(options->directory, identity, why_out)) {
-        return false;
-    }
-    if (!join_role_write(options->directory, role)) {
-        (void)snprintf(why_out, CONSENSUS_TEXT_MAX, "cannot write in %.300s: %s",
-                       options->directory, strerror(errno));
-        /* The caller removes the member from the cluster. If the node directory remained, the next
-         * `quorderd join` would start a node that is not a member any more. */
-        join_role_remove(options->directory);
-        consensus_undo_init(options->directory);
-        return false;
-    }
-    return true;
+    return join_role_write(directory, JOIN_ROLE_VOTER);
+}
+
+static bool
+write_standby(const char *directory)
+{
+    return join_role_write(directory, JOIN_ROLE_STANDBY);
 }
 
 /* Removes the new member from the cluster, because its node directory could not be created. If the
@@ -199,7 +191,8 @@ join_cluster(const struct join_options *options, char *why_out)
                   request_join(client, options, &identity, why_out);
     if (joined) {
         add_own_member(&identity, options->address);
-        joined = write_directory(options, &identity, why_out);
+        joined = consensus_init_with_role(options->directory, &identity,
+                                          options->standby ? write_standby : write_voter, why_out);
         if (!joined) {
             remove_new_member(client, identity.node_id);
         }

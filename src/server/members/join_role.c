@@ -61,14 +61,6 @@ join_role_write(const char *directory, enum join_role role)
     return sync_directory(directory);
 }
 
-void
-join_role_remove(const char *directory)
-{
-    char path[ROLE_PATH_SIZE];
-    role_path(directory, "", path);
-    (void)unlink(path);
-}
-
 enum join_role
 join_role_read(const char *directory)
 {

@@ -23,7 +23,6 @@ enum join_role {
 /* Replaces the file atomically and durably. On failure, returns false and sets errno; the file then
  * has either the previous role or the new one. */
 bool join_role_write(const char *directory, enum join_role role);
-void join_role_remove(const char *directory);
 enum join_role join_role_read(const char *directory);
 
 #endif

@@ -7,7 +7,9 @@ Method: use small file systems in a mount namespace that ends with this test. A 
 size makes the kernel kill `init` while it writes.
 """
 
+import ctypes
 import os
+import re
 import resource
 import signal
 import subprocess
@@ -16,6 +18,7 @@ import quorder
 
 SERVER = quorder.BUILD / "src" / "server" / "quorderd"
 STORAGE = 12  # Exit status after which systemd restarts the node.
+IN_MOVED_TO = 0x80  # From inotify(7).
 
 
 class Birth(quorder.Test):
@@ -68,6 +71,28 @@ class Birth(quorder.Test):
         self.assertIn("No space left on device", done.stderr)
         self.assertEqual(list(self.data.iterdir()), [])
         self.assertEqual(list(self.cluster.members(1)), [1])
+
+    def join_as_standby(self):
+        done = subprocess.run([SERVER, "join", "--standby", "--no-start", "--data", self.data, "--listen",
+                               self.address, "--from", self.cluster.address(1)], capture_output=True,
+                              text=True, timeout=quorder.HANG, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_join_stores_the_role_before_the_identity(self):
+        """A directory with `identity` counts as complete. If `join` were killed before it has written
+        `joins`, a standby would become a voter."""
+        libc = ctypes.CDLL(None)
+        with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as renames:
+            self.assertGreater(libc.inotify_add_watch(renames.fileno(), bytes(self.data), IN_MOVED_TO), 0)
+            self.join_as_standby()
+            self.assertEqual(re.findall(b"joins|identity", renames.read(4096)), [b"joins", b"identity"])
+
+        # These changes leave the files of a `join` that was killed between the two.
+        (self.data / "identity").unlink()
+        (self.data / "being-born").touch()
+        self.join_as_standby()
+        self.assertEqual((self.data / "joins").read_text(), "standby\n")
+        self.cluster.call(1, "member.change", action="remove", id=max(self.cluster.members(1)))
 
     def test_directory_with_other_files_is_rejected(self):
         for name in ("notes", "log", "boot"):

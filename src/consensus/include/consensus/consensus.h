@@ -127,8 +127,14 @@ bool consensus_directory_is_free(const char *directory);
  */
 bool consensus_init_directory(const char *directory, const struct consensus_identity *identity,
                               char *text_out);
-/* Removes the files of a member that was created and has never started. */
-void consensus_undo_init(const char *directory);
+
+/* Writes the file `joins`, with the role that a new member should get. On failure, returns false
+ * and sets errno. */
+typedef bool (*consensus_role_writer)(const char *directory);
+/* Like consensus_init_directory(), but calls `write_role`, which may be NULL, before the directory
+ * is complete. So a crash cannot leave a member without its role. */
+bool consensus_init_with_role(const char *directory, const struct consensus_identity *identity,
+                              consensus_role_writer write_role, char *text_out);
 
 /* Returns the origin, a number that only members of the same cluster share. Members with different
  * origins never connect to each other. The origin depends on the first members, or on the recovery

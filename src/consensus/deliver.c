@@ -70,6 +70,9 @@ deliver_entries(struct consensus *consensus)
             if (room) {
                 client->deliver(client->context, index, entry->term, bytes);
             }
+            if (consensus->first_command_index == 0 && entry->type == RAFT_COMMAND) {
+                consensus->first_command_index = index;
+            }
         }
         consensus->delivered_index += room ? 1 : 0;
     }
@@ -94,14 +97,19 @@ log_leader(struct consensus *consensus)
 
 /* Reports whether the client has executed the entries of earlier terms, except for at most
  * QO_READY_BEHIND_ENTRIES. After a restart, executing them can take a minute. If the leader became
- * ready before that, it would accept commands but could not answer them for all that time. */
+ * ready before that, it would accept commands but could not answer them for all that time.
+ *
+ * The first command is never among the exceptions. Until the client has executed a command, its
+ * state is that of a new cluster, and as a leader it would choose the cluster's level again. */
 static bool
 has_executed_former_terms(const struct consensus *consensus)
 {
     const struct consensus_client *client = &consensus->client;
     uint64_t barrier_index = consensus->shim.barrier_index;
+    uint64_t applied = client->applied(client->context);
     return consensus->delivered_index >= barrier_index &&
-           client->applied(client->context) + QO_READY_BEHIND_ENTRIES >= barrier_index;
+           applied >= consensus->first_command_index &&
+           applied + QO_READY_BEHIND_ENTRIES >= barrier_index;
 }
 
 void

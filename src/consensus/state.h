@@ -105,6 +105,7 @@ struct consensus {
     bool without_log;
 
     uint64_t delivered_index;
+    uint64_t first_command_index; /* The first command to be delivered since the start, or 0. */
     struct committed committed;
     /* The highest commit index so far. libraft's own commit index can decrease. */
     uint64_t committed_seen;

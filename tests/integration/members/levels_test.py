@@ -84,6 +84,23 @@ class Levels(updates.Updates):
         self.assertEqual(client.call("order.get", id=name)["created_at"], SINCE)
 
 
+class Young(updates.Updates):
+    release = RELEASE
+    machines = (TABLES,)
+
+    def test_update_does_not_raise_the_level(self):
+        """A power cut has left two members with an empty store and no commit index. So the new leader is
+        elected before it has executed the entry that sets the level."""
+        self.cluster.digests()
+        self.cluster.kill_at_once(self.cluster.all())
+        for n in (1, 2):
+            (self.cluster.data(n) / "committed").unlink(missing_ok=True)
+            self.cluster.run("restart", str(n), environment={"QUORDER_BUILD": str(BUILD)})
+        leader = self.cluster.at(self.cluster.leader([1, 2]))
+        leader.call("order.create", id="guest", machine="table", attributes={"guest": "g"})
+        self.assertEqual(leader.call("cluster.status")["level"], RELEASE_LEVEL)
+
+
 class Restored(updates.Updates):
     release = RELEASE
 

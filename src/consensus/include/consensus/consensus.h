@@ -14,8 +14,8 @@
  * Delivered: passed to the client's deliver(); not necessarily executed yet.
  *
  * Ready: this node leads, an entry of its own term is committed, everything up to that entry is
- * delivered here, and the client has executed all of it except for a few entries. A leader that is
- * not ready takes no proposals and no reads.
+ * delivered here, and the client has executed all of it except for a few entries after the first
+ * command. A leader that is not ready takes no proposals and no reads.
  *
  * Read point: a log index for linearizable reads (Raft's ReadIndex). A reader whose state has
  * executed everything up to it sees everything that was acknowledged before the read point was

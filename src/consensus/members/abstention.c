@@ -29,6 +29,14 @@ abstention_record(const char *directory)
     checked_keep(directory, file_name, file_magic, BYTES_NONE);
 }
 
+bool
+abstention_erase(const char *directory)
+{
+    char path[QO_PATH_MAX];
+    path_in(directory, file_name, path);
+    return tree_remove(path) && checked_sync_directory(directory);
+}
+
 static void
 end_abstention(struct consensus *consensus)
 {

@@ -43,6 +43,8 @@ bool abstention_is_recorded(const char *directory);
 /* Makes the member abstain from now on, after restarts too. Ends the process if that cannot be
  * recorded (FATAL_STORAGE). */
 void abstention_record(const char *directory);
+/* Durably removes that record, if there is one. On failure, returns false and sets errno. */
+bool abstention_erase(const char *directory);
 
 void abstention_receive(struct consensus *consensus, uint32_t from, uint8_t kind,
                         struct bytes body);

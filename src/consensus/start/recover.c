@@ -86,7 +86,10 @@ consensus_recover(const char *directory, struct consensus_end *end_out, char *te
     identity_configuration(&identity, &members);
     bool written = read_or_extend_log(directory, &members, end_out, text_out);
     raft_configuration_close(&members);
-    return written;
+    /* This log now defines the cluster, so the member has no reason to abstain. */
+    return written &&
+           (abstention_erase(directory) ||
+            write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno)));
 }
 
 void

@@ -14,13 +14,15 @@ from quorder import Refused
 QUORDERD = quorder.BUILD / "src" / "server" / "quorderd"
 
 
-class Recover(quorder.Test):
+class Survivor(quorder.Test):
     machines = (quorder.TOGGLE,)
 
     def recover(self, n, *words):
         return subprocess.run([QUORDERD, "recover", "--data", self.cluster.data(n), *words],
                               capture_output=True, text=True, timeout=quorder.HANG, check=False)
 
+
+class Recover(Survivor):
     def test_one_survivor(self):
         client = self.cluster.client(self.rng)
         for i in range(100):
@@ -64,6 +66,24 @@ class Recover(quorder.Test):
         self.assertEqual([m["id"] for m in self.cluster.call(3, "cluster.status")["members"]],
                          [3, 4], "the id of a lost member was reused")
         one.close()
+
+
+class Abstaining(Survivor):
+    def test_survivor_votes_again(self):
+        """The survivor was rebuilt and still abstains. If it continued to abstain, it could not elect a
+        leader together with the first new member."""
+        self.cluster.digests()
+        self.cluster.kill_at_once([1, 2, 3])
+        (self.cluster.data(3) / "silent").touch()
+        self.assertEqual(self.recover(3).returncode, 0)
+        self.cluster.restart(3)
+        join = ("join", "--listen", self.cluster.address(4), "--from", self.cluster.address(3))
+        self.cluster.run_joined(4, *join)
+        quorder.eventually(lambda: " joined node=4 " in self.cluster.log(4).read_text(),
+                           what="the vote of the new member")
+        self.cluster.kill(3)
+        self.cluster.restart(3)
+        self.cluster.leader([3, 4])
 
 
 if __name__ == "__main__":

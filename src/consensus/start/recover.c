@@ -67,6 +67,10 @@ consensus_recover(const char *directory, struct consensus_end *end_out, char *te
     struct consensus_identity identity;
     struct raft_configuration members;
     node_directory_open(directory, &identity);
+    /* The new origin cannot be undone, so a missing or damaged log must be noticed first. */
+    if (!read_or_extend_log(directory, NULL, end_out, text_out)) {
+        return false;
+    }
     identity.last_id = find_last_id(directory, &identity);
     identity.members[0] = *identity_self(&identity);
     identity.members_count = 1;

@@ -86,5 +86,16 @@ class Abstaining(Survivor):
         self.cluster.leader([3, 4])
 
 
+class Failed(Survivor):
+    def test_member_stays_in_its_cluster(self):
+        self.cluster.kill(3)
+        log = self.cluster.data(3) / "log"
+        log.rename(log.with_name("elsewhere"))
+        self.assertIn("cannot open", self.recover(3).stderr)
+        log.with_name("elsewhere").rename(log)
+        self.cluster.restart(3)
+        self.cluster.leader()
+
+
 if __name__ == "__main__":
     quorder.main()

@@ -1,17 +1,19 @@
 /*
- * left: remembers which rows of state lists have become stale recently, so that readers can skip
- * them without reading the records of their orders.
+ * left: remembers which rows of state lists are stale, so that readers and the sweeper need not
+ * read the records of their orders.
  *
  * The list of a state has a row for each order in this state. When the order leaves the state, its
- * row becomes stale, but stays until a background thread deletes it (sweep.h). There can be a
- * hundred thousand stale rows. A row is identified by the seq of the event with which the order
- * entered the state. A table in memory has a slot for each of the last LEFT_SLOTS seqs. When an
- * order leaves a state, the slot of its row is set to the seq of the last event in that commit
- * (store_commit()). A reader skips the row if its view (its snapshot of the store) includes this
- * commit.
+ * row becomes stale, but stays until a background thread deletes it (sweep.h). There can be
+ * millions of stale rows. A row is identified by the seq of the event with which the order entered
+ * the state.
  *
- * After LEFT_SLOTS events, another seq uses the slot. Then readers must read the record to find out
- * whether the earlier row is stale. After a restart, all slots are empty.
+ * A table in memory has one bit for each of the last LEFT_SEQS seqs, which is set when the row
+ * becomes stale. A slot of the table holds the bits of LEFT_GROUP consecutive seqs, called a group.
+ * It also holds the last seq of the latest commit (store_commit()) that set one of them. A reader
+ * trusts the bits only if its view (its snapshot of the store) includes this commit.
+ *
+ * After LEFT_SEQS events, a later group uses the slot. Then readers must read the record to find
+ * out whether a row of the earlier group is stale. After a restart, all slots are empty.
  *
  * Thread: the state thread writes, all threads read.
  */
@@ -24,34 +26,29 @@
 
 #include "bounds.h"
 
+enum { LEFT_GROUP = 16 };
+
 struct left {
-    /* LEFT_SLOTS slots. Each has the last seq of a commit, or 0 if it was never used. */
-    _Atomic uint64_t *commits;
+    /* The low LEFT_GROUP bits of a slot belong to the rows. The other bits are the commit's seq. */
+    _Atomic uint64_t *slots;
+    uint64_t opened_seq; /* Rows up to this seq may have become stale before the table existed. */
 };
 
-void left_open(struct left *left);
+/* `seq` is the last seq in the store. */
+void left_open(struct left *left, uint64_t seq);
 void left_close(struct left *left);
 
 /* Records that an order has left its state. It entered the state with event `entered_seq`, and left
  * it in the commit whose last event is `committed_seq`. Thread: state. */
-static inline void
-left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq)
-{
-    if (committed_seq - entered_seq < LEFT_SLOTS) {
-        atomic_store_explicit(&left->commits[entered_seq % LEFT_SLOTS], committed_seq,
-                              memory_order_relaxed);
-    }
-}
+void left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq);
 
 /* Reports whether the row with this seq is known to be stale in a view that ends with event
  * `view_seq`. */
-static inline bool
-left_before(const struct left *left, uint64_t entered_seq, uint64_t view_seq)
-{
-    uint64_t committed_seq =
-        atomic_load_explicit(&left->commits[entered_seq % LEFT_SLOTS], memory_order_relaxed);
-    return committed_seq > entered_seq && committed_seq - entered_seq < LEFT_SLOTS &&
-           committed_seq <= view_seq;
-}
+bool left_before(const struct left *left, uint64_t entered_seq, uint64_t view_seq);
+
+/* Reports whether the row's order is known to be still in its state. The answer may miss the latest
+ * commit, because left_put() is called after it. So it can justify keeping a row, but not returning
+ * the order to a client. */
+bool left_not_yet(const struct left *left, uint64_t entered_seq, uint64_t view_seq);
 
 #endif

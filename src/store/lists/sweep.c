@@ -27,7 +27,7 @@ sweep_open(struct store *store)
     counters->tracked_from = seq == 0 ? 0 : (seq + SWEEP_BLOCK_SEQS) >> SWEEP_BLOCK_SHIFT;
 #endif
 
-    left_open(&store->left);
+    left_open(&store->left, seq);
     struct sweep_backlog *backlog = &store->sweep_backlog;
     int failed = pthread_mutex_init(&backlog->lock, NULL);
     QO_ASSERT(failed == 0);
@@ -261,7 +261,9 @@ struct sweep_run {
     struct store *store;
     struct store_view *view;
     struct batch batch;
-    uint64_t looks_left; /* The number of rows that may still be read. */
+    /* The number of RocksDB's rows that may still be read: runs of list rows, and records. A busy
+     * cluster writes longer runs, so the sweeper's speed rises with the load. */
+    uint64_t looks_left;
     uint64_t removed;
 };
 
@@ -328,6 +330,27 @@ delete_stale_blocks(struct sweep_run *run)
     batch_delete_range(&run->batch, FAMILY_INDEX, &from, &end);
 }
 
+static void
+count_look(struct sweep_run *run)
+{
+    run->looks_left -= run->looks_left > 0 ? 1 : 0;
+}
+
+/* Reads the order's record only if the table of left.h does not have the answer. */
+static bool
+is_row_stale(struct sweep_run *run, const struct list_key *row, struct bytes id)
+{
+    struct store *store = run->store;
+    if (left_before(&store->left, row->entered_seq, run->view->applied.seq)) {
+        return true;
+    }
+    if (left_not_yet(&store->left, row->entered_seq, run->view->applied.seq)) {
+        return false;
+    }
+    count_look(run);
+    return !list_row_alive(run->view, row, id, &store->sweeper.record);
+}
+
 /* `value` is one row of RocksDB that holds several list rows, which runs.h calls a run (unrelated
  * to struct sweep_run). Writes it again without the stale list rows, or deletes it if all are
  * stale. No other thread writes this row of RocksDB. */
@@ -343,14 +366,14 @@ sweep_row_run(struct sweep_run *run, const struct list_key *first, struct bytes 
     while (run_next_listed(&items, &delta, &id)) {
         struct list_key row = *first;
         row.entered_seq += delta;
-        if (list_row_alive(run->view, &row, id, &sweeper->record)) {
+        if (!is_row_stale(run, &row, id)) {
             run_add_listed(&sweeper->kept, delta, id);
             alive++;
         } else {
             stale++;
         }
-        run->looks_left -= run->looks_left > 0 ? 1 : 0;
     }
+    count_look(run);
     if (alive == 0) {
         batch_delete(&run->batch, FAMILY_INDEX, &key);
     } else if (stale > 0) {

@@ -14,6 +14,7 @@
 #include "world.h"
 
 enum { ORDERS = 2 * QO_LIST_LOOK_MAX, PER_ENTRY = 1000, STAYS = ORDERS / 2 };
+enum { WAITED_EVENTS = 50 * 1000 * 1000 }; /* Events of other orders before the orders leave. */
 
 struct scene {
     struct store *store;
@@ -114,6 +115,7 @@ lists_do_not_read_records_of_orders_that_have_left(void **state)
     scene_open(&scene, directory);
     create_orders(&scene);
     struct store_view *before = store_view_begin(scene.store);
+    scene.applied.seq += WAITED_EVENTS;
     move_orders(&scene);
 
     struct store_view *view = store_view_begin(scene.store);
@@ -136,21 +138,62 @@ lists_do_not_read_records_of_orders_that_have_left(void **state)
 static void
 an_event_that_uses_a_slot_again_hides_no_row(void **state)
 {
-    struct left left; /* Each of the last LEFT_SLOTS events has a slot. */
+    struct left left;
     (void)state;
-    left_open(&left);
+    left_open(&left, 0);
     assert_false(left_before(&left, 5, 100));
     left_put(&left, 5, 9);
     assert_false(left_before(&left, 5, 8));
     assert_true(left_before(&left, 5, 9));
-    assert_false(left_before(&left, 5 + LEFT_SLOTS, 9 + LEFT_SLOTS));
-    left_put(&left, 5 + LEFT_SLOTS, 7 + LEFT_SLOTS);
-    assert_true(left_before(&left, 5 + LEFT_SLOTS, 7 + LEFT_SLOTS));
-    assert_false(left_before(&left, 5, 9 + LEFT_SLOTS));
-    /* If an order stays in its state for LEFT_SLOTS events or more, the table does not record that
+    assert_false(left_before(&left, 5 + LEFT_SEQS, 9 + LEFT_SEQS));
+    left_put(&left, 4 + LEFT_SEQS, 7 + LEFT_SEQS);
+    assert_true(left_before(&left, 4 + LEFT_SEQS, 7 + LEFT_SEQS));
+    assert_false(left_before(&left, 5 + LEFT_SEQS, 7 + LEFT_SEQS));
+    assert_false(left_before(&left, 4, 9 + LEFT_SEQS));
+    /* If an order stays in its state for LEFT_SEQS events or more, the table does not record that
      * it has left. */
-    left_put(&left, 6, 6 + LEFT_SLOTS);
-    assert_false(left_before(&left, 6, 7 + LEFT_SLOTS));
+    left_put(&left, 6, 8 + LEFT_SEQS);
+    assert_false(left_before(&left, 6, 8 + LEFT_SEQS));
+    assert_false(left_before(&left, 6 + LEFT_SEQS, 8 + LEFT_SEQS));
+    left_close(&left);
+}
+
+static void
+rows_that_share_a_slot_are_told_apart(void **state)
+{
+    struct left left;
+    (void)state;
+    left_open(&left, 0);
+    left_put(&left, 16, 40);
+    left_put(&left, 31, 50);
+    for (uint64_t seq = 1; seq <= 50; seq++) {
+        assert_int_equal(left_before(&left, seq, 50), seq == 16 || seq == 31);
+        assert_int_equal(left_not_yet(&left, seq, 50), seq != 16 && seq != 31);
+    }
+    /* For a view between the two commits, the table does not know which of the rows was stale. */
+    assert_false(left_before(&left, 31, 45));
+    assert_false(left_not_yet(&left, 16, 45));
+    left_close(&left);
+}
+
+static void
+a_row_that_the_table_does_not_cover_is_unknown(void **state)
+{
+    const uint64_t huge = UINT64_C(1) << (64 - LEFT_GROUP);
+    struct left left;
+    (void)state;
+    left_open(&left, 20);
+    assert_false(left_not_yet(&left, 20, 30));
+    assert_true(left_not_yet(&left, 21, 30));
+    assert_false(left_not_yet(&left, 21, 21 + LEFT_SEQS));
+    /* A later group takes the slot while an old view is still open. */
+    left_put(&left, 21, 30);
+    left_put(&left, 22 + LEFT_SEQS, 30 + LEFT_SEQS);
+    assert_false(left_not_yet(&left, 21, 30));
+    left_put(&left, huge + 1, huge + 2);
+    assert_false(left_before(&left, 1, 30));
+    assert_false(left_before(&left, huge + 1, huge + 2));
+    assert_false(left_not_yet(&left, huge + 1, huge + 2));
     left_close(&left);
 }
 
@@ -160,6 +203,8 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lists_do_not_read_records_of_orders_that_have_left),
         cmocka_unit_test(an_event_that_uses_a_slot_again_hides_no_row),
+        cmocka_unit_test(rows_that_share_a_slot_are_told_apart),
+        cmocka_unit_test(a_row_that_the_table_does_not_cover_is_unknown),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests_name("store/left", tests, NULL, NULL);

@@ -248,6 +248,26 @@ deletes_stale_rows_and_keeps_valid_ones(void **state)
     world_copy(directory, NULL);
 }
 
+/* The orders that rest entered their state in the first block, so this block must be read. It has
+ * thousands of list rows, but in at most one row of RocksDB for each entry. */
+static void
+sweeps_a_counted_block_without_reading_records(void **state)
+{
+    char directory[256];
+    struct lists lists = {.prng = seed_init()};
+    (void)state;
+    world_directory(directory);
+    lists_open(&lists, directory);
+    move_until(&lists, SWEEP_BLOCK_SEQS);
+    uint64_t entries = lists.applied.index;
+    move_until(&lists, SWEEP_PATIENCE_BLOCKS * SWEEP_BLOCK_SEQS);
+    (void)store_sweep(lists.store, entries + 1);
+    check_lists(&lists);
+    assert_swept(&lists, SWEEP_BLOCK_SEQS - 1);
+    store_close(lists.store);
+    world_copy(directory, NULL);
+}
+
 static void
 finds_stale_rows_from_before_a_restart(void **state)
 {
@@ -435,6 +455,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(deletes_stale_rows_and_keeps_valid_ones),
+        cmocka_unit_test(sweeps_a_counted_block_without_reading_records),
         cmocka_unit_test(finds_stale_rows_from_before_a_restart),
         cmocka_unit_test(works_with_more_lists_than_counters),
         cmocka_unit_test(deletes_rows_of_removed_orders_as_ranges),

@@ -241,9 +241,9 @@
 #define QO_LIST_LOOK_MAX 20000u
 /* Each event that moves an order into a state adds a row to the list of that state. For this many
  * of the latest events, a node remembers whether the order has left the state again. So readers can
- * quickly skip stale rows (src/store/lists/left.h). This takes 4 MiB, and covers more rows than are
- * usually waiting to be deleted. */
-#define QO_LIST_LEFT_MAX (1u << 19)
+ * quickly skip stale rows (src/store/lists/left.h). This takes up to 32 MiB. It covers the usual
+ * stay in a state even if 10 million orders change at random. */
+#define QO_LIST_LEFT_MAX (1u << 26)
 /* A request that one member forwards to another: a client's message plus a few fields. */
 #define QO_PEER_MESSAGE_MAX (QO_MESSAGE_MAX + 1024u)
 #define QO_REQUESTS_MAX (1u << 16) /* In progress on a node; more are `overloaded`. */
@@ -293,7 +293,7 @@
 /* The disk space that a node keeps free by default is 5 % of the disk, but at most this. */
 #define QO_DISK_RESERVE_MAX QO_MIB(1024ull)
 #define QO_DISK_LOOK_MS 500u    /* Between checks of free disk space. */
-#define QO_SWEEP_ROWS_MAX 5000u /* List rows that one sweep examines. Guessed. */
+#define QO_SWEEP_ROWS_MAX 5000u /* Rows of RocksDB that one sweep reads. Guessed. */
 /* Orders that one order.take examines. Orders that reject the event or do not have the required
  * attributes delay the search. Guessed: some 10 ms, in which no other entry is executed. */
 #define QO_TAKE_LOOK_MAX 5000u

@@ -90,7 +90,8 @@ export class Client {
    * @param {import('../index.js').WriteOptions} given
    */
   async #write(method, params, given) {
-    const { requestId = randomUUID(), ...options } = checkOptions(method, given);
+    const { requestId: chosen, ...options } = checkOptions(method, given);
+    const requestId = chosen ?? randomUUID();
     const kind = { isWrite: true, ids: [requestId] };
     return this.#call(method, { ...params, request_id: requestId }, options, kind);
   }
@@ -135,9 +136,9 @@ export class Client {
       const params = { atomic, operations: operations.map(toParams) };
       return this.#write('order.batch', params, { requestId, ...options });
     }
-    const named = operations.map((one) => ({ ...one, requestId: one.requestId ?? randomUUID() }));
-    const params = { atomic, operations: named.map(toParams), request_id: requestId };
-    const ids = named.map((one) => one.requestId);
+    const named = operations.map(toParams);
+    const ids = named.map((one) => /** @type {string} */ (one.request_id ??= randomUUID()));
+    const params = { atomic, operations: named, request_id: requestId };
     return this.#call('order.batch', params, options, { isWrite: true, ids });
   }
 

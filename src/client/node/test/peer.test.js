@@ -183,3 +183,13 @@ test('unknown options are rejected without a request', async (t) => {
   const [{ params }] = /** @type {Request[]} */ (peer.requests);
   assert.equal(params.expect_version, 3, 'names of the protocol are accepted');
 });
+
+test('a write always has a request id, and keeps the id of the program', async (t) => {
+  const { peer, client } = await start(t, () => ({ result: { results: [] } }));
+  const operation = /** @type {any} */ ({ op: 'transition', id: 'o-1', event: 'pay' });
+  await client.send('o-1', 'pay', {}, /** @type {any} */ ({ requestId: null }));
+  await client.batch([{ ...operation, request_id: 'p-1' }, { ...operation, requestId: null }]);
+  const [send, named, unnamed] = peer.requests.flatMap(({ params }) => params.operations ?? params);
+  assert.deepEqual([typeof send.request_id, typeof unnamed.request_id], ['string', 'string']);
+  assert.equal(named.request_id, 'p-1');
+});

@@ -245,7 +245,8 @@ class AsyncClient:
         if atomic:
             ids = [request_id or _new_request_id()]
         else:
-            operations = [{"request_id": _new_request_id(), **one} for one in operations]
+            operations = [{**one, "request_id": _new_request_id()} if one.get("request_id") is None else one
+                          for one in operations]
             ids = [one["request_id"] for one in operations]
         params = {"atomic": atomic, "operations": operations, "trace": trace,
                   "request_id": ids[0] if atomic else request_id}

@@ -9,8 +9,8 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Closed } from './errors.js';
-import { BATCH_TIME, CONSUMER_WAIT, ERROR_BYTES, STOPPED_PAUSE } from './limits.js';
+import { BadRequest, Closed } from './errors.js';
+import { BATCH_TIME, CONSUMER_WAIT, ERROR_BYTES, RETRY, STOPPED_PAUSE } from './limits.js';
 import { toParams } from './values.js';
 
 /**
@@ -27,6 +27,14 @@ function describe(error) {
   const allowed = [...String(error)].filter((one) => one >= ' ' || one === '\n' || one === '\t').join('');
   const bytes = Buffer.from(allowed).subarray(0, ERROR_BYTES);
   return new TextDecoder().decode(bytes, { stream: true }); // Omits an incomplete character at the end.
+}
+
+/**
+ * Whether the cluster has refused a request, or the client has rejected it as invalid. A repeat cannot help.
+ * @param {any} error
+ */
+function isRejected(error) {
+  return error.outcome === 'refused' || error instanceof BadRequest;
 }
 
 /**
@@ -121,11 +129,15 @@ export class Worker {
       const params = { name: this.#name, limit, wait_ms: wait, request_id: requestId, actor };
       const kind = { isWrite: true, ids: [requestId], waitMs: wait };
       const taken = await this.#ask('consumer.take', params, { ...kind, signal }).catch((error) => {
-        const isOutage = error.outcome !== 'refused' && !(error instanceof Closed);
+        const isOutage = !isRejected(error) && !(error instanceof Closed);
         if (!signal?.aborted && (!isOutage || left() === 0)) throw error;
       });
       if (signal?.aborted && !taken?.lease) return undefined;
-      if (!taken) continue; // A repeat with the same id returns the same lease.
+      if (!taken) {
+        // Some errors, such as LocalOverloaded, come at once. Without a pause, this would block the event loop.
+        await pause(RETRY.min);
+        continue; // A repeat with the same id returns the same lease.
+      }
       if (taken.lease !== null) return taken;
       if (left() === 0) return undefined;
       if (taken.stopped !== null) await pause(Math.min(STOPPED_PAUSE, left()));

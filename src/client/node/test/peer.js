@@ -6,8 +6,8 @@ import { decodeMultiStream, encode } from '@msgpack/msgpack';
 /**
  * Returns the answer to a request: an error or a result. If it calls `lose()`, the connection is closed and
  * the client gets no answer.
- * @typedef {(params: any, request: { method: string, lose: () => void }) =>
- *   { error?: [number, string, object], result?: object }} Answer
+ * @typedef {(params: any, request: { method: string, lose: () => void }) => Said | Promise<Said>} Answer
+ * @typedef {{ error?: [number, string, object], result?: object }} Said
  */
 
 export class Peer {
@@ -56,7 +56,9 @@ export class Peer {
         const leader = this.isLeader ? this.address : null;
         const hello = { protocol: 1, cluster_id: 'c', leader, epoch: 1 };
         const said = method === 'hello' ? { result: hello } : answer(params, { method, lose });
-        if (!socket.destroyed) socket.write(encode([1, msgid, said.error ?? null, said.result ?? null]));
+        void Promise.resolve(said).then(({ error = null, result = null }) => {
+          if (!socket.destroyed) socket.write(encode([1, msgid, error, result]));
+        });
       }
     } catch {
       // The connection has ended.

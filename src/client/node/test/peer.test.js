@@ -31,6 +31,19 @@ async function start(t, answer, options) {
   return { peer, client };
 }
 
+/**
+ * Returns the answers of a node with a consumer. consumer.take returns `leases` in turn, then no events.
+ * @param {(object | Promise<object>)[]} leases
+ * @returns {import('./peer.js').Answer}
+ */
+function consumerWith(...leases) {
+  return async (_, { method }) => {
+    if (method === 'consumer.list') return { result: { consumers: [{ lease_ms: 30000 }] } };
+    if (method !== 'consumer.take') return { result: { results: [] } };
+    return { result: (await leases.shift()) ?? { lease: null, stopped: null } };
+  };
+}
+
 test('a refusal after a lost answer is unknown without a request id', async (t) => {
   let copies = 0;
   const { client } = await start(t, (_, { lose }) => {
@@ -192,4 +205,19 @@ test('a write always has a request id, and keeps the id of the program', async (
   const [send, named, unnamed] = peer.requests.flatMap(({ params }) => params.operations ?? params);
   assert.deepEqual([typeof send.request_id, typeof unnamed.request_id], ['string', 'string']);
   assert.equal(named.request_id, 'p-1');
+});
+
+test('consume() throws if an option cannot be sent', async (t) => {
+  const { client } = await start(t, consumerWith());
+  await assert.rejects(client.consume('mail', () => {}, { limit: NaN }), { field: 'limit' });
+});
+
+test('consume() lets other calls end while the client is at its limit', async (t) => {
+  const lease = { lease: 'l-1', events: [{ seq: 1, id: 'o-1' }] };
+  const { client } = await start(t, consumerWith(lease, lease), { callsMax: 1 });
+  const stop = new AbortController();
+  let handled = 0;
+  // The report of the first lease is the one allowed call, so the client rejects the second consumer.take.
+  await client.consume('mail', () => ++handled === 2 && stop.abort(), { signal: stop.signal });
+  assert.equal(handled, 2);
 });

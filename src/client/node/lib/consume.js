@@ -15,8 +15,8 @@ import { toParams } from './values.js';
 
 /**
  * @typedef {import('../index.js').ConsumerEvent} Event
- * @typedef {{ event: Event, operations: import('../index.js').Operation[], error?: string }} Step an event
- *   and the result of its handler
+ * @typedef {{ event: Event, operations: object[], error?: string }} Step an event and the result of its
+ *   handler. The operations have the protocol's names
  * @typedef {(method: string, params: object, kind?: { signal?: AbortSignal, isWrite?: boolean,
  *   wantsLeader?: boolean, ids?: string[], isRecognised?: boolean, waitMs?: number }) => Promise<any>} Ask
  *   calls one method
@@ -59,7 +59,7 @@ function reportOf(steps) {
       continue;
     }
     for (const operation of step.operations) {
-      operations.push(toParams(operation));
+      operations.push(operation);
       owners.push(step);
     }
   }
@@ -163,7 +163,7 @@ export class Worker {
       if (failed.has(event.id)) continue; // Comes again after its order's failed event.
       try {
         const result = await this.#handler(event);
-        if (Array.isArray(result)) step.operations = result;
+        if (Array.isArray(result)) step.operations = result.map(toParams);
       } catch (error) {
         this.#log(`${this.#name}: event ${event.seq} of order ${event.id} failed: ${String(error)}`, 'warn');
         step.error = describe(error);
@@ -209,7 +209,7 @@ export class Worker {
         await this.#ask('consumer.done', params, { isWrite: true, ids: [lease] });
         return;
       } catch (/** @type {any} */ error) {
-        if (error.outcome !== 'refused') {
+        if (!isRejected(error)) {
           this.#log(`${this.#name}: results were not stored, so events may be repeated: ${error}`, 'warn');
           return;
         }

@@ -221,3 +221,23 @@ test('consume() lets other calls end while the client is at its limit', async (t
   await client.consume('mail', () => ++handled === 2 && stop.abort(), { signal: stop.signal });
   assert.equal(handled, 2);
 });
+
+test('an event fails if the operations of its handler cannot be sent', async (t) => {
+  const valid = { op: 'transition', id: 'total', event: 'count' };
+  for (const invalid of [{ ...valid, attributes: { weight: NaN } }, undefined]) {
+    const events = [{ seq: 1, id: 'o-1' }];
+    const { peer, client } = await start(t, consumerWith({ lease: 'l-1', events }), { log: () => {} });
+    await client.consume('mail', () => [valid, invalid], { waitMs: 0 });
+    const done = peer.requests.find(({ method }) => method === 'consumer.done');
+    assert.deepEqual([done?.params.failed[0].seq, done?.params.operations], [1, []]);
+  }
+});
+
+test('operations that exceed one message are reported in parts', async (t) => {
+  const events = [{ seq: 1, id: 'o-1' }, { seq: 2, id: 'o-2' }];
+  const { peer, client } = await start(t, consumerWith({ lease: 'l-1', events }));
+  const large = { op: 'transition', id: 'total', event: 'count', attributes: { note: 'x'.repeat(16_000) } };
+  await client.consume('mail', () => Array(40).fill(large), { waitMs: 0 });
+  const done = peer.requests.find(({ method }) => method === 'consumer.done');
+  assert.deepEqual([done?.params.count, done?.params.failed, done?.params.operations.length], [1, [], 40]);
+});

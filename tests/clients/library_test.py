@@ -5,13 +5,32 @@ and when the program stops a worker.
 Method: call them on a real cluster.
 """
 
+import asyncio
+import concurrent.futures
 import sys
+import threading
 
 from bed import ROOT, integration
 
 sys.path.insert(0, str(ROOT / "src" / "client" / "python"))
 
 import quorder  # noqa: E402  pylint: disable=wrong-import-position
+
+HANG_S = 30
+
+
+def in_thread(call, *args):
+    """Returns the result of `call`. Raises TimeoutError if it hangs."""
+    future = concurrent.futures.Future()
+
+    def run():
+        try:
+            future.set_result(call(*args))
+        except Exception as error:  # pylint: disable=broad-exception-caught
+            future.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return future.result(HANG_S)
 
 
 class Library(integration.Test):
@@ -22,12 +41,40 @@ class Library(integration.Test):
         self.q = quorder.Client(self.cluster.addresses())
         self.addCleanup(self.q.close)
 
+    def add_consumer(self, name, events):
+        """Creates a consumer whose leases do not expire during the test, and an order with this name and this
+        number of events."""
+        with self.cluster.client(self.rng) as client:
+            client.call("consumer.put", name=name, lease_ms=3_600_000)
+        if events > 0:
+            self.q.create(name, "toggle")
+        for number in range(1, events):
+            self.q.send(name, "go" if number % 2 else "back")
+
     def test_each_operation_of_a_batch_has_a_request_id(self):
         self.q.batch([{"op": "create", "id": "batch", "machine": "toggle", "request_id": None},
                       {"op": "transition", "id": "batch", "event": "go", "request_id": "mine"}])
         created, sent = self.q.history("batch")
         self.assertIsNotNone(created.request_id)
         self.assertEqual(sent.request_id, "mine")
+
+    def test_a_handler_can_close_the_client(self):
+        self.add_consumer("closing", events=3)
+        with self.assertRaises(quorder.Closed):
+            in_thread(self.q.consume, "closing", lambda _: self.q.close())
+
+    def test_no_event_is_handled_after_close(self):
+        """The results could not be reported, so these events would be handled twice."""
+        self.add_consumer("closed", events=3)
+        q, versions = quorder.AsyncClient(self.cluster.addresses()), []
+
+        async def handle(event):
+            versions.append(event.version)
+            await q.close()
+
+        with self.assertRaises(quorder.Closed):
+            asyncio.run(q.consume("closed", handle))
+        self.assertEqual(versions, [1])
 
 
 if __name__ == "__main__":

@@ -1,12 +1,13 @@
 """The client for programs without asyncio: the methods of AsyncClient, but each waits for its answer."""
 
 import asyncio
+import contextlib
 import os
 import queue
 import threading
 from concurrent.futures import Future
 from functools import wraps
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Generic, Iterator, Optional, Tuple, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Generic, Iterator, Optional, Set, Tuple, TypeVar
 
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Endpoints
 from .errors import Closed
@@ -64,14 +65,17 @@ class Handoff:
     use the client. Meanwhile the event loop renews this worker's lease on the events, so that no other worker
     gets them."""
 
-    def __init__(self, handler: Callable[[Event], Any]) -> None:
+    def __init__(self, handler: Callable[[Event], Any], awaited: "Set[asyncio.Future[Any]]") -> None:
         self._handler = handler
+        self._awaited = awaited
         # Each item is an event and the future for its result. None means that consume() has ended.
         self._events: "queue.SimpleQueue[Optional[Tuple[Event, asyncio.Future[Any]]]]" = queue.SimpleQueue()
 
     async def handle(self, event: Event) -> Any:
         """Called on the event loop: passes an event to run(), and waits for the result of the handler."""
         future = asyncio.get_running_loop().create_future()
+        self._awaited.add(future)
+        future.add_done_callback(self._awaited.discard)
         self._events.put((event, future))
         return await future
 
@@ -90,7 +94,8 @@ class Handoff:
                 result = self._handler(event)
             except Exception as raised:  # pylint: disable=broad-exception-caught
                 error = raised
-            future.get_loop().call_soon_threadsafe(self._complete, future, result, error)
+            with contextlib.suppress(RuntimeError):  # The client and its event loop have been closed.
+                future.get_loop().call_soon_threadsafe(self._complete, future, result, error)
             del event, future, error  # Avoids a reference cycle: the error's traceback refers to this frame.
 
     @staticmethod
@@ -122,6 +127,8 @@ class Client:
         self._process = os.getpid()
         self._lock = threading.Lock()
         self._is_closed = False  # Guarded by the lock, so that no call starts after the loop has ended.
+        # The results that workers await from their handlers. Only the event loop uses this set.
+        self._awaited: "Set[asyncio.Future[Any]]" = set()
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._loop.run_forever, name="quorder", daemon=True)
         self._thread.start()
@@ -147,6 +154,8 @@ class Client:
 
     async def _end(self) -> None:
         await self.client.close()
+        for result in self._awaited:
+            result.cancel()  # A handler that has called close() cannot return until close() does.
         others = asyncio.all_tasks() - {asyncio.current_task()}
         await asyncio.gather(*others, return_exceptions=True)
 
@@ -184,7 +193,7 @@ class Client:
                 limit: Optional[int] = None, actor: Optional[str] = None) -> None:
         """Like AsyncClient.consume(), but `handler` is an ordinary function. The handler is called on this
         thread, one event at a time."""
-        handoff = Handoff(handler)
+        handoff = Handoff(handler, self._awaited)
         consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor)
         future = self._start(handoff.consume(consuming))
         try:

@@ -288,7 +288,7 @@ class AsyncClient:
         identifies the worker to the cluster's operators.
         """
         await Worker(self._call, name, handler, wait=wait, limit=limit, actor=actor,
-                     new_id=_new_request_id).run()
+                     new_id=_new_request_id, is_closed=lambda: self._is_closed).run()
 
     async def put_machine(self, source: str, *, timeout: Optional[float] = None) -> Machine:
         """Stores a definition in YAML. Storing the same definition again changes nothing."""

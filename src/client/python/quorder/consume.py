@@ -67,7 +67,7 @@ class Worker:
     """One call of consume()."""
 
     def __init__(self, ask: Ask, name: str, handler: Handler, *, wait: Optional[float], limit: Optional[int],
-                 actor: Optional[str], new_id: Callable[[], str]) -> None:
+                 actor: Optional[str], new_id: Callable[[], str], is_closed: Callable[[], bool]) -> None:
         self.ask = ask
         self.name = name
         self.handler = handler
@@ -75,6 +75,7 @@ class Worker:
         self.limit = limit
         self.actor = actor
         self.new_id = new_id
+        self.is_closed = is_closed  # Whether the client is closed, so that no result can be reported.
         self.lease_time = 0.0  # Seconds.
 
     async def run(self) -> None:
@@ -131,6 +132,8 @@ class Worker:
         begin = time.monotonic()
         failed: Set[str] = set()
         for one in events:
+            if self.is_closed():
+                break
             step = Step(Event(one))
             # If an event fails, the later events of its order are not handled now: they are delivered again.
             if step.event.id not in failed:

@@ -259,7 +259,8 @@ export class Client {
     /** @type {import('./consume.js').Ask} */
     const ask = (method, params, { signal, ...kind } = {}) => this.#call(method, params, { signal }, kind);
     const { log } = this.#cluster.options;
-    await new Worker(ask, name, handler, checkOptions('consume', options), log).run();
+    const isClosed = () => this.#cluster.isClosed;
+    await new Worker(ask, name, handler, checkOptions('consume', options), log, isClosed).run();
   }
 
   // -- Machines and the cluster ----------------------------------------------------------------------

@@ -73,6 +73,7 @@ export class Worker {
   #handler;
   #options;
   #log;
+  #isClosed;
   #leaseMs = 0;
 
   /**
@@ -81,13 +82,15 @@ export class Worker {
    * @param {(event: Event) => unknown} handler
    * @param {import('../index.js').ConsumeOptions} options
    * @param {(message: string, level: 'info' | 'warn') => void} log
+   * @param {() => boolean} isClosed whether the client is closed, so that no result can be reported
    */
-  constructor(ask, name, handler, options, log) {
+  constructor(ask, name, handler, options, log, isClosed) {
     this.#ask = ask;
     this.#name = name;
     this.#handler = handler;
     this.#options = options;
     this.#log = log;
+    this.#isClosed = isClosed;
   }
 
   async run() {
@@ -146,8 +149,8 @@ export class Worker {
   }
 
   /**
-   * Calls the handler for each event, and returns the results. Stops early after BATCH_TIME or if the signal
-   * is aborted; the remaining events then have no result.
+   * Calls the handler for each event, and returns the results. Stops early after BATCH_TIME, if the signal is
+   * aborted, or if the client is closed; the remaining events then have no result.
    * @param {Event[]} events
    */
   async #handle(events) {
@@ -156,7 +159,7 @@ export class Worker {
     const steps = [];
     const failed = new Set();
     for (const event of events) {
-      if (this.#options.signal?.aborted) break;
+      if (this.#options.signal?.aborted || this.#isClosed()) break;
       /** @type {Step} */
       const step = { event, operations: [] };
       steps.push(step);

@@ -241,3 +241,11 @@ test('operations that exceed one message are reported in parts', async (t) => {
   const done = peer.requests.find(({ method }) => method === 'consumer.done');
   assert.deepEqual([done?.params.count, done?.params.failed, done?.params.operations.length], [1, [], 40]);
 });
+
+test('no event is handled after close()', async (t) => {
+  const events = [{ seq: 1, id: 'o-1' }, { seq: 2, id: 'o-2' }];
+  const { client } = await start(t, consumerWith({ lease: 'l-1', events }), { log: () => {} });
+  const handler = t.mock.fn(() => client.close());
+  await assert.rejects(client.consume('mail', handler), { name: 'Closed' });
+  assert.equal(handler.mock.callCount(), 1);
+});

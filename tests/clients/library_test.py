@@ -76,6 +76,12 @@ class Library(integration.Test):
             asyncio.run(q.consume("closed", handle))
         self.assertEqual(versions, [1])
 
+    def test_a_worker_that_does_not_wait_handles_all_events(self):
+        self.add_consumer("draining", events=10)
+        versions = []
+        self.q.consume("draining", lambda event: versions.append(event.version), wait=0, limit=1)
+        self.assertEqual(versions, list(range(1, 11)))
+
 
 if __name__ == "__main__":
     integration.main()

@@ -95,17 +95,22 @@ export class Worker {
 
   async run() {
     await this.#readLeaseTime();
-    /** @type {Promise<void>} */
-    let reporting = Promise.resolve();
+    /** @type {Promise<void> | undefined} */
+    let reporting;
     /** @type {Error | undefined} */
     let refusal; // The first error that #report() has thrown. It ends the loop.
     try {
       for (;;) {
-        const taken = await this.#take();
+        let taken = await this.#take(this.#options.waitMs);
+        if (!taken && reporting) {
+          // The shard of the last lease may have more events, but it is free only after the report.
+          await reporting;
+          if (!refusal) taken = await this.#take(0);
+        }
         if (refusal || !taken) break;
         const stopRenewing = this.#renew(taken.lease);
         const steps = await this.#handle(taken.events);
-        reporting = reporting
+        reporting = Promise.resolve(reporting)
           .then(() => this.#report(taken.lease, steps))
           .catch((/** @type {Error} */ error) => void (refusal ??= error))
           .finally(stopRenewing);
@@ -123,8 +128,8 @@ export class Worker {
   }
 
   /** Returns a lease with its events, or undefined after `waitMs` without events or if the signal is aborted. */
-  async #take() {
-    const { waitMs = Infinity, limit, actor, signal } = this.#options;
+  async #take(waitMs = Infinity) {
+    const { limit, actor, signal } = this.#options;
     const end = performance.now() + waitMs;
     const left = () => Math.max(0, Math.ceil(end - performance.now()));
     for (let requestId = randomUUID(); ; ) {

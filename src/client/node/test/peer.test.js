@@ -249,3 +249,12 @@ test('no event is handled after close()', async (t) => {
   await assert.rejects(client.consume('mail', handler), { name: 'Closed' });
   assert.equal(handler.mock.callCount(), 1);
 });
+
+test('a worker that does not wait handles the events that its last lease has held back', async (t) => {
+  const [first, second] = [1, 2].map((seq) => ({ lease: `l-${seq}`, events: [{ seq, id: 'o-1' }] }));
+  // The node answers the second consumer.take before it has executed the first consumer.done.
+  const { client } = await start(t, consumerWith(first, { lease: null, stopped: null }, second));
+  const handler = t.mock.fn();
+  await client.consume('mail', handler, { waitMs: 0 });
+  assert.equal(handler.mock.callCount(), 2);
+});

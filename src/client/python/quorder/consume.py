@@ -83,7 +83,11 @@ class Worker:
         reporting: Optional["asyncio.Task[None]"] = None
         try:
             while True:
-                taken = await self.take()
+                taken = await self.take(self.wait)
+                if taken is None and reporting:
+                    # The shard of the last lease may have more events, but it is free only after the report.
+                    await asyncio.shield(reporting)
+                    taken = await self.take(0.0)
                 if reporting and reporting.done():
                     reporting.result()  # Raises the task's error, if it has failed.
                 if taken is None:
@@ -103,9 +107,9 @@ class Worker:
         found = await self.ask("consumer.list", {"name": self.name})
         self.lease_time = found["consumers"][0]["lease_ms"] / 1000
 
-    async def take(self) -> Optional[Dict[str, Any]]:
+    async def take(self, wait: Optional[float]) -> Optional[Dict[str, Any]]:
         """Returns a lease with its events, or None after `wait` seconds without events."""
-        end = None if self.wait is None else time.monotonic() + self.wait
+        end = None if wait is None else time.monotonic() + wait
         request_id = self.new_id()
         while True:
             left = WAIT if end is None else max(0.0, min(WAIT, end - time.monotonic()))

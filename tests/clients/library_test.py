@@ -82,6 +82,27 @@ class Library(integration.Test):
         self.q.consume("draining", lambda event: versions.append(event.version), wait=0, limit=1)
         self.assertEqual(versions, list(range(1, 11)))
 
+    def test_a_cancelled_worker_does_not_keep_later_events(self):
+        self.add_consumer("cancelled", events=0)
+
+        async def start_waiting(q, handler):
+            worker = asyncio.create_task(q.consume("cancelled", handler))
+            for _ in range(3):  # Meanwhile the worker sends its two requests, on the same connection.
+                await q.count("toggle")
+            return worker
+
+        async def run():
+            async with quorder.AsyncClient(self.cluster.addresses()) as q:
+                events = asyncio.Queue()
+                (await start_waiting(q, events.put)).cancel()
+                second = await start_waiting(q, events.put)
+                await q.create("cancelled", "toggle")
+                event = await asyncio.wait_for(events.get(), HANG_S)
+                second.cancel()
+                return event
+
+        self.assertEqual(asyncio.run(run()).attempt, 1)
+
 
 if __name__ == "__main__":
     integration.main()

@@ -18,8 +18,8 @@ import { toParams } from './values.js';
  * @typedef {{ event: Event, operations: object[], error?: string }} Step an event and the result of its
  *   handler. The operations have the protocol's names
  * @typedef {(method: string, params: object, kind?: { signal?: AbortSignal, isWrite?: boolean,
- *   wantsLeader?: boolean, ids?: string[], isRecognised?: boolean, waitMs?: number }) => Promise<any>} Ask
- *   calls one method
+ *   wantsLeader?: boolean, ids?: string[], isRecognised?: boolean, waitMs?: number,
+ *   accept?: import('./call.js').Frame['accept'] }) => Promise<any>} Ask calls one method
  */
 
 /** @param {unknown} error */
@@ -135,7 +135,7 @@ export class Worker {
     for (let requestId = randomUUID(); ; ) {
       const wait = Math.min(CONSUMER_WAIT, left());
       const params = { name: this.#name, limit, wait_ms: wait, request_id: requestId, actor };
-      const kind = { isWrite: true, ids: [requestId], waitMs: wait };
+      const kind = { isWrite: true, ids: [requestId], waitMs: wait, accept: this.#releaseIfAborted };
       const taken = await this.#ask('consumer.take', params, { ...kind, signal }).catch((error) => {
         const isOutage = !isRejected(error) && !(error instanceof Closed);
         if (!signal?.aborted && (!isOutage || left() === 0)) throw error;
@@ -152,6 +152,17 @@ export class Worker {
       requestId = randomUUID();
     }
   }
+
+  /**
+   * After an abort, consumer.take still waits on the node and may get a lease. Releases this lease, which
+   * would otherwise block its shard until it expires.
+   * @type {import('./call.js').Frame['accept']}
+   */
+  #releaseIfAborted = (_, { lease }) => {
+    if (!lease || !this.#options.signal?.aborted) return;
+    const params = { name: this.#name, lease, count: 0 };
+    this.#ask('consumer.done', params, { isWrite: true, ids: [lease] }).catch(() => {});
+  };
 
   /**
    * Calls the handler for each event, and returns the results. Stops early after BATCH_TIME, if the signal is

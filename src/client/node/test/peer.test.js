@@ -258,3 +258,19 @@ test('a worker that does not wait handles the events that its last lease has hel
   await client.consume('mail', handler, { waitMs: 0 });
   assert.equal(handler.mock.callCount(), 2);
 });
+
+test('a lease that arrives after an abort is released', { timeout: 30_000 }, async (t) => {
+  const stop = new AbortController();
+  const answer = consumerWith({ lease: 'l-1', events: [{ seq: 1, id: 'o-1' }] });
+  /** @type {(params: any) => void} */
+  let report = () => {};
+  const reported = /** @type {Promise<any>} */ (new Promise((resolve) => (report = resolve)));
+  const { client } = await start(t, (params, request) => {
+    if (request.method === 'consumer.take') stop.abort();
+    if (request.method === 'consumer.done') report(params);
+    return answer(params, request);
+  });
+  await client.consume('mail', () => assert.fail(), { signal: stop.signal });
+  const { lease, count } = await reported;
+  assert.deepEqual([lease, count], ['l-1', 0]);
+});

@@ -116,8 +116,7 @@ class Worker:
             params = {"name": self.name, "limit": self.limit, "wait_ms": round(left * 1000) or None,
                       "request_id": request_id, "actor": self.actor}
             try:
-                taken: Dict[str, Any] = await self.ask("consumer.take", params, is_write=True,
-                                                       request_ids=[request_id])
+                taken: Dict[str, Any] = await self.request_lease(params)
             except (*OUTAGE, UnknownOutcome):  # A repeat with the same id returns the same lease.
                 if end is not None and time.monotonic() >= end:
                     raise
@@ -130,6 +129,26 @@ class Worker:
                 await asyncio.sleep(STOPPED_PAUSE if end is None else
                                     max(0.0, min(STOPPED_PAUSE, end - time.monotonic())))
             request_id = self.new_id()
+
+    async def request_lease(self, params: Dict[str, Any]) -> Any:
+        """Sends consumer.take. If the worker is cancelled, the request still waits on the node and may get a
+        lease, which would block its shard until it expires. So answered_late() releases this lease."""
+        request = asyncio.ensure_future(self.ask("consumer.take", params, is_write=True,
+                                                 request_ids=[params["request_id"]]))
+        try:
+            return await asyncio.shield(request)
+        except asyncio.CancelledError:
+            request.add_done_callback(self.answered_late)
+            raise
+
+    def answered_late(self, request: "asyncio.Future[Any]") -> None:
+        if not request.cancelled() and not request.exception() and request.result()["lease"] is not None:
+            asyncio.ensure_future(self.release(request.result()["lease"]))
+
+    async def release(self, lease: str) -> None:
+        with contextlib.suppress(QuorderError):
+            await self.ask("consumer.done", {"name": self.name, "lease": lease, "count": 0}, is_write=True,
+                           request_ids=[lease])
 
     async def handle(self, events: List[Dict[str, Any]], steps: List[Step]) -> None:
         """Calls the handler for each event, and appends the results to `steps`."""

@@ -2,10 +2,11 @@
 """
 Goal: the Python client reports two problems immediately: that it is used in a child process after
 os.fork(), where it does not work, and that no node responds. A client without arguments connects to the
-endpoints in QUORDER_ENDPOINTS.
+endpoints in QUORDER_ENDPOINTS. Calls end in time, even if the clock is coarse.
 Method: connect clients to closed ports, and to listeners that never answer. The test needs no cluster.
 """
 
+import asyncio
 import os
 import pathlib
 import signal
@@ -64,6 +65,23 @@ class Blocking(unittest.TestCase):
             future.cancel()
         [line] = logs.output
         self.assertRegex(line, "WARNING:quorder:No node responds; .*127.0.0.1:1: Connection refused")
+
+    def test_calls_end_with_a_coarse_clock(self):
+        """A busy event loop runs timers up to one step of its clock early. On Windows, a step is 1/64 s."""
+        async def error_of_call(address):
+            loop = asyncio.get_running_loop()
+            loop._clock_resolution = 1 / 64  # pylint: disable=protected-access
+            async with quorder.AsyncClient(address, timeout=0.5) as client:
+                call, end = asyncio.create_task(client.get("o-1")), loop.time() + HANG_S
+                while not call.done() and loop.time() < end:
+                    await asyncio.sleep(0)  # Keeps the loop busy.
+                self.assertTrue(call.done())
+                return call.exception()
+
+        with socket.socket() as silent:
+            silent.bind(("127.0.0.1", 0))  # Reserves a port, but does not listen.
+            error = asyncio.run(error_of_call(f"127.0.0.1:{silent.getsockname()[1]}"))
+        self.assertIsInstance(error, quorder.Unreachable)
 
     def connects(self, listener, *args):
         """Returns whether a client with these arguments connects to the listener."""

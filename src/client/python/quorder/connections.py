@@ -160,10 +160,15 @@ class Connections:
         self.is_woken = False
         self.core.now = self.loop.time()
         due = self.core.turn()
-        if self.timer is None or self.timer.cancelled() or not self.core.now < self.timer.when() <= due:
+        if self.timer is None or not self.core.now < self.timer.when() <= due:
             if self.timer:
                 self.timer.cancel()
-            self.timer = self.loop.call_at(due, self.turn)
+            self.timer = self.loop.call_at(due, self.on_timer)
+
+    def on_timer(self) -> None:
+        # With a coarse clock, as on Windows, a timer can fire early. turn() would then rely on it again.
+        self.timer = None
+        self.turn()
 
     def close(self) -> None:
         self.is_closed = True

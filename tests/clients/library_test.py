@@ -103,6 +103,11 @@ class Library(integration.Test):
 
         self.assertEqual(asyncio.run(run()).attempt, 1)
 
+    def test_the_blocking_client_rejects_an_async_handler(self):
+        self.add_consumer("async", events=1)
+        with self.assertRaisesRegex(TypeError, "use AsyncClient"):
+            self.q.consume("async", asyncio.Queue().put, wait=0)
+
 
 if __name__ == "__main__":
     integration.main()

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import inspect
 import os
 import queue
 import threading
@@ -193,6 +194,8 @@ class Client:
                 limit: Optional[int] = None, actor: Optional[str] = None) -> None:
         """Like AsyncClient.consume(), but `handler` is an ordinary function. The handler is called on this
         thread, one event at a time."""
+        if inspect.iscoroutinefunction(handler):  # It would never run, but its events would count as done.
+            raise TypeError("the handler is an async function; use AsyncClient.consume()")
         handoff = Handoff(handler, self._awaited)
         consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor)
         future = self._start(handoff.consume(consuming))

@@ -2,7 +2,7 @@
 """
 Goal: the kernel may choose the port of a stopped node as the local port of a connection of the Python
 client. The node must still be able to restart on that port. Also, the client reads its access token from a
-file in any encoding that editors use.
+file in any encoding that editors use, and reports why TLS has failed.
 Method: connect to a listener, then listen at the local port that the kernel has chosen for the connection.
 """
 
@@ -15,6 +15,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "src" / "client" / "python"))
 
+import quorder  # noqa: E402  pylint: disable=wrong-import-position
 from quorder import connections, security  # noqa: E402  pylint: disable=wrong-import-position
 
 
@@ -51,6 +52,11 @@ class Dial(unittest.TestCase):
             silent.bind(("127.0.0.1", 0))
             with self.assertRaises(ConnectionRefusedError):
                 asyncio.run(connections.dial("127.0.0.1", silent.getsockname()[1]))
+
+    def test_an_error_of_tls_has_its_own_message(self):
+        with listen() as node, tempfile.NamedTemporaryFile() as empty, self.assertLogs("quorder"), \
+                quorder.Client(f"127.0.0.1:{node.getsockname()[1]}", ca_file=empty.name, timeout=1) as client:
+            self.assertRaisesRegex(quorder.Unreachable, "no certificate", client.get, "o-1")
 
 
 class Tokens(unittest.TestCase):

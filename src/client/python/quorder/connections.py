@@ -29,8 +29,11 @@ def host_and_port(address: str) -> Tuple[str, int]:
 
 def _reason(fault: Exception) -> str:
     """Returns the operating system's message for an error. asyncio replaces it with messages of its own."""
-    number = getattr(fault, "errno", None) or 0  # DNS errors have negative numbers.
-    return os.strerror(number) if number > 0 else getattr(fault, "strerror", None) or str(fault)
+    number = getattr(fault, "errno", None) or 0
+    # DNS errors have negative numbers, and TLS errors have those of OpenSSL.
+    if number > 0 and not isinstance(fault, ssl.SSLError):
+        return os.strerror(number)
+    return getattr(fault, "strerror", None) or str(fault) or "the node closed the connection"
 
 
 async def dial(host: str, port: int) -> socket.socket:

@@ -23,6 +23,15 @@ export function parseAddress(address) {
   return { host: host.replace(/^\[|\]$/g, ''), port: Number(port) };
 }
 
+/**
+ * Returns the message of a socket's error. If all addresses of a name have failed, the error itself has no
+ * message, but a list of errors.
+ * @param {Error} error
+ */
+function reasonOf(error) {
+  return error instanceof AggregateError ? error.errors.map((one) => one.message).join(', ') : error.message;
+}
+
 export class Node {
   ready = false; // Connected, and the node has answered hello.
   suspectUntil = 0; // Until this time, the client does not accept this node as the leader.
@@ -93,7 +102,7 @@ export class Node {
     this.#bytesRead = 0;
     this.#aloneSince = 0;
     socket.on('error', (error) => {
-      if (this.#transport === socket) this.lose(error.message);
+      if (this.#transport === socket) this.lose(reasonOf(error));
     });
     if (this.cluster.options.security.usesTls) socket.once('connect', () => this.#secure(socket, to.host));
     else this.#greet();

@@ -2,6 +2,7 @@
 // simulated nodes whose answers the test provides (peer.js).
 
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
 import { test } from 'node:test';
 import { Client } from 'quorder';
 import { addressesOf } from '../lib/options.js';
@@ -273,4 +274,18 @@ test('a lease that arrives after an abort is released', { timeout: 30_000 }, asy
   await client.consume('mail', () => assert.fail(), { signal: stop.signal });
   const { lease, count } = await reported;
   assert.deepEqual([lease, count], ['l-1', 0]);
+});
+
+test('the log has the reason if all addresses of a name fail', async (t) => {
+  const peer = await new Peer(() => ({})).listen();
+  const [, port] = peer.address.split(':');
+  peer.close();
+  const addresses = [{ address: '127.0.0.1', family: 4 }, { address: '::1', family: 6 }];
+  const lookup = (/** @type {any[]} */ ...args) => setImmediate(() => args.at(-1)(null, addresses));
+  t.mock.method(dns, 'lookup', lookup);
+  const logged = await new Promise((log) => {
+    const client = new Client(`localhost:${port}`, { log });
+    t.after(() => client.close());
+  });
+  assert.match(logged, /ECONNREFUSED/);
 });

@@ -72,14 +72,16 @@ export class Client {
     if (node !== undefined && !parseAddress(node)) {
       throw new BadRequest('`node` must be "host:port".', { field: 'node' });
     }
+    const waitMs = kind.waitMs ?? more.waitMs ?? 0;
     const frame = {
       isWrite,
       wantsLeader,
       ...kind,
+      waitMs,
       node,
       signal,
       timeoutMs: timeoutMs ?? settings.timeoutMs,
-      deadlineMs: deadlineMs ?? settings.deadlineMs + (kind.waitMs ?? 0),
+      deadlineMs: deadlineMs ?? settings.deadlineMs + waitMs,
     };
     return new Call(this.#cluster, method, { ...params, ...toParams(more) }, frame).run();
   }
@@ -184,7 +186,7 @@ export class Client {
 
   /** @type {import('../index.js').Client['take']} */
   async take(machine, state, event, attributes, options = {}) {
-    const kind = { isWrite: true, waitMs: options.waitMs };
+    const kind = { isWrite: true };
     return (await this.#call('order.take', { machine, state, event, attributes }, options, kind)).orders;
   }
 
@@ -251,7 +253,7 @@ export class Client {
 
   /** @type {import('../index.js').Client['readFeed']} */
   readFeed(options = {}) {
-    return this.#call('feed.read', {}, options, { waitMs: options.waitMs });
+    return this.#call('feed.read', {}, options);
   }
 
   /** @type {import('../index.js').Client['consume']} */

@@ -289,3 +289,11 @@ test('the log has the reason if all addresses of a name fail', async (t) => {
   });
   assert.match(logged, /ECONNREFUSED/);
 });
+
+test('`wait_ms` counts like `waitMs`', async (t) => {
+  const { peer, client } = await start(t, () => ({ result: { orders: [] } }));
+  const options = /** @type {any} */ ({ wait_ms: 60_000, deadlineMs: 30_000 });
+  await client.take('order', 'NEW', 'pay', {}, options);
+  await client.readFeed(options);
+  assert.deepEqual(peer.requests.map(({ params }) => params.wait_ms < 30_000), [true, true]);
+});

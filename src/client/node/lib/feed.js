@@ -12,7 +12,7 @@ import { fromWire } from './values.js';
  * the number of events that the node may send before the client gives it new credit.
  */
 export class Mailbox {
-  heardAt = performance.now();
+  heardAt = 0; // When the node last sent a message for this subscription.
   /** @type {import('./node.js').Node | undefined} */
   #node;
   #subscription = 0;
@@ -42,6 +42,7 @@ export class Mailbox {
    * @param {any} answer
    */
   open(node, answer) {
+    this.heardAt = performance.now();
     this.#node = node;
     this.#subscription = answer.subscription;
     node.subscriptions.set(this.#subscription, this);

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import dns from 'node:dns';
 import { test } from 'node:test';
 import { Client } from 'quorder';
+import { Mailbox } from '../lib/feed.js';
 import { addressesOf } from '../lib/options.js';
 import { Peer } from './peer.js';
 
@@ -296,4 +297,11 @@ test('`wait_ms` counts like `waitMs`', async (t) => {
   await client.take('order', 'NEW', 'pay', {}, options);
   await client.readFeed(options);
   assert.deepEqual(peer.requests.map(({ params }) => params.wait_ms < 30_000), [true, true]);
+});
+
+test('the silence of a feed counts from its subscription, not from the outage before it', () => {
+  const mailbox = new Mailbox(1, 1000, false);
+  const subscribedAt = performance.now();
+  mailbox.open(/** @type {any} */ ({ subscriptions: new Map() }), { subscription: 1 });
+  assert.ok(mailbox.heardAt >= subscribedAt);
 });

@@ -4,11 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { Call } from './call.js';
 import { Cluster } from './cluster.js';
 import { Worker } from './consume.js';
-import { BadRequest } from './errors.js';
 import { follow } from './feed.js';
 import * as limits from './limits.js';
-import { parseAddress } from './node.js';
-import { addressesOf, checkOptions, checkRange, settingsOf } from './options.js';
+import { addressesOf, checkNode, checkOptions, checkRange, settingsOf } from './options.js';
 import { toParams } from './values.js';
 
 /**
@@ -69,9 +67,7 @@ export class Client {
     const { options: settings } = this.#cluster;
     if (timeoutMs !== undefined) checkRange('timeoutMs', timeoutMs, limits.TIMEOUT);
     if (deadlineMs !== undefined) checkRange('deadlineMs', deadlineMs, limits.DEADLINE);
-    if (node !== undefined && !parseAddress(node)) {
-      throw new BadRequest('`node` must be "host:port".', { field: 'node' });
-    }
+    checkNode(node);
     const waitMs = kind.waitMs ?? more.waitMs ?? 0;
     const frame = {
       isWrite,

@@ -4,7 +4,7 @@
 import { Call } from './call.js';
 import { BadRequest, Closed } from './errors.js';
 import { CREDIT, FEEDS } from './limits.js';
-import { checkOptions } from './options.js';
+import { checkNode, checkOptions } from './options.js';
 import { fromWire } from './values.js';
 
 /**
@@ -130,6 +130,7 @@ async function prepare(cluster, options) {
   if (!(credit >= 1 && credit <= CREDIT)) {
     throw new BadRequest(`\`credit\` must be from 1 to ${CREDIT}.`, { field: 'credit', limit: CREDIT });
   }
+  checkNode(node);
   const { timeoutMs } = cluster.options;
   const frame = { isWrite: false, wantsLeader: false, node, timeoutMs, deadlineMs: Infinity, signal };
   const feed = { frame, filter, credit, epoch };

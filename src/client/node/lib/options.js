@@ -86,6 +86,13 @@ export function checkRange(field, value, limit) {
   }
 }
 
+/** Checks the option `node` of a call or a feed. @param {string | undefined} node */
+export function checkNode(node) {
+  if (node !== undefined && !parseAddress(node)) {
+    throw new BadRequest('`node` must be "host:port".', { field: 'node' });
+  }
+}
+
 /**
  * Checks the options of a client, and returns them with defaults for those that are missing.
  * @param {import('../index.js').ClientOptions} given

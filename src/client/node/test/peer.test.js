@@ -305,3 +305,8 @@ test('the silence of a feed counts from its subscription, not from the outage be
   mailbox.open(/** @type {any} */ ({ subscriptions: new Map() }), { subscription: 1 });
   assert.ok(mailbox.heardAt >= subscribedAt);
 });
+
+test('a feed rejects an invalid `node`', { timeout: 30_000 }, async (t) => {
+  const { client } = await start(t, () => ({ result: {} }));
+  await assert.rejects(client.feed({ node: 'no-port' }).next(), { name: 'BadRequest', field: 'node' });
+});

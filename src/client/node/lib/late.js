@@ -18,8 +18,9 @@ export class LateCopies {
    */
   remember(ids, until) {
     for (const id of ids) {
+      const known = this.#until.get(id) ?? 0; // A concurrent call may have had the same id.
       this.#until.delete(id); // Makes it the newest entry.
-      this.#until.set(id, until);
+      this.#until.set(id, Math.max(known, until));
     }
     for (const [id, end] of this.#until) {
       if (this.#until.size <= LATE_IDS) break;

@@ -85,6 +85,7 @@ test('times are within their limits', () => {
 test('late copies are remembered, including dropped ones', () => {
   const late = new LateCopies();
   late.remember(['a', 'b'], 100);
+  late.remember(['b'], 50);
   assert.equal(late.until(['b', 'c']), 100);
   assert.equal(late.until(['c']), 0);
   // Only 1,024 ids are kept, so these push out `a`. From then on, every id counts as live at least until the

@@ -1,14 +1,12 @@
 // The backend of a small shop: checkout with stock, the webhook of a payment provider, and workers.
-//
-//     PAYMENT_SECRET=secret node cluster/examples/shop.js 8000
-//
 // It keeps no state, so you can run several instances. Every request can be repeated, on any instance.
+// Usage: PAYMENT_SECRET=secret node cluster/examples/shop.js 8000
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Client, InvalidTransition, NotFound, QuorderError } from 'quorder';
+import { Client, InvalidTransition, NotFound } from 'quorder';
 
 const PRICES = new Map([['mug', 1999], ['tea', 450]]); // In cents.
 const { PAYMENT_SECRET } = process.env;
@@ -38,8 +36,7 @@ async function receivePayment({ order_id, payment_id }) {
     await q.send(order_id, 'pay', { payment_id }, { requestId: payment_id });
   } catch (error) {
     if (!(error instanceof InvalidTransition)) throw error;
-    // Paid twice or too late: the customer gets the money back.
-    const refund = { about: order_id, payment_id };
+    const refund = { about: order_id, payment_id }; // Paid twice or too late: the money goes back.
     await q.create(`refund-${payment_id}`, 'refund', refund, { requestId: payment_id });
   }
   return {};
@@ -50,16 +47,14 @@ function hasSignature(data, signature = '') {
   return signature.length === expected.length && timingSafeEqual(Buffer.from(signature), Buffer.from(expected));
 }
 
-/** @returns {Promise<[number, object]>} the status and the body of the answer */
+/** Returns the answer's status and body. A refusal, for example if the mugs are sold out, is 409. */
 async function respond(request) {
   const { method, url, headers } = request;
-  const [, path, id, ...rest] = url.split('/');
+  const orderId = url.match('^/orders/([^/]+)$')?.[1];
   try {
     const data = await buffer(request);
-    if (path === 'orders' && id && rest.length === 0) {
-      if (method === 'GET') return [200, await showOrder(id)];
-      if (method === 'PUT') return [200, await placeOrder(id, JSON.parse(data.toString()))];
-    }
+    if (method === 'GET' && orderId) return [200, await showOrder(orderId)];
+    if (method === 'PUT' && orderId) return [200, await placeOrder(orderId, JSON.parse(data.toString()))];
     if (method === 'POST' && url === '/payments') {
       if (!hasSignature(data, headers['x-signature'])) return [401, { error: 'wrong signature' }];
       return [200, await receivePayment(JSON.parse(data.toString()))];
@@ -67,9 +62,8 @@ async function respond(request) {
     return [404, { error: 'unknown path' }];
   } catch (error) {
     if (error instanceof SyntaxError || error instanceof TypeError) return [400, { error: error.message }];
-    if (error instanceof QuorderError && error.outcome === 'refused') { // For example, the mugs are sold out.
-      return [error instanceof NotFound ? 404 : 409, { error: error.message, code: error.code }];
-    }
+    if (error instanceof NotFound) return [404, { error: error.message, code: error.code }];
+    if (error.outcome === 'refused') return [409, { error: error.message, code: error.code }];
     console.error(error); // For example, no node can be reached.
     return [503, { error: 'please repeat the request' }];
   }
@@ -94,19 +88,13 @@ const pack = (orderId) => ({ tracking_id: `t-${orderId}` });
 const payBack = (_, refund) => console.log('pay back', refund.payment_id);
 const write = (_, { to, about, text }) => console.log(`to ${to}: your order ${about} is ${text}`);
 
-const server = createServer((request, response) => {
-  void respond(request).then(([status, body]) => {
-    response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body));
-  });
-});
-server.listen(Number(process.argv[2]), '127.0.0.1');
-process.once('SIGTERM', () => {
-  stop.abort(); // The workers finish their orders.
-  server.close();
-});
+createServer(async (request, response) => {
+  const [status, body] = await respond(request);
+  response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body));
+}).listen({ host: '127.0.0.1', port: Number(process.argv[2]), signal: stop.signal });
+process.once('SIGTERM', () => stop.abort()); // Closes the server. The workers finish their orders.
 await Promise.all([
   work('purchase', 'PAID', 'pack', pack, 'ship'),
   work('refund', 'DUE', 'take', payBack, 'paid'),
   work('notice', 'DUE', 'take', write, 'sent'),
-]);
-await q.close();
+]).finally(() => q.close());

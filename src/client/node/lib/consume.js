@@ -94,7 +94,9 @@ export class Worker {
   }
 
   async run() {
-    await this.#readLeaseTime();
+    await this.#readLeaseTime().catch((error) => {
+      if (!this.#options.signal?.aborted) throw error;
+    });
     /** @type {Promise<void> | undefined} */
     let reporting;
     /** @type {Error | undefined} */
@@ -123,11 +125,12 @@ export class Worker {
   }
 
   async #readLeaseTime() {
-    const { consumers } = await this.#ask('consumer.list', { name: this.#name }, { wantsLeader: true });
+    const kind = { wantsLeader: true, signal: this.#options.signal };
+    const { consumers } = await this.#ask('consumer.list', { name: this.#name }, kind);
     this.#leaseMs = consumers[0].leaseMs;
   }
 
-  /** Returns a lease with its events, or undefined after `waitMs` without events or if the signal is aborted. */
+  /** Returns a lease with its events. Returns undefined after `waitMs` without events, or after an abort. */
   async #take(waitMs = Infinity) {
     const { limit, actor, signal } = this.#options;
     const end = performance.now() + waitMs;
@@ -142,7 +145,7 @@ export class Worker {
       });
       if (signal?.aborted && !taken?.lease) return undefined;
       if (!taken) {
-        // Some errors, such as LocalOverloaded, come at once. Without a pause, this would block the event loop.
+        // LocalOverloaded is thrown at once, so a repeat without a pause would block the event loop.
         await pause(RETRY.min);
         continue; // A repeat with the same id returns the same lease.
       }

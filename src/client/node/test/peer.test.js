@@ -310,3 +310,9 @@ test('a feed rejects an invalid `node`', { timeout: 30_000 }, async (t) => {
   const { client } = await start(t, () => ({ result: {} }));
   await assert.rejects(client.feed({ node: 'no-port' }).next(), { name: 'BadRequest', field: 'node' });
 });
+
+test('an abort ends consume() before any node has answered', async (t) => {
+  const stop = new AbortController();
+  const { client } = await start(t, () => new Promise(() => stop.abort()));
+  await client.consume('mail', () => {}, { signal: stop.signal });
+});

@@ -138,7 +138,9 @@ async function prepare(cluster, options) {
     return { ...feed, nextSeq: Math.max(1, Number(fromSeq)), first: null };
   }
   const first = await new Call(cluster, 'feed.read', { limit: 1 }, { ...frame, wantsLeader: true }).run();
-  return { ...feed, nextSeq: first.nextSeq, epoch: epoch ?? first.epoch, first };
+  // The answer has an event if one occurred while the node was reading. The feed must start with it.
+  const nextSeq = first.events[0]?.seq ?? first.nextSeq;
+  return { ...feed, nextSeq, epoch: epoch ?? first.epoch, first };
 }
 
 /**

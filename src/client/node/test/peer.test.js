@@ -316,3 +316,9 @@ test('an abort ends consume() before any node has answered', async (t) => {
   const { client } = await start(t, () => new Promise(() => stop.abort()));
   await client.consume('mail', () => {}, { signal: stop.signal });
 });
+
+test('a feed without a position starts with an event that the answer about its position has', async (t) => {
+  const page = { events: [{ seq: 7 }], next_seq: 8, high_seq: 7, epoch: 1 };
+  const { client } = await start(t, () => ({ result: page }));
+  assert.equal((await client.feedBatches().next()).value?.nextSeq, 7);
+});

@@ -100,9 +100,12 @@ struct draft {
     struct attribute_set *set_needs;
     uint32_t *first_edge;
     const struct draft_edge **edges_by_state;
-    /* Set if an error prevented reading an edge, or a set of attributes, respectively. Checks that
-     * need all edges, or all sets, are then skipped. */
-    bool edges_unknown, sets_unknown;
+    /* Set if an error prevented reading an edge, or the attribute of an effect or of a kind of
+     * resources. The tables may then contain invalid indexes, so draft_check() does nothing. */
+    bool edges_unknown;
+    /* Set if an error prevented reading a set of attributes. Checks that need all sets are then
+     * skipped. */
+    bool sets_unknown;
 };
 
 /* Fills a draft from the YAML in `root` (tree.h). The draft must be zeroed except source, arena,

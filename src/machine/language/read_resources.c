@@ -63,6 +63,7 @@ read_kind(struct draft *draft, const struct draft_name *name, struct definition_
     }
     kind->used = true;
     if (!read_index(draft, &draft->attributes, name->value, read_blame(pair), &kind->attribute)) {
+        draft->edges_unknown = true;
         return;
     }
     enum code_type type = code_type_of(draft->definition.attributes[kind->attribute].type);

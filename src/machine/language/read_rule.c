@@ -140,12 +140,12 @@ read_withs(struct draft *draft, struct pair with, struct definition_effect *effe
 }
 
 /* Reads `order` or `id` of an effect. Its value names the attribute that holds the ids of the
- * orders that the effect changes or creates. */
-static void
+ * orders that the effect changes or creates. Returns false if there is no such attribute. */
+static bool
 read_target(struct draft *draft, struct pair pair, struct definition_effect *effect)
 {
     if (!read_index(draft, &draft->attributes, pair.value, read_blame(pair), &effect->attribute)) {
-        return;
+        return false;
     }
     enum machine_type type = draft->definition.attributes[effect->attribute].type;
     if (type != 0 && type != MACHINE_STRING && (effect->creates || type != MACHINE_LIST)) {
@@ -153,6 +153,7 @@ read_target(struct draft *draft, struct pair pair, struct definition_effect *eff
                           "`%s` cannot hold the id of an order: declare it as a string%s",
                           QUOTE(pair.value->text), effect->creates ? "" : " or a list");
     }
+    return true;
 }
 
 static void
@@ -168,12 +169,14 @@ read_effect(struct draft *draft, const struct node *map, struct definition_effec
         wrong = pairs[EFFECT_EVENT];
     }
     if (wrong.key != NULL) {
+        draft->edges_unknown = true;
         (void)DRAFT_ERROR(draft, wrong.key,
                           "an effect has either `order` and `event`, or `create` and `id`");
         return;
     }
-    if (words_need(draft, map, &effect_vocabulary, pairs, target)) {
-        read_target(draft, pairs[target], effect);
+    if (!words_need(draft, map, &effect_vocabulary, pairs, target) ||
+        !read_target(draft, pairs[target], effect)) {
+        draft->edges_unknown = true;
     }
     if (words_need(draft, map, &effect_vocabulary, pairs, name) &&
         read_name(draft, pairs[name].value, read_blame(pairs[name]),

@@ -101,6 +101,32 @@ reports_every_mistake_once(void **state)
 
 #define HEAD "machine: m\nversion: 1\ninitial: A\n"
 
+#define TIMEOUT_STATES "states: {A: {timeout: {after: 1s, event: go}}, B: {final: true}}\n"
+
+/* The checks of a timeout must not take an unknown attribute for the first declared one, which may
+ * not even exist. */
+static void
+reports_only_the_unknown_attribute_of_an_effect_or_resource(void **state)
+{
+    (void)state;
+    expect_findings(HEAD TIMEOUT_STATES
+                    "resources: {car: car}\n"
+                    "events: {go: {from: A, to: B, then: [{create: v, id: v, optional: true}]}}\n",
+                    "5:18 unknown attribute `car`: declare it under `attributes`\n"
+                    "6:54 unknown attribute `v`: declare it under `attributes`\n");
+    expect_findings(HEAD TIMEOUT_STATES
+                    "attributes: {a: {type: string, unique: true}}\n"
+                    "events: {go: {from: A, to: B, then: [{create: v, id: v, optional: true}]}}\n",
+                    "6:54 unknown attribute `v`: declare it under `attributes`\n");
+    expect_findings(HEAD TIMEOUT_STATES
+                    "events: {go: {from: A, to: B, then: [{create: v, order: v, optional: true}]}}",
+                    "5:50 an effect has either `order` and `event`, or `create` and `id`\n");
+    expect_findings(HEAD TIMEOUT_STATES "attributes: {a: {type: string}}\n"
+                                        "resources: {car: car}\n"
+                                        "events: {go: {from: A, to: B, set: {a: id}}}\n",
+                    "6:18 unknown attribute `car`: declare it under `attributes`\n");
+}
+
 static void
 names_characters_that_only_look_like_ascii(void **state)
 {
@@ -344,6 +370,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reports_every_mistake_once),
+        cmocka_unit_test(reports_only_the_unknown_attribute_of_an_effect_or_resource),
         cmocka_unit_test(names_characters_that_only_look_like_ascii),
         cmocka_unit_test(warns_about_events_and_timeouts_without_effect),
         cmocka_unit_test(warns_about_rules_without_effect),

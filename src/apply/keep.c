@@ -141,6 +141,19 @@ remove_waiting(struct apply *apply, struct bytes id)
     }
 }
 
+/* Reports whether the order must be forgotten before it is removed. Events that followed its end,
+ * such as `@amend`, outlive the order, and cannot be erased without its record. If this entry has
+ * reached its limit of erased events, it may have written a row that the store does not return
+ * yet. */
+static bool
+must_be_forgotten_first(struct apply *apply, struct bytes id, const struct order_record *record)
+{
+    struct store_waiting waiting;
+    return record->seq > record->entered_seq &&
+           (apply->erased == store_replaced_max() ||
+            store_get_waiting(apply->store, id, &apply->fetched, &waiting));
+}
+
 /* Deletes an ended order. It has no unique values, resources or timeout that must be released. */
 static void
 remove_order(struct apply *apply, const struct definition *definition, struct bytes id,
@@ -181,15 +194,15 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
             decoded = order_record_decode(newest, &record);
             QO_ASSERT(decoded);
         }
-        if (record.seq >= apply->first_seq) {
-            /* The current entry has changed the order, so this removal stops before it. The next
-             * removal starts with this order. */
-            end = entered_seq;
+        const struct definition *definition = order_definition(apply, &record);
+        bool ended = machine_state_final(definition->machine, record.state);
+        bool changed = record.seq >= apply->first_seq; /* By the current entry. */
+        if (changed || (ended && must_be_forgotten_first(apply, id, &record))) {
+            end = entered_seq; /* The next removal starts with this order. */
             break;
         }
         looked++;
-        const struct definition *definition = order_definition(apply, &record);
-        if (machine_state_final(definition->machine, record.state)) {
+        if (ended) {
             remove_order(apply, definition, id, &record);
         }
         if (looked == QO_KEEP_ORDERS_MAX) {

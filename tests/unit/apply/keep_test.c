@@ -438,6 +438,59 @@ does_not_forget_a_new_order_with_the_id_of_a_removed_one(void **state)
     world_close(&world);
 }
 
+/* Ends the order "o". After its retention period, amends it with a reason that must be erased. */
+static void
+end_and_amend(struct world *world)
+{
+    struct operation amend = {
+        .kind = OPERATION_AMEND, .id = bytes_text("o"), .reason = bytes_text("Ada has called")};
+    assert_applied(world_send(world, "o", "lose", "", NULL));
+    world->time += 11 * SECOND;
+    assert_applied(submit_group(world, &amend, 1, NULL).outcomes);
+}
+
+static void
+forgets_a_waiting_order_before_it_is_removed(void **state)
+{
+    struct world world;
+    struct event_record event;
+    struct buf buf = {0};
+    (void)state;
+    open_world(&world);
+    assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+    assert_int_equal(forget(&world, "o", "GDPR").forget, FORGET_WAITS);
+    end_and_amend(&world);
+    assert_true(remove_old(&world, "job"));
+    assert_int_equal(forget(&world, "o", NULL).error, QO_OK);
+    assert_true(remove_old(&world, "job"));
+    assert_false(exists(&world, "o"));
+    world_event(&world, 3, &buf, &event);
+    assert_int_equal(event.event, RECORD_AMEND);
+    assert_null(event.reason.data);
+
+    /* The entry that begins to forget an order with many events also tries to remove it. */
+    assert_applied(world_create(&world, "o", "job", "who=1", NULL));
+    assert_applied(world_send(&world, "o", "start", "", NULL));
+    add_page_of_notes(&world);
+    end_and_amend(&world);
+    const struct forget order = {.id = bytes_text("o"), .reason = bytes_text("GDPR")};
+    const struct keep keep = {.action = KEEP_REMOVE,
+                              .machine = bytes_text("job"),
+                              .has_seq = true,
+                              .seq = world_numbers(&world, "o").seq};
+    const struct command commands[] = {{.kind = COMMAND_FORGET, .forget = &order},
+                                       {.kind = COMMAND_KEEP, .keep = &keep}};
+    assert_int_equal(world_submit(&world, commands, 2).commands->outcomes->forget,
+                     FORGET_CONTINUES);
+    assert_true(exists(&world, "o"));
+    while (forget(&world, "o", NULL).forget == FORGET_CONTINUES) {
+    }
+    world_event(&world, keep.seq, &buf, &event);
+    assert_null(event.reason.data);
+    buf_free(&buf);
+    world_close(&world);
+}
+
 void __real_store_events_end(struct store_events *events);
 void __wrap_store_events_end(struct store_events *events);
 
@@ -728,6 +781,7 @@ main(void)
         cmocka_unit_test(refuses_a_reused_request_id_of_a_partly_removed_batch),
         cmocka_unit_test(removes_an_order_that_a_migration_has_ended),
         cmocka_unit_test(does_not_forget_a_new_order_with_the_id_of_a_removed_one),
+        cmocka_unit_test(forgets_a_waiting_order_before_it_is_removed),
         cmocka_unit_test(leaves_no_index_row_of_an_order_that_is_removed_during_filling),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),

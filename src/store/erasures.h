@@ -10,11 +10,6 @@
  * erasure were recorded first, a cleaning could begin before the write. This cleaning would clear
  * the record of the erasure without removing its data.
  *
- * An erasure by order.forget is additionally recorded before the write, for the thread that fills a
- * new index. That thread may read an order before the erasure, and write the erased value into the
- * index after the erasure. So after each of its own writes, that thread checks whether an erasure
- * is recorded, and if so deletes the rows with erased values (lists/index.c).
- *
  * Thread: any; erasures_cleaned(): background, one at a time.
  */
 #ifndef STORE_ERASURES_H

@@ -186,7 +186,6 @@ store_get_waiting(struct store *store, struct bytes id, struct buf *bytes,
 void
 store_put_forgotten(struct store *store, struct bytes id, const struct store_forgotten *forgotten)
 {
-    (void)erasures_note(&store->erased, forgotten->at);
     store->erases = true;
     struct key key = key_forget(STORE_FORGOTTEN, id);
     buf_clear(&store->scratch);

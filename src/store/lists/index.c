@@ -3,13 +3,12 @@
  *
  * Thread: the header names it for each function.
  *
- * Index rows may be stale. The thread that fills a new index reads an order's record and then
- * writes its row, while the state thread may change the order in between. The row then has a value
- * that the order no longer has. After a restart, late.c derives the unwritten late rows from recent
- * events, and these rows may be stale too. Stale rows do no harm, since readers check the order's
- * record. But when order.forget has erased an order's personal values, they must not stay in any
- * row, so delete_erased() deletes such rows. It also deletes the rows of orders that retention has
- * removed.
+ * Index rows may be stale: after a restart, late.c derives the unwritten late rows from recent
+ * events, but not the unwritten deletions. So readers check the order's record.
+ *
+ * The thread that fills a new index reads an order's record and then writes its row. In between,
+ * the state thread may change, forget or remove the order. Nothing would delete that row later, and
+ * its value may be personal data. So the filling thread checks its rows again (correct_rows()).
  *
  * A row in `meta` describes an index that is still being filled:
  *   'X' machine:be16 attribute:be16   next_seq:le64 last_seq:le64
@@ -247,10 +246,9 @@ index_defined(struct store *store, const struct definition *definition)
     }
 }
 
-/* A row that was added to a new index, for delete_erased(). */
+/* A row that was added to a new index, for correct_rows(). */
 struct filled {
     struct key key;
-    int64_t created_at;
     uint8_t id_size, id[QO_ID_MAX];
 };
 
@@ -266,8 +264,7 @@ put_index_row(struct batch *batch, struct buf *filled, struct store_indexed *row
         row->id = id;
         struct key key = key_indexed(row);
         batch_put(batch, FAMILY_INDEX, &key, bytes_make(&format, 1));
-        struct filled one = {
-            .key = key, .created_at = row->created_at, .id_size = (uint8_t)id.size};
+        struct filled one = {.key = key, .id_size = (uint8_t)id.size};
         memcpy(one.id, id.data, id.size);
         buf_append(filled, &one, sizeof one);
     }
@@ -324,31 +321,57 @@ fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled
     return next;
 }
 
-/* Deletes the rows in `filled` whose orders were removed since their record was read. If
- * `erased` is set, also deletes those whose orders have lost the attribute. If either happens
- * later, the state thread deletes the row. */
-static void
-delete_erased(struct store *store, const struct store_indexed *of, const struct buf *filled,
-              bool erased)
+/* Reports whether the order of this row exists and has the row's value. */
+static bool
+is_current(struct store_view *view, struct store_indexed row, const struct filled *filled,
+           struct buf *encoded)
 {
+    struct order_record record;
+    struct attribute attribute;
+    row.id = bytes_make(filled->id, filled->id_size);
+    buf_clear(encoded);
+    if (!store_view_get_order(view, row.id, encoded) ||
+        !order_record_decode(buf_bytes(encoded), &record) ||
+        !attributes_find(record.attributes, index_name(view, row.machine, row.attribute),
+                         &attribute)) {
+        return false;
+    }
+    row.value = attribute.value;
+    row.created_at = record.created_at;
+    struct key key = key_indexed(&row);
+    return bytes_equal(bytes_make(key.bytes, key.size),
+                       bytes_make(filled->key.bytes, filled->key.size));
+}
+
+/* Compares the rows in `filled` with the current records. If the rows were just put (`present`),
+ * deletes the stale ones. If they were just deleted, restores those whose value has returned. Only
+ * the rows that this call has changed remain in `filled`. They need another call, because their
+ * orders may have changed again. The state thread maintains all other rows from now on. */
+static void
+correct_rows(struct store *store, const struct store_indexed *of, struct buf *filled, bool present)
+{
+    static const uint8_t format = KEY_FORMAT;
     struct store_view *view = store_view_begin(store);
-    struct bytes name = index_name(view, of->machine, of->attribute);
     struct batch batch = {.has_range = false};
-    struct buf encoded = {0};
+    struct buf encoded = {0}, changed = {0};
     for (size_t at = 0; at < filled->size; at += sizeof(struct filled)) {
         struct filled one;
-        struct order_record record;
-        struct attribute attribute;
         memcpy(&one, filled->data + at, sizeof one);
-        buf_clear(&encoded);
-        if (!store_view_get_order(view, bytes_make(one.id, one.id_size), &encoded) ||
-            !order_record_decode(buf_bytes(&encoded), &record) ||
-            record.created_at != one.created_at ||
-            (erased && !attributes_find(record.attributes, name, &attribute))) {
-            batch_delete(&batch, FAMILY_INDEX, &one.key);
+        if (is_current(view, *of, &one, &encoded) == present) {
+            continue;
         }
+        if (present) {
+            batch_delete(&batch, FAMILY_INDEX, &one.key);
+        } else {
+            batch_put(&batch, FAMILY_INDEX, &one.key, bytes_make(&format, 1));
+        }
+        buf_append(&changed, &one, sizeof one);
     }
-    rocks_write(store->rocks, &batch);
+    if (changed.size > 0) {
+        rocks_write(store->rocks, &batch);
+    }
+    buf_free(filled);
+    *filled = changed;
     batch_free(&batch);
     buf_free(&encoded);
     store_view_end(view);
@@ -367,20 +390,17 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
     next = keep_first(store_view_keep(view), row.machine) == 0
                ? fill_with_events(view, &batch, &filled, &row, next, last, events_max)
                : fill_with_lists(view, &batch, &filled, &row, next, &last, events_max);
+    rocks_write(store->rocks, &batch);
+    for (bool present = true; filled.size > 0; present = !present) {
+        correct_rows(store, &row, &filled, present);
+    }
+    /* The progress is written last, because a valid row may be missing during the corrections. */
     if (next > last) {
         batch_delete(&batch, FAMILY_META, key);
     } else {
         put_filling(&batch, key, next, last);
     }
     rocks_write(store->rocks, &batch);
-    /* `erased.since` is nonzero from the moment data is erased until a cleaning (store/clean.h) has
-     * removed it from the files. This check cannot miss data that was erased after `view` began,
-     * because the cleaning waits until older views, including this one, have ended. `removes` is
-     * set before the first removal is written, and stays set. */
-    bool erased = atomic_load(&store->erased.since) != 0;
-    if (erased || atomic_load(&store->removes)) {
-        delete_erased(store, &row, &filled, erased);
-    }
     buf_free(&filled);
     batch_free(&batch);
 }

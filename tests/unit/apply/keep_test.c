@@ -491,30 +491,94 @@ forgets_a_waiting_order_before_it_is_removed(void **state)
     world_close(&world);
 }
 
+/* -- Filling a new index ------------------------------------------------------------------- */
+
+/* store_fill_indexes() reads the orders, writes their index rows, and reads the orders again to
+ * correct these rows. The two functions below change `world` once, at the end of the first or the
+ * second reading. */
+static struct {
+    struct world *world;
+    void (*after_reading)(struct world *world), (*after_rereading)(struct world *world);
+} filling;
+
+static void
+interrupt_once(void (**interruption)(struct world *world))
+{
+    void (*change)(struct world * world) = *interruption;
+    *interruption = NULL;
+    if (change != NULL) {
+        change(filling.world);
+    }
+}
+
 void __real_store_events_end(struct store_events *events);
 void __wrap_store_events_end(struct store_events *events);
+bool __real_store_view_get_order(struct store_view *view, struct bytes id, struct buf *out);
+bool __wrap_store_view_get_order(struct store_view *view, struct bytes id, struct buf *out);
 
-static struct world *interrupted;
-
-/* store_fill_indexes() calls this function after it has read the orders, and before it writes their
- * index rows. If `interrupted` is set, the orders are removed at this moment. */
 void
 __wrap_store_events_end(struct store_events *events)
 {
-    struct world *world = interrupted;
-    interrupted = NULL;
     __real_store_events_end(events);
-    if (world != NULL) {
-        remove_all_events(world);
-        assert_applied(world_create(world, "reused", "job", "size=2", NULL));
+    interrupt_once(&filling.after_reading);
+}
+
+bool
+__wrap_store_view_get_order(struct store_view *view, struct bytes id, struct buf *out)
+{
+    bool found = __real_store_view_get_order(view, id, out);
+    interrupt_once(&filling.after_rereading);
+    return found;
+}
+
+/* Adds an index of `size` and fills it. Returns the number of its rows with the value 1, including
+ * stale ones. `found_out` gets the number of orders that these rows lead to. */
+static uint32_t
+fill_sizes(struct world *world, void (*interruption)(struct world *world), uint32_t *found_out)
+{
+    enum { LOOKS = 10 };
+    const uint8_t size = 1;
+    assert_true(world_define(world, "machine: job\n"
+                                    "version: 2\n"
+                                    "keep: 10s\n"
+                                    "initial: OPEN\n"
+                                    "attributes: {size: {type: integer, indexed: true}}\n"
+                                    "states: {OPEN: {}, LOST: {final: true}}\n"
+                                    "events: {lose: {from: OPEN, to: LOST}}\n")
+                    ->changed);
+    filling.world = world;
+    filling.after_reading = interruption;
+    store_fill_indexes(world->store, 100);
+    assert_true(filling.after_reading == NULL && filling.after_rereading == NULL);
+
+    struct store_view *view = store_view_begin(world->store);
+    const struct machine_indexes *indexes =
+        registry_indexes(store_registry(world->store), REGISTRY_PUBLISHED, 0);
+    const struct store_indexed place = {.attribute = indexes->items[1].number,
+                                        .value = bytes_make(&size, 1)};
+    struct store_matches *matches = store_matches_begin(view, &place, false);
+    struct bytes id, record;
+    uint32_t looks = LOOKS; /* Each row that is read lowers it by one. */
+    for (*found_out = 0; store_matches_next(matches, &looks, &id, &record); ++*found_out) {
     }
+    assert_true(store_index_complete(view, 0, place.attribute));
+    store_matches_end(matches);
+    store_view_end(view);
+    return LOOKS - looks;
+}
+
+static void
+remove_and_reuse(struct world *world)
+{
+    remove_all_events(world);
+    assert_applied(world_create(world, "reused", "job", "size=2", NULL));
 }
 
 static void
 leaves_no_index_row_of_an_order_that_is_removed_during_filling(void **state)
 {
     struct world world;
-    const uint8_t size = 1;
+    uint32_t found;
     (void)state;
     open_world(&world);
     assert_applied(world_create(&world, "gone", "job", "size=1", NULL));
@@ -522,33 +586,50 @@ leaves_no_index_row_of_an_order_that_is_removed_during_filling(void **state)
     assert_applied(world_create(&world, "reused", "job", "size=1", NULL));
     assert_applied(world_send(&world, "reused", "lose", "", NULL));
     assert_applied(world_create(&world, "live", "job", "size=1", NULL));
-    assert_true(world_define(&world, "machine: job\n"
-                                     "version: 2\n"
-                                     "keep: 10s\n"
-                                     "initial: OPEN\n"
-                                     "attributes: {size: {type: integer, indexed: true}}\n"
-                                     "states: {OPEN: {}, LOST: {final: true}}\n"
-                                     "events: {lose: {from: OPEN, to: LOST}}\n")
-                    ->changed);
-    interrupted = &world;
-    store_fill_indexes(world.store, 100);
+    assert_int_equal(fill_sizes(&world, remove_and_reuse, &found), 1);
+    assert_int_equal(found, 1);
     assert_false(exists(&world, "gone"));
-
-    struct store_view *view = store_view_begin(world.store);
-    const struct machine_indexes *indexes =
-        registry_indexes(store_registry(world.store), REGISTRY_PUBLISHED, 0);
-    const struct store_indexed place = {.attribute = indexes->items[1].number,
-                                        .value = bytes_make(&size, 1)};
-    struct store_matches *matches = store_matches_begin(view, &place, false);
-    struct bytes id, record;
-    /* Each index row that is read, even a stale one, lowers `looks` by one. */
-    uint32_t looks = 10;
-    assert_true(store_matches_next(matches, &looks, &id, &record));
-    assert_false(store_matches_next(matches, &looks, &id, &record));
-    assert_int_equal(looks, 9);
-    store_matches_end(matches);
-    store_view_end(view);
     world_close(&world);
+}
+
+/* The removal makes the store write its delayed index rows (store/lists/late.h). */
+static void
+change_size(struct world *world)
+{
+    assert_applied(world_send(world, "o", "note", "size=2", NULL));
+    remove_all_events(world);
+}
+
+static void
+restore_size(struct world *world)
+{
+    assert_applied(world_send(world, "o", "note", "size=1", NULL));
+    remove_all_events(world);
+}
+
+static void
+change_size_and_restore_it_later(struct world *world)
+{
+    change_size(world);
+    filling.after_rereading = restore_size;
+}
+
+static void
+corrects_the_index_row_of_a_value_that_changes_during_filling(void **state)
+{
+    (void)state;
+    for (uint32_t returns = 0; returns <= 1; returns++) {
+        struct world world;
+        uint32_t found;
+        open_world(&world);
+        assert_applied(world_create(&world, "o", "job", "size=1", NULL));
+        assert_applied(world_send(&world, "o", "start", "", NULL));
+        uint32_t rows =
+            fill_sizes(&world, returns ? change_size_and_restore_it_later : change_size, &found);
+        assert_int_equal(rows, returns);
+        assert_int_equal(found, returns);
+        world_close(&world);
+    }
 }
 
 /* -- Holds --------------------------------------------------------------------------------- */
@@ -783,6 +864,7 @@ main(void)
         cmocka_unit_test(does_not_forget_a_new_order_with_the_id_of_a_removed_one),
         cmocka_unit_test(forgets_a_waiting_order_before_it_is_removed),
         cmocka_unit_test(leaves_no_index_row_of_an_order_that_is_removed_during_filling),
+        cmocka_unit_test(corrects_the_index_row_of_a_value_that_changes_during_filling),
         cmocka_unit_test(holds_delay_removal),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),

@@ -93,8 +93,11 @@ report_missing_attribute(struct draft *draft, uint16_t state, uint16_t attribute
 {
     for (uint32_t i = 0; i < draft->edges_count; i++) {
         const struct draft_edge *edge = &draft->edges[i];
+        if (edge->to != state || edge->from == state) {
+            continue;
+        }
         struct attribute_set after = held_after(draft, edge->rule, held[edge->from]);
-        if (edge->to == state && edge->from != state && !set_contains(&after, attribute)) {
+        if (!set_contains(&after, attribute)) {
             (void)DRAFT_ERROR(draft, item,
                               "event `%s` from `%s` may lead here without `%s`: require it in an "
                               "event on the way",
@@ -119,7 +122,8 @@ check_has(struct draft *draft, const struct attribute_set *held)
         for (; item != NULL; item = item->next) {
             int32_t attribute = draft_find(&draft->attributes, item->text);
             QO_ASSERT(attribute >= 0);
-            if (!set_contains(&held[state], (uint16_t)attribute)) {
+            if (!set_contains(&held[state], (uint16_t)attribute) &&
+                !findings_omits_error(draft->findings, item->at)) {
                 report_missing_attribute(draft, state, (uint16_t)attribute, item, held);
             }
         }

@@ -76,15 +76,13 @@ add_finding(struct bytes source, size_t at, struct machine_findings *findings, b
 {
     struct machine_error *list = warns ? findings->warnings : findings->errors;
     uint32_t *count = warns ? &findings->warnings_count : &findings->errors_count;
-    struct machine_error found;
+    struct machine_error found = {.at = at};
     if (*count == MACHINE_FINDINGS_MAX && findings->more) {
-        return; /* The list is full. Skip the line number: thousands more may follow. */
+        return; /* The list is full. Thousands more may follow. */
     }
-    source_locate(source, at, &found.line, &found.column);
     write_why(&found, format, arguments);
     for (uint32_t i = 0; i < *count; i++) {
-        if (list[i].line == found.line && list[i].column == found.column &&
-            (!warns || strcmp(list[i].why, found.why) == 0)) {
+        if (list[i].at == at && (!warns || strcmp(list[i].why, found.why) == 0)) {
             return;
         }
     }
@@ -92,7 +90,18 @@ add_finding(struct bytes source, size_t at, struct machine_findings *findings, b
         findings->more = true;
         return;
     }
+    source_locate(source, at, &found.line, &found.column); /* Reads the source up to `at`. */
     list[(*count)++] = found;
+}
+
+bool
+findings_omits_error(const struct machine_findings *findings, size_t at)
+{
+    bool omits = findings->errors_count == MACHINE_FINDINGS_MAX && findings->more;
+    for (uint32_t i = 0; i < findings->errors_count && !omits; i++) {
+        omits = findings->errors[i].at == at;
+    }
+    return omits;
 }
 
 bool

@@ -78,6 +78,10 @@ report_unknown_value(struct writer *writer, const struct term *term,
 {
     const struct definition *definition = &writer->draft->definition;
     struct nearest nearest = {.typed = term->text};
+    writer->failed = true;
+    if (findings_omits_error(writer->draft->findings, term->place.at)) {
+        return;
+    }
     for (uint32_t i = 0; i < values->values_count; i++) {
         nearest_try(&nearest, definition->texts[values->values + i]);
     }
@@ -101,6 +105,9 @@ report_unknown_name(struct writer *writer, const struct term *term)
     struct quoted name = findings_quote(term->text);
     struct nearest nearest = {.typed = term->text};
     writer->failed = true;
+    if (findings_omits_error(draft->findings, term->place.at)) {
+        return;
+    }
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (bytes_equal(term->text, bytes_text(words[i][0]))) {
             (void)TERM_ERROR(writer, term, "unknown attribute `%s`: write `%s`", name.text,

@@ -60,15 +60,26 @@ read_boolean(struct draft *draft, struct pair pair, bool *out)
 
 /* -- Lists that are sets --------------------------------------------------------------------- */
 
-/* Adds an error if an earlier item of the list is the same. */
 static void
-check_first_in_list(struct draft *draft, const struct node *list, const struct node *item)
+report_repeated(struct draft *draft, const struct node *item)
 {
-    for (const struct node *other = list->first; other != item; other = other->next) {
-        if (other->kind == NODE_TEXT && bytes_equal(other->text, item->text)) {
-            (void)DRAFT_ERROR(draft, item, "`%s` is in this list twice: remove one of them",
-                              QUOTE(item->text));
-            return;
+    (void)DRAFT_ERROR(draft, item, "`%s` is in this list twice: remove one of them",
+                      QUOTE(item->text));
+}
+
+/* Adds an error for each item that repeats an earlier one. `sorted` has the list's valid names. */
+static void
+check_distinct(struct draft *draft, const struct node *list, const struct bytes *sorted,
+               uint32_t count)
+{
+    bool *seen = arena_zalloc(draft->arena, count * sizeof seen[0]);
+    for (const struct node *item = list->first; item != NULL; item = item->next) {
+        /* The search returns the same position for equal names. */
+        int32_t place = definition_find(sorted, count, sizeof sorted[0], item->text);
+        if (place >= 0 && seen[place]) {
+            report_repeated(draft, item);
+        } else if (place >= 0) {
+            seen[place] = true;
         }
     }
 }
@@ -96,19 +107,7 @@ read_texts(struct draft *draft, struct pair pair, const char *what, uint32_t *fi
     }
     struct bytes *texts = definition->texts + *first_out;
     qsort(texts, *count_out, sizeof texts[0], definition_compare);
-    /* Finding the position of a duplicate in the source compares every pair of items, which is slow
-     * for a long list. So that search runs only if the sorted list shows that there is a
-     * duplicate. */
-    bool duplicate = false;
-    for (uint32_t i = 1; i < *count_out; i++) {
-        duplicate = duplicate || bytes_equal(texts[i - 1], texts[i]);
-    }
-    for (const struct node *item = pair.value->first; duplicate && item != NULL;
-         item = item->next) {
-        if (item->kind == NODE_TEXT) {
-            check_first_in_list(draft, pair.value, item);
-        }
-    }
+    check_distinct(draft, pair.value, texts, *count_out);
 }
 
 /* Returns the index of the attribute at `item`, or -1 after an error. */
@@ -122,8 +121,7 @@ read_set_item(struct draft *draft, const struct node *item, const struct attribu
     if (attribute < 0) {
         (void)read_report_undeclared(draft, &draft->attributes, item, item->text);
     } else if (set_contains(set, (uint16_t)attribute)) {
-        (void)DRAFT_ERROR(draft, item, "`%s` is in this list twice: remove one of them",
-                          QUOTE(item->text));
+        report_repeated(draft, item);
         return -1;
     }
     return attribute;
@@ -174,7 +172,7 @@ read_kinds(struct draft *draft, struct pair pair, uint32_t *kinds_out)
         if (!draft->definition.kinds[kind].used) {
             (void)read_report_undeclared(draft, &draft->kinds, item, item->text);
         } else if ((*kinds_out >> kind & 1) != 0) {
-            check_first_in_list(draft, pair.value, item);
+            report_repeated(draft, item);
         }
         *kinds_out |= UINT32_C(1) << kind;
     }
@@ -187,6 +185,9 @@ read_report_undeclared(struct draft *draft, const struct draft_names *names,
                        const struct node *blamed, struct bytes name)
 {
     const char *what = "event", *key = "events";
+    if (findings_omits_error(draft->findings, blamed->at)) {
+        return false;
+    }
     if (names == &draft->attributes) {
         what = "attribute";
         key = "attributes";

@@ -1,10 +1,12 @@
 /*
  * Goal: a definition may reach each limit of `common/limits.h`, and the first item beyond a limit
- * is an error.
+ * is an error. Rejecting a large source takes about as long as compiling one.
  *
  * Method: sources built by loops, at each limit and one above it.
  */
 #include "support/test.h"
+
+#include <time.h>
 
 #include "unit/machine/support.h"
 
@@ -153,6 +155,142 @@ compiles_the_densest_source(void **state)
     buf_free(&text.buf);
 }
 
+/* -- Large sources with mistakes ------------------------------------------------------------- */
+
+/* Appends `count` items, each with its number between `before` and `after`. */
+static void
+add_items(struct text *text, const char *before, uint32_t count, const char *after)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        add(text, "%s%u%s", before, i, after);
+    }
+}
+
+static void
+add_long_enum(struct text *text)
+{
+    add(text, SMALL EVENTS "attributes: {a: {type: enum, values: [");
+    add_items(text, "v", 38000, ",");
+    add(text, "w]}}\n");
+}
+
+static void
+add_repeated_value(struct text *text)
+{
+    add_long_enum(text);
+    text->buf.size -= strlen("]}}\n");
+    add(text, ",w]}}\n");
+}
+
+static void
+add_unknown_values(struct text *text)
+{
+    add(text, SMALL "attributes: {a: {type: enum, values: [");
+    add_items(text, "v", 5000, ",");
+    add(text, "]}}\nevents:\n");
+    add_items(text, "  e", QO_EVENTS_MAX,
+              ": {from: A, to: B, when: a = other or a = other or a = other or a = other}\n");
+}
+
+static void
+add_unknown_states(struct text *text)
+{
+    add(text, "machine: m\nversion: 1\ninitial: state_0\nstates: {");
+    add_items(text, "state_", QO_STATES_MAX, ": {},");
+    add(text, "}\nevents: {go: {from: [");
+    add_items(text, "place_", 20000, ",");
+    add(text, "]}}\n");
+}
+
+/* Begins a machine with the states S0 to S99. All states have the keywords `keywords`. */
+static void
+add_wide_machine(struct text *text, const char *keywords)
+{
+    add(text, "machine: m\nversion: 1\ninitial: S0\nattributes: {");
+    add_items(text, "a", QO_DECLARED_ATTRIBUTES_MAX, ": {type: integer},");
+    add(text, "}\nstates:\n  END: {final: true, has: [");
+    add_items(text, "a", QO_DECLARED_ATTRIBUTES_MAX, ",");
+    add(text, "]}\n");
+    add_items(text, "  S", 100, keywords);
+    add(text, "events:\n");
+}
+
+static void
+add_missing_attributes(struct text *text)
+{
+    struct text keywords = {0};
+    add(&keywords, ": {has: [");
+    add_items(&keywords, "a", QO_DECLARED_ATTRIBUTES_MAX, ",");
+    add(&keywords, "]}\n%c", 0);
+    add_wide_machine(text, (const char *)keywords.buf.data);
+    buf_free(&keywords.buf);
+    for (uint32_t event = 0; event < 300; event++) {
+        add(text, "  e%u: {from: [", event);
+        add_items(text, "S", 100, ",");
+        add(text, "]}\n");
+    }
+    for (uint32_t i = 1; i < 100; i++) {
+        add(text, "  to%u: {from: S%u, to: S%u}\n", i, i - 1, i);
+    }
+}
+
+/* Each timeout has hundreds of errors at the same position, near the end of the source. */
+static void
+add_refused_timeouts(struct text *text)
+{
+    add_items(text, "# ", 25000, "\n");
+    add_wide_machine(text, ": {timeout: {after: 1s, event: go}}\n");
+    add(text, "  go:\n");
+    for (uint32_t entry = 0; entry < 4; entry++) {
+        add(text, "    - {to: END, when: a0 = 1, from: [");
+        add_items(text, "S", 100, ",");
+        add(text, "]}\n");
+    }
+}
+
+/* Returns the processor time that the compiler needs for a source. */
+static clock_t
+time_to_compile(void (*add_source)(struct text *text), const char *why)
+{
+    struct text text = {0};
+    struct buf compiled = {0};
+    struct machine_error error = {.why = "valid"};
+    add_source(&text);
+    clock_t start = clock();
+    (void)machine_compile(buf_bytes(&text.buf), &compiled, &error);
+    clock_t time = clock() - start;
+    if (strstr(error.why, why) == NULL) {
+        fail_msg("%u:%u: %s; not %s", error.line, error.column, error.why, why);
+    }
+    buf_free(&compiled);
+    buf_free(&text.buf);
+    return time;
+}
+
+static void
+rejects_large_sources_quickly(void **state)
+{
+    static const struct {
+        void (*add_source)(struct text *text);
+        const char *why;
+    } table[] = {
+        {add_repeated_value, "in this list twice"},
+        {add_unknown_values, "is not a value"},
+        {add_unknown_states, "unknown state"},
+        {add_missing_attributes, "cannot be reached"},
+        {add_refused_timeouts, "timeout may be refused"},
+    };
+    (void)state;
+    clock_t valid = time_to_compile(add_long_enum, "valid");
+    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
+        clock_t time = time_to_compile(table[i].add_source, table[i].why);
+        if (time > 20 * valid) {
+            fail_msg("`%s` took %ld times as long as a valid source", table[i].why,
+                     (long)(time / valid));
+        }
+    }
+}
+
 int
 main(void)
 {
@@ -160,6 +298,7 @@ main(void)
         cmocka_unit_test(limits_the_number_of_states_events_and_attributes),
         cmocka_unit_test(limits_the_size_of_names_and_source),
         cmocka_unit_test(compiles_the_densest_source),
+        cmocka_unit_test(rejects_large_sources_quickly),
     };
     return cmocka_run_group_tests_name("machine/limits", tests, NULL, NULL);
 }

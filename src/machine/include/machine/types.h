@@ -27,6 +27,7 @@ enum machine_type {
 /* One error or warning, and its position in the source. */
 struct machine_error {
     uint32_t line, column; /* From 1. The column counts bytes. */
+    size_t at;             /* The same position as an offset. Only the compiler uses it. */
     /* The problem and the remedy: one NUL-terminated sentence of valid UTF-8, never empty. */
     char why[QO_ERROR_MESSAGE_MAX + 1];
 };

@@ -33,15 +33,29 @@ encode_draft(struct draft *draft, struct buf *compiled_out)
     return true;
 }
 
+/* Reports whether a line of the source begins with `machine:`. */
+static bool
+names_a_machine(struct bytes source)
+{
+    const struct bytes key = bytes_text("machine:");
+    for (size_t at = 0; at + key.size <= source.size; at++) {
+        if ((at == 0 || source.data[at - 1] == '\n') &&
+            bytes_equal(bytes_make(source.data + at, key.size), key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* If the source is a diagram (machine/diagram.h) instead of a definition, replaces all errors by
- * one that says so. */
+ * one that says so. A definition keeps its errors, even if its description contains a diagram. */
 static void
 recognise_diagram(struct bytes source, struct machine_findings *findings)
 {
     size_t at = 0;
     bool imports = false;
     const char *kind = machine_diagram_kind(source, &at, &imports);
-    if (kind != NULL) {
+    if (kind != NULL && !names_a_machine(source_without_mark(source))) {
         *findings = (struct machine_findings){.errors_count = 0};
         (void)findings_error(source, at, findings, "this is %s, not a definition%s", kind,
                              imports ? ": convert it with `quorderctl machine import`" : "");

@@ -640,6 +640,10 @@ recognises_diagrams_sent_in_place_of_a_definition(void **state)
         {"Graphviz", "^digraph m { a -> b }\n", "a graph of Graphviz"},
         {"SCXML", "^<?xml version=\"1.0\"?>\n<scxml/>\n", "this is XML"},
         {"a key, not a flowchart", "^graph: {a: b}\n", "unknown key `graph`"},
+        {"a diagram in a description",
+         "machine: m\nversion: 1\ndescription: |\n  graph TD\n  A --> B\ninitial: ^X\n"
+         "states: {A: {final: true}}\nevents: {}\n",
+         "unknown state `X`"},
     };
     EXPECT_TABLE(table);
 }

@@ -172,12 +172,8 @@ is_enum_value(const struct definition *definition, struct bytes code,
     if (operation.operation == EXPRESSION_TEXT) {
         return definition_has_value(definition, target, operation.text);
     }
-    const struct definition_attribute *source = &definition->attributes[operation.attribute];
-    bool within = operation.operation == EXPRESSION_ATTRIBUTE && source->type == MACHINE_ENUM;
-    for (uint32_t i = 0; within && i < source->values_count; i++) {
-        within = definition_has_value(definition, target, definition->texts[source->values + i]);
-    }
-    return within;
+    return operation.operation == EXPRESSION_ATTRIBUTE &&
+           set_contains(&target->includes, operation.attribute);
 }
 
 bool

@@ -93,6 +93,7 @@ get_attributes(struct cursor *cursor, struct definition *definition)
             return false;
         }
     }
+    definition_compare_enums(definition);
     return true;
 }
 

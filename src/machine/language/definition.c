@@ -160,6 +160,34 @@ definition_has_value(const struct definition *definition,
                            sizeof definition->texts[0], value) >= 0;
 }
 
+/* Whether the enum `whole` has all values of the enum `part`. */
+static bool
+enum_includes(const struct bytes *texts, const struct definition_attribute *whole,
+              const struct definition_attribute *part)
+{
+    uint32_t at = whole->values, end = whole->values + whole->values_count;
+    for (uint32_t i = part->values; i < part->values + part->values_count; i++) {
+        while (at < end && !bytes_equal(texts[at], texts[i])) {
+            at++;
+        }
+    }
+    return at < end || part->values_count == 0;
+}
+
+void
+definition_compare_enums(struct definition *definition)
+{
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        struct definition_attribute *whole = &definition->attributes[i];
+        for (uint16_t k = 0; whole->type == MACHINE_ENUM && k < definition->attributes_count; k++) {
+            const struct definition_attribute *part = &definition->attributes[k];
+            if (part->type == MACHINE_ENUM && enum_includes(definition->texts, whole, part)) {
+                set_add(&whole->includes, k);
+            }
+        }
+    }
+}
+
 void
 definition_free(struct definition *definition)
 {

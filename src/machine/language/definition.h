@@ -148,6 +148,8 @@ struct definition_attribute {
     bool required, immutable, unique, indexed;
     bool personal;                 /* order.forget erases the value. */
     uint32_t values, values_count; /* For an enum: its values, a sorted range of `texts`. */
+    /* For an enum: the enum attributes that have no other values than this one. Not encoded. */
+    struct attribute_set includes;
     struct definition_bound min, max;
 };
 
@@ -298,6 +300,9 @@ struct attribute_set definition_sets(const struct definition *definition,
 /* Whether the attribute is an enum that has the value. */
 bool definition_has_value(const struct definition *definition,
                           const struct definition_attribute *attribute, struct bytes value);
+
+/* Fills `includes` of all attributes, whose types and values must have been read. */
+void definition_compare_enums(struct definition *definition);
 
 /* Appends the encoding of one rule. Rules are sorted and compared by this encoding. */
 void definition_encode_rule(struct buf *out, const struct definition *definition,

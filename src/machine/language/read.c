@@ -209,6 +209,7 @@ draft_read(struct draft *draft, const struct node *root)
     for (uint16_t i = 0; i < draft->attributes.count; i++) {
         read_attribute(draft, draft->attributes.in_source[i]);
     }
+    definition_compare_enums(&draft->definition);
     read_bounds(draft);
     read_resources(draft, pairs[TOP_RESOURCES]);
     for (uint16_t i = 0; i < draft->states.count; i++) {

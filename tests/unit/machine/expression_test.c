@@ -18,6 +18,7 @@
     "  back:   {type: counts}\n"                                                                   \
     "  colour: {type: enum, values: [RED, GREEN, tries]}\n"                                        \
     "  shade:  {type: enum, values: [RED, BLUE]}\n"                                                \
+    "  signal: {type: enum, values: [RED, GREEN]}\n"                                               \
     "  tries:  {type: integer}\n"                                                                  \
     "  weight: {type: number}\n"                                                                   \
     "  paid:   {type: boolean}\n"                                                                  \
@@ -199,6 +200,7 @@ compiles_values_for_their_attribute(void **state)
     expect_code("set: {paid: ", "tries > 3", "tries 3 >");
     expect_code("set: {owner: ", "actor", "ACTOR");
     expect_code("set: {owner: ", "colour", "colour");
+    expect_code("set: {colour: ", "signal", "signal");
     expect_code("set: {owner: ", "'\"not yet\"'", "\"not yet\"");
     expect_code("set: {back: ", "items - back", "items back -");
     expect_code("set: {list: ", "nil", "nil");
@@ -275,6 +277,7 @@ rejects_wrong_types(void **state)
         {"an enum to any text", SET("colour: ^owner"), "a string that is not a value of `colour`"},
         {"an enum to another's values", SET("colour: ^shade"),
          "a string that is not a value of `colour`"},
+        {"an enum to more values", SET("signal: ^colour"), "that is not a value of `signal`"},
         {"a string in quotes of YAML", SET("owner: \"^maria\""),
          "or write '\"maria\"' for a string"},
         {"a required attribute removed", SET("items: ^nil"),
@@ -300,7 +303,7 @@ limits_size_and_depth(void **state)
     text[EXPRESSION_TEXT_MAX] = 'x';
     text[EXPRESSION_TEXT_MAX + 1] = '\0';
     (void)snprintf(source, sizeof source, WHEN("%s"), text);
-    expect_refused("too long", bytes_text(source), 21, 30,
+    expect_refused("too long", bytes_text(source), 22, 30,
                    "this expression has 1025 bytes: use at most 1024");
 
     char deep[2 * EXPRESSION_DEPTH_MAX + 5];
@@ -313,7 +316,7 @@ limits_size_and_depth(void **state)
             expect_code("when: ", deep, "paid");
         } else {
             (void)snprintf(source, sizeof source, WHEN("%s"), deep);
-            expect_refused("too deep", bytes_text(source), 21, 30 + (uint32_t)brackets,
+            expect_refused("too deep", bytes_text(source), 22, 30 + (uint32_t)brackets,
                            "nested too deeply");
         }
     }
@@ -328,7 +331,7 @@ limits_size_and_depth(void **state)
         put_word(&nested, ")");
     }
     (void)snprintf(source, sizeof source, WHEN("%.*s"), BYTES_FORMAT(buf_bytes(&nested)));
-    expect_refused("too many values", bytes_text(source), 21, 35, "nested too deeply");
+    expect_refused("too many values", bytes_text(source), 22, 35, "nested too deeply");
     buf_free(&nested);
 }
 

@@ -1,6 +1,6 @@
 /*
  * Goal: a definition may reach each limit of `common/limits.h`, and the first item beyond a limit
- * is an error. Rejecting a large source takes about as long as compiling one.
+ * is an error. No large source takes much longer to compile or reject than others.
  *
  * Method: sources built by loops, at each limit and one above it.
  */
@@ -155,7 +155,7 @@ compiles_the_densest_source(void **state)
     buf_free(&text.buf);
 }
 
-/* -- Large sources with mistakes ------------------------------------------------------------- */
+/* -- Time for large sources ------------------------------------------------------------------ */
 
 /* Appends `count` items, each with its number between `before` and `after`. */
 static void
@@ -190,6 +190,15 @@ add_unknown_values(struct text *text)
     add(text, "]}}\nevents:\n");
     add_items(text, "  e", QO_EVENTS_MAX,
               ": {from: A, to: B, when: a = other or a = other or a = other or a = other}\n");
+}
+
+static void
+add_copies_of_enum(struct text *text)
+{
+    add(text, SMALL "attributes: {a: {type: enum, values: [");
+    add_items(text, "v", 20000, ",");
+    add(text, "]}}\nevents:\n");
+    add_items(text, "  e", QO_EVENTS_MAX, ": {from: A, to: B, set: {a: a}}\n");
 }
 
 static void
@@ -268,7 +277,7 @@ time_to_compile(void (*add_source)(struct text *text), const char *why)
 }
 
 static void
-rejects_large_sources_quickly(void **state)
+compiles_or_rejects_large_sources_quickly(void **state)
 {
     static const struct {
         void (*add_source)(struct text *text);
@@ -276,6 +285,7 @@ rejects_large_sources_quickly(void **state)
     } table[] = {
         {add_repeated_value, "in this list twice"},
         {add_unknown_values, "is not a value"},
+        {add_copies_of_enum, "valid"},
         {add_unknown_states, "unknown state"},
         {add_missing_attributes, "cannot be reached"},
         {add_refused_timeouts, "timeout may be refused"},
@@ -285,7 +295,7 @@ rejects_large_sources_quickly(void **state)
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         clock_t time = time_to_compile(table[i].add_source, table[i].why);
         if (time > 20 * valid) {
-            fail_msg("`%s` took %ld times as long as a valid source", table[i].why,
+            fail_msg("`%s` took %ld times as long as a long enum", table[i].why,
                      (long)(time / valid));
         }
     }
@@ -298,7 +308,7 @@ main(void)
         cmocka_unit_test(limits_the_number_of_states_events_and_attributes),
         cmocka_unit_test(limits_the_size_of_names_and_source),
         cmocka_unit_test(compiles_the_densest_source),
-        cmocka_unit_test(rejects_large_sources_quickly),
+        cmocka_unit_test(compiles_or_rejects_large_sources_quickly),
     };
     return cmocka_run_group_tests_name("machine/limits", tests, NULL, NULL);
 }

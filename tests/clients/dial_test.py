@@ -12,6 +12,7 @@ import socket
 import sys
 import tempfile
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "src" / "client" / "python"))
 
@@ -52,6 +53,15 @@ class Dial(unittest.TestCase):
             silent.bind(("127.0.0.1", 0))
             with self.assertRaises(ConnectionRefusedError):
                 asyncio.run(connections.dial("127.0.0.1", silent.getsockname()[1]))
+
+    def test_an_unsupported_address_is_skipped(self):
+        with listen() as node:
+            address = node.getsockname()
+            families = (socket.AF_UNSPEC, socket.AF_INET)
+            found = [(family, socket.SOCK_STREAM, 0, "", address) for family in families]
+            with mock.patch("socket.getaddrinfo", return_value=found), \
+                    asyncio.run(connections.dial("localhost", address[1])) as end:
+                self.assertEqual(end.getpeername(), address)
 
     def test_an_error_of_tls_has_its_own_message(self):
         with listen() as node, tempfile.NamedTemporaryFile() as empty, self.assertLogs("quorder"), \

@@ -45,7 +45,11 @@ async def dial(host: str, port: int) -> socket.socket:
     loop = asyncio.get_running_loop()
     fault = OSError("the name has no address")
     for family, kind, protocol, _, address in await loop.getaddrinfo(host, port, type=socket.SOCK_STREAM):
-        end = socket.socket(family, kind, protocol)
+        try:
+            end = socket.socket(family, kind, protocol)
+        except OSError as why:  # For example, IPv6 is disabled on this host.
+            fault = why
+            continue
         try:
             end.setblocking(False)
             if os.name == "posix":  # On Windows the option has another meaning.

@@ -391,8 +391,9 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
                ? fill_with_events(view, &batch, &filled, &row, next, last, events_max)
                : fill_with_lists(view, &batch, &filled, &row, next, &last, events_max);
     rocks_write(store->rocks, &batch);
-    for (bool present = true; filled.size > 0; present = !present) {
-        correct_rows(store, &row, &filled, present);
+    for (uint32_t round = 0; filled.size > 0 && round < QO_INDEX_CORRECTIONS_MAX; round++) {
+        correct_rows(store, &row, &filled, true);
+        correct_rows(store, &row, &filled, false);
     }
     /* The progress is written last, because a valid row may be missing during the corrections. */
     if (next > last) {

@@ -304,6 +304,9 @@
 #define QO_TAKE_RETRY_MS 1000u
 /* Events that each sweep reads to fill a new index. There is one sweep per second. Guessed. */
 #define QO_INDEX_EVENTS_MAX 50000u
+/* How often a sweep deletes and restores new index rows whose orders change meanwhile. At the
+ * limit, a stale row may remain, which readers ignore. Guessed. */
+#define QO_INDEX_CORRECTIONS_MAX 16u
 #define QO_SWEEP_EVERY_MS 1000u
 /* To compute the metrics of resources, each sweep reads this many rows of resources. The second
  * limit is the number of resource kinds that get metrics. Guessed. */

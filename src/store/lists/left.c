@@ -6,7 +6,7 @@
 
 enum { SLOTS = LEFT_SEQS / LEFT_GROUP };
 
-/* The highest seq that fits into a slot. The table records no later commit. */
+/* The highest seq that fits into a slot. Commits with a higher seq are not recorded. */
 static const uint64_t seq_max = UINT64_MAX >> LEFT_GROUP;
 
 void
@@ -64,7 +64,7 @@ left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq)
 }
 
 bool
-left_before(const struct left *left, uint64_t entered_seq, uint64_t view_seq)
+left_known_stale(const struct left *left, uint64_t entered_seq, uint64_t view_seq)
 {
     uint64_t slot = atomic_load_explicit(slot_of(left, entered_seq), memory_order_relaxed);
     uint64_t committed_seq = slot >> LEFT_GROUP;
@@ -73,7 +73,7 @@ left_before(const struct left *left, uint64_t entered_seq, uint64_t view_seq)
 }
 
 bool
-left_not_yet(const struct left *left, uint64_t entered_seq, uint64_t view_seq)
+left_known_valid(const struct left *left, uint64_t entered_seq, uint64_t view_seq)
 {
     if (entered_seq <= left->opened_seq || !owns_slot(entered_seq, view_seq)) {
         return false;

@@ -10,7 +10,9 @@
  * A table in memory has one bit for each of the last LEFT_SEQS seqs, which is set when the row
  * becomes stale. A slot of the table holds the bits of LEFT_GROUP consecutive seqs, called a group.
  * It also holds the last seq of the latest commit (store_commit()) that set one of them. A reader
- * trusts the bits only if its view (its snapshot of the store) includes this commit.
+ * trusts the bits only if its view (its snapshot of the store) includes that seq. A commit without
+ * events has the seq of the previous one, so a view may skip an order that retention has just
+ * removed.
  *
  * After LEFT_SEQS events, a later group uses the slot. Then readers must read the record to find
  * out whether a row of the earlier group is stale. After a restart, all slots are empty.
@@ -44,11 +46,11 @@ void left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq);
 
 /* Reports whether the row with this seq is known to be stale in a view that ends with event
  * `view_seq`. */
-bool left_before(const struct left *left, uint64_t entered_seq, uint64_t view_seq);
+bool left_known_stale(const struct left *left, uint64_t entered_seq, uint64_t view_seq);
 
-/* Reports whether the row's order is known to be still in its state. The answer may miss the latest
- * commit, because left_put() is called after it. So it can justify keeping a row, but not returning
- * the order to a client. */
-bool left_not_yet(const struct left *left, uint64_t entered_seq, uint64_t view_seq);
+/* Reports whether the table covers the row in that view, and has no record that it is stale.
+ * left_put() runs after the commit, so a row that has just become stale may still be reported as
+ * valid. Use the result only to keep a row. */
+bool left_known_valid(const struct left *left, uint64_t entered_seq, uint64_t view_seq);
 
 #endif

@@ -42,7 +42,7 @@ bool
 list_row_alive(struct store_view *view, const struct list_key *row, struct bytes id,
                struct buf *bytes)
 {
-    if (left_before(&view->store->left, row->entered_seq, view->applied.seq)) {
+    if (left_known_stale(&view->store->left, row->entered_seq, view->applied.seq)) {
         return false;
     }
     struct order_record record;
@@ -80,7 +80,7 @@ cursor_open_run(struct list_cursor *cursor, bool at_row)
 static bool
 is_known_stale(const struct list_cursor *cursor, uint64_t entered_seq)
 {
-    return left_before(&cursor->view->store->left, entered_seq, cursor->view->applied.seq);
+    return left_known_stale(&cursor->view->store->left, entered_seq, cursor->view->applied.seq);
 }
 
 /* Moves to the next row, in this run or a later one. */

@@ -12,7 +12,9 @@
 #include "runs.h"
 #include "store_state.h"
 
-enum { DELETES_PER_WRITE = 1024 };
+/* The state thread's commit may have to wait for a write of the sweeper, so these writes are
+ * small. */
+enum { DELETES_PER_WRITE = 1024, BYTES_PER_WRITE = 256 * 1024 };
 
 void
 sweep_open(struct store *store)
@@ -261,7 +263,8 @@ struct sweep_run {
     struct store *store;
     struct store_view *view;
     struct batch batch;
-    /* The number of RocksDB's rows that may still be read: runs of list rows, and records. A busy
+    size_t put_bytes; /* The size of the values in `batch`. */
+    /* The remaining reads, each of an order's record or of a run of list rows (runs.h). A busy
      * cluster writes longer runs, so the sweeper's speed rises with the load. */
     uint64_t looks_left;
     uint64_t removed;
@@ -273,6 +276,7 @@ run_write(struct sweep_run *run)
     if (batch_count(&run->batch) > 0) {
         rocks_write(run->store->rocks, &run->batch);
     }
+    run->put_bytes = 0;
 }
 
 static int
@@ -341,10 +345,12 @@ static bool
 is_row_stale(struct sweep_run *run, const struct list_key *row, struct bytes id)
 {
     struct store *store = run->store;
-    if (left_before(&store->left, row->entered_seq, run->view->applied.seq)) {
+    if (left_known_stale(&store->left, row->entered_seq, run->view->applied.seq)) {
         return true;
     }
-    if (left_not_yet(&store->left, row->entered_seq, run->view->applied.seq)) {
+    /* Retention removes orders without recording that in the table (`Removed` in sweep.h). */
+    if (row->entered_seq >= keep_first(store_view_keep(run->view), row->machine) &&
+        left_known_valid(&store->left, row->entered_seq, run->view->applied.seq)) {
         return false;
     }
     count_look(run);
@@ -378,9 +384,10 @@ sweep_row_run(struct sweep_run *run, const struct list_key *first, struct bytes 
         batch_delete(&run->batch, FAMILY_INDEX, &key);
     } else if (stale > 0) {
         batch_put(&run->batch, FAMILY_INDEX, &key, buf_bytes(&sweeper->kept));
+        run->put_bytes += sweeper->kept.size;
     }
     run->removed += stale;
-    if (batch_count(&run->batch) >= DELETES_PER_WRITE) {
+    if (batch_count(&run->batch) >= DELETES_PER_WRITE || run->put_bytes >= BYTES_PER_WRITE) {
         run_write(run);
     }
 }

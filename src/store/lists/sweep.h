@@ -14,10 +14,10 @@
  *          counter for each block records how many rows were put, and how many are stale. A block
  *          is closed once the store's last seq has passed its end, because it can get no more rows
  *          then. A closed block in which all rows are stale is deleted as one range, without
- *          reading any row. If only most rows are stale, the block is read row by row. The table of
- *          left.h shows which rows are stale; otherwise the sweeper reads the orders' records. It
- *          first waits for SWEEP_PATIENCE_BLOCKS further blocks, because by then all rows may be
- *          stale, which saves the reads.
+ *          reading any row. If only most rows are stale, the block is read row by row. The sweeper
+ *          looks each row up in the table of left.h. If the table does not cover the row, it reads
+ *          the order's record. It first waits for SWEEP_PATIENCE_BLOCKS further blocks, because by
+ *          then all rows may be stale, which saves the reads.
  * Trust    A counter exists only if this process has seen the first put of its block. So if the
  *          counter has as many stale rows as puts, all rows of the block are stale. A block has no
  *          counter if it began before the store was opened, or if the table of counters had no room

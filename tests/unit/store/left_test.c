@@ -141,20 +141,20 @@ an_event_that_uses_a_slot_again_hides_no_row(void **state)
     struct left left;
     (void)state;
     left_open(&left, 0);
-    assert_false(left_before(&left, 5, 100));
+    assert_false(left_known_stale(&left, 5, 100));
     left_put(&left, 5, 9);
-    assert_false(left_before(&left, 5, 8));
-    assert_true(left_before(&left, 5, 9));
-    assert_false(left_before(&left, 5 + LEFT_SEQS, 9 + LEFT_SEQS));
+    assert_false(left_known_stale(&left, 5, 8));
+    assert_true(left_known_stale(&left, 5, 9));
+    assert_false(left_known_stale(&left, 5 + LEFT_SEQS, 9 + LEFT_SEQS));
     left_put(&left, 4 + LEFT_SEQS, 7 + LEFT_SEQS);
-    assert_true(left_before(&left, 4 + LEFT_SEQS, 7 + LEFT_SEQS));
-    assert_false(left_before(&left, 5 + LEFT_SEQS, 7 + LEFT_SEQS));
-    assert_false(left_before(&left, 4, 9 + LEFT_SEQS));
+    assert_true(left_known_stale(&left, 4 + LEFT_SEQS, 7 + LEFT_SEQS));
+    assert_false(left_known_stale(&left, 5 + LEFT_SEQS, 7 + LEFT_SEQS));
+    assert_false(left_known_stale(&left, 4, 9 + LEFT_SEQS));
     /* If an order stays in its state for LEFT_SEQS events or more, the table does not record that
      * it has left. */
     left_put(&left, 6, 8 + LEFT_SEQS);
-    assert_false(left_before(&left, 6, 8 + LEFT_SEQS));
-    assert_false(left_before(&left, 6 + LEFT_SEQS, 8 + LEFT_SEQS));
+    assert_false(left_known_stale(&left, 6, 8 + LEFT_SEQS));
+    assert_false(left_known_stale(&left, 6 + LEFT_SEQS, 8 + LEFT_SEQS));
     left_close(&left);
 }
 
@@ -167,12 +167,12 @@ rows_that_share_a_slot_are_told_apart(void **state)
     left_put(&left, 16, 40);
     left_put(&left, 31, 50);
     for (uint64_t seq = 1; seq <= 50; seq++) {
-        assert_int_equal(left_before(&left, seq, 50), seq == 16 || seq == 31);
-        assert_int_equal(left_not_yet(&left, seq, 50), seq != 16 && seq != 31);
+        assert_int_equal(left_known_stale(&left, seq, 50), seq == 16 || seq == 31);
+        assert_int_equal(left_known_valid(&left, seq, 50), seq != 16 && seq != 31);
     }
     /* For a view between the two commits, the table does not know which of the rows was stale. */
-    assert_false(left_before(&left, 31, 45));
-    assert_false(left_not_yet(&left, 16, 45));
+    assert_false(left_known_stale(&left, 31, 45));
+    assert_false(left_known_valid(&left, 16, 45));
     left_close(&left);
 }
 
@@ -183,17 +183,17 @@ a_row_that_the_table_does_not_cover_is_unknown(void **state)
     struct left left;
     (void)state;
     left_open(&left, 20);
-    assert_false(left_not_yet(&left, 20, 30));
-    assert_true(left_not_yet(&left, 21, 30));
-    assert_false(left_not_yet(&left, 21, 21 + LEFT_SEQS));
+    assert_false(left_known_valid(&left, 20, 30));
+    assert_true(left_known_valid(&left, 21, 30));
+    assert_false(left_known_valid(&left, 21, 21 + LEFT_SEQS));
     /* A later group takes the slot while an old view is still open. */
     left_put(&left, 21, 30);
     left_put(&left, 22 + LEFT_SEQS, 30 + LEFT_SEQS);
-    assert_false(left_not_yet(&left, 21, 30));
+    assert_false(left_known_valid(&left, 21, 30));
     left_put(&left, huge + 1, huge + 2);
-    assert_false(left_before(&left, 1, 30));
-    assert_false(left_before(&left, huge + 1, huge + 2));
-    assert_false(left_not_yet(&left, huge + 1, huge + 2));
+    assert_false(left_known_stale(&left, 1, 30));
+    assert_false(left_known_stale(&left, huge + 1, huge + 2));
+    assert_false(left_known_valid(&left, huge + 1, huge + 2));
     left_close(&left);
 }
 

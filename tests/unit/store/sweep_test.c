@@ -450,6 +450,28 @@ deletes_rows_of_removed_orders_as_ranges(void **state)
     world_copy(directory, NULL);
 }
 
+/* The table of left.h does not record removals, so the sweeper must not trust it for these rows. */
+static void
+a_walk_deletes_rows_of_removed_orders(void **state)
+{
+    enum { FIRST = SWEEP_BLOCK_SEQS / 4 };
+    char directory[256];
+    struct lists lists = {.prng = seed_init()};
+    uint64_t first_row;
+    (void)state;
+    world_directory(directory);
+    lists.store = world_store(directory, 0);
+    put_ending_machine(lists.store);
+    end_orders(&lists, SWEEP_BLOCK_SEQS / 2);
+    remove_orders(&lists, 1, FIRST);
+    lists.store->sweep_backlog.walk = true;
+    lists.store->sweep_backlog.walk_to = lists.applied.seq;
+    (void)sweep_all(lists.store, 500);
+    assert_int_equal(count_rows(lists.store, &first_row), lists.applied.seq - FIRST + 1);
+    store_close(lists.store);
+    world_copy(directory, NULL);
+}
+
 int
 main(void)
 {
@@ -459,6 +481,7 @@ main(void)
         cmocka_unit_test(finds_stale_rows_from_before_a_restart),
         cmocka_unit_test(works_with_more_lists_than_counters),
         cmocka_unit_test(deletes_rows_of_removed_orders_as_ranges),
+        cmocka_unit_test(a_walk_deletes_rows_of_removed_orders),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests_name("store/sweep", tests, NULL, NULL);

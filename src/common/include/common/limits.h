@@ -241,8 +241,8 @@
 #define QO_LIST_LOOK_MAX 20000u
 /* Each event that moves an order into a state adds a row to the list of that state. For this many
  * of the latest events, a node remembers whether the order has left the state again. So readers can
- * quickly skip stale rows (src/store/lists/left.h). This takes up to 32 MiB. It covers the usual
- * stay in a state even if 10 million orders change at random. */
+ * quickly skip stale rows (src/store/lists/left.h). This takes up to 32 MiB. With 10 million active
+ * orders, an order stays in a state for about 10 million events. */
 #define QO_LIST_LEFT_MAX (1u << 26)
 /* A request that one member forwards to another: a client's message plus a few fields. */
 #define QO_PEER_MESSAGE_MAX (QO_MESSAGE_MAX + 1024u)

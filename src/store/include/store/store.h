@@ -280,10 +280,10 @@ void store_checkpoint(struct store *store, struct applied_point *applied_out);
 /* Makes the committed state durable, so that the next start does not execute its entries again.
  * Blocks on disk. Thread: any, one at a time. */
 void store_flush(struct store *store);
-/* Deletes stale list rows. Stops after reading about `rows_max` rows of RocksDB: records of orders,
- * and rows that each hold the list rows of one entry. Call it about once per second. Returns the
- * number of deleted rows. src/store/lists/sweep.h explains the method. Thread: any, one at a time;
- * the state thread may write meanwhile. */
+/* Deletes stale list rows. Stops after about `rows_max` reads, each of an order's record or of a
+ * run of list rows (src/store/lists/runs.h). Call it about once per second. Returns the number of
+ * deleted rows. src/store/lists/sweep.h explains the method. Thread: any, one at a time; the state
+ * thread may write meanwhile. */
 uint64_t store_sweep(struct store *store, uint64_t rows_max);
 /* Calls `each` with the name and the value of each statistic for cluster.status. A value is a size
  * in bytes, or a count, for example of flushes or checkpoints. */

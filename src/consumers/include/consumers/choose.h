@@ -26,8 +26,8 @@
 
 struct choice_request {
     struct bytes name;       /* The name of the consumer. */
-    struct bytes request_id; /* BYTES_NONE if there is none. */
-    struct bytes actor;      /* BYTES_NONE if there is none. */
+    struct bytes request_id; /* May be BYTES_NONE. */
+    struct bytes actor;      /* Identifies the worker. May be BYTES_NONE. */
     uint32_t limit;          /* 1 to QO_LIMIT_MAX */
     int64_t now;             /* The time that a log entry would get now. */
     /* A bitmap of the shards that other requests are about to lease. */

@@ -26,7 +26,7 @@ bool consumer_state_begin(struct consumer_state *state, struct store_view *view,
                           struct arena *arena, struct bytes name);
 void consumer_state_end(struct consumer_state *state);
 
-/* Reads the consumer's record of a failed event. Returns false if the event `seq` has none. */
+/* Reads the consumer's record of a failed event. Returns false if `seq` has no such record. */
 bool consumer_state_failed(struct consumer_state *state, uint64_t seq,
                            struct consumer_failed *failed_out);
 /* Reads the consumer's record of a parked order. Returns false if the order is not parked. */
@@ -38,7 +38,7 @@ bool consumer_state_event(struct consumer_state *state, uint64_t seq, struct buf
 
 /* Counts the events that the consumer has not finished, up to QO_CONSUMER_LAG_MAX. Omits the events
  * of orders that wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. Sets
- * `oldest_at_out` to the time of the oldest counted event, or to 0 if there is none. */
+ * `oldest_at_out` to the time of the oldest counted event, or to 0 if the count is 0. */
 uint32_t consumer_state_lag(struct consumer_state *state, int64_t *oldest_at_out);
 
 /* -- filters.c ----------------------------------------------------------------------------- */

@@ -50,11 +50,10 @@ class SmallDisk:
 
     def fill(self):
         """Fills the file system to the last block, even if other processes write at the same time."""
-        with open(self.rest, "wb") as file:
+        with open(self.rest, "wb", buffering=0) as file:
             while free := os.statvfs(self.path).f_bavail:
                 try:
                     file.write(bytes(min(free, 256) * 4096))
-                    file.flush()
                 except OSError as error:
                     if error.errno != errno.ENOSPC:
                         raise

@@ -61,6 +61,7 @@ struct members {
     bool stepping;                      /* A configuration change is in progress in Raft. */
     char why[QO_ERROR_MESSAGE_MAX + 1]; /* The reason of PROGRESS_REJECTED. */
     int64_t next_us;                    /* The time of the next step. */
+    int64_t not_leading_us;             /* The last tick at which this node did not lead. */
     /* The member whose rebuild was started last. Until `rebuilt_until_us`, this node assumes that
      * the member abstains, which means that it votes for no candidate. After that, this node relies
      * on the member's own report (reports.h). */
@@ -160,6 +161,15 @@ has_majority_without(struct members *members, const struct consensus_status *sta
     return false;
 }
 
+/* Returns the result of a change for which has_majority_without() is false. Followers send no Raft
+ * messages to each other, so a new leader may not have heard from a healthy voter yet. */
+static enum progress
+without_majority(const struct members *members)
+{
+    int64_t leads_us = node_now_us(members->node) - members->not_leading_us;
+    return leads_us < QO_MEMBERS_ANSWER_MS * INT64_C(1000) ? PROGRESS_WAITS : PROGRESS_REJECTED;
+}
+
 /* -- Steps ------------------------------------------------------------------------------------- */
 
 static void
@@ -242,7 +252,7 @@ demote_member(struct members *members, const struct consensus_status *status,
         return PROGRESS_DONE;
     }
     if (!members->goal.force && !has_majority_without(members, status, member->id, false)) {
-        return PROGRESS_REJECTED;
+        return without_majority(members);
     }
     return transfers_leadership(members, member->id)
                ? PROGRESS_WAITS
@@ -272,7 +282,7 @@ remove_member(struct members *members, const struct consensus_status *status, bo
     }
     bool votes = member->role == CONSENSUS_VOTER;
     if (votes && !force && !has_majority_without(members, status, id, false)) {
-        return PROGRESS_REJECTED;
+        return without_majority(members);
     }
     if (transfers_leadership(members, id)) {
         return PROGRESS_WAITS;
@@ -365,7 +375,7 @@ rebuild_member(struct members *members, const struct consensus_status *status,
 {
     if (member->role == CONSENSUS_VOTER && !members->goal.force &&
         !has_majority_without(members, status, member->id, true)) {
-        return PROGRESS_REJECTED;
+        return without_majority(members);
     }
     if (transfers_leadership(members, member->id)) {
         return PROGRESS_WAITS;
@@ -684,6 +694,9 @@ void
 members_tick(struct node *node, int64_t now_us)
 {
     struct members *members = node->members;
+    if (!engine_leads(node->engine, true)) {
+        members->not_leading_us = now_us;
+    }
     if (now_us < members->next_us) {
         return;
     }

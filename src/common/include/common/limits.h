@@ -551,6 +551,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* If the client of an unfinished change has gone, the change continues for this time. Meanwhile the
  * client may repeat its request. */
 #define QO_MEMBERS_KEEP_MS 3000u
+/* Time for the voters to answer a new leader, before it rejects a change because they are missing.
+ */
+#define QO_MEMBERS_ANSWER_MS 1000u
 #define QO_REPORT_MS 1000u       /* Between status reports to the other members. */
 #define QO_REPORT_FETCH_MS 5000u /* Between log lines about a rebuild. */
 

@@ -49,6 +49,9 @@ class Shop(quorder.Test):
         self.ports = [self.cluster.base + 10 + number for number in range(len(self.backends))]
         self.turns = itertools.cycle(self.ports)
         self.processes = [self.start(number) for number in range(len(self.backends))]
+        self.await_backends()
+
+    def await_backends(self):
         for port in self.ports:
             eventually(lambda port=port: self.ask(port, "GET", "/orders/none"), what="the backend answers")
 
@@ -129,6 +132,7 @@ class Shop(quorder.Test):
             self.processes[0] = self.start(0)
             orders = {f"o-{customer}" for customer, buyer in buyers.items() if buyer.result()}
         self.assertEqual(len(orders), MUGS)
+        self.await_backends()  # A backend that is still starting cannot handle SIGTERM yet.
 
         self.pay(min(orders), "p-again")  # The order is already paid, so this payment must be refunded.
 

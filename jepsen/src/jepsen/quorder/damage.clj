@@ -42,8 +42,11 @@
 
 (defn nemesis
   "Handles :damage, which damages one node, and :repair, which repairs all damaged nodes."
-  [{:keys [db nodes]}]
-  (let [victims (take (quot (dec (count nodes)) 2) (shuffle nodes))]
+  [{:keys [db nodes] faults :nemesis}]
+  ;; A damaged member abstains until a leader has repaired it, so the other voters must be a majority. The nemesis
+  ;; `members` may leave only three voters.
+  (let [voters  (if (:members faults) 3 (count nodes))
+        victims (take (quot (dec voters) 2) (shuffle nodes))]
     (reify
       n/Reflection
       (fs [_] #{:damage :repair})

@@ -6,12 +6,13 @@ client's connections. A gate can also close such a connection on the client's si
 messages to the node later.
 """
 
-import os
 import socket
 import threading
 
-# The first FIRST_BYTES bytes of a connection contain `peer.` only if a member has opened it, not a client.
-FIRST_BYTES = 16
+from bed import integration
+
+# Where a member writes its id in the first bytes of a connection (src/consensus/links/link_hello.h).
+MEMBER_ID = slice(20, 24)
 SEEN_MAX = 1 << 20  # Bytes of each direction that wait_held() and wait_told() can search.
 
 
@@ -43,14 +44,15 @@ class Stream:
     def serve(self):
         try:
             first = self.dialled.recv(1 << 16)
-            if b"peer." in first[:FIRST_BYTES]:
-                self.source = self.network.member_at(self.dialled.getpeername()[1])
+            if first.startswith(integration.LINK_OPENING):
+                self.source = int.from_bytes(first[MEMBER_ID], "little")
             self.onward = socket.create_connection(self.network.real(self.target))
             self.onward.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         except OSError:
-            end(self.dialled)
+            self.dialled.close()
             return
-        threading.Thread(target=self.pass_back, daemon=True).start()
+        back = threading.Thread(target=self.pass_back, daemon=True)
+        back.start()
         try:
             while first:
                 self.pass_on(first)
@@ -60,6 +62,9 @@ class Stream:
         with self.network.changed:
             self.network.changed.wait_for(lambda: self.network.closed or not self.lost)
         end(self.onward)
+        back.join()
+        self.onward.close()
+        self.dialled.close()
 
     def pass_on(self, data):
         with self.network.changed:
@@ -124,21 +129,6 @@ class Network:
             with self.changed:
                 self.streams.append(stream)
             threading.Thread(target=stream.serve, daemon=True).start()
-
-    def member_at(self, port):
-        """Returns the member whose process owns the socket with this local port."""
-        with open("/proc/net/tcp", encoding="ascii") as file:
-            rows = [line.split() for line in file][1:]
-        inode = next((row[9] for row in rows if int(row[1].split(":")[1], 16) == port), None)
-        for n in self.cluster.all():
-            files = f"/proc/{self.cluster.pid(n)}/fd"
-            for name in os.listdir(files) if os.path.isdir(files) else ():
-                try:
-                    if os.readlink(f"{files}/{name}") == f"socket:[{inode}]":
-                        return n
-                except FileNotFoundError:
-                    pass  # The descriptor was closed in the meantime.
-        raise OSError("the process of the member has ended")
 
     # -- Faults ------------------------------------------------------------------------------------
 

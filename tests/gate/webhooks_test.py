@@ -39,6 +39,8 @@ class Receiver(http.server.ThreadingHTTPServer):
         self.connections = 0
         self.requests = queue.Queue()
         self.answers = queue.Queue()
+        self.may_answer = threading.Event()
+        self.may_answer.set()
         self.origin = f"{'https' if context else 'http'}://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -57,6 +59,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.requests.put((self.headers, body))
+        self.server.may_answer.wait()
         try:
             status, headers = self.server.answers.get_nowait()
         except queue.Empty:
@@ -229,6 +232,37 @@ class Webhooks(gate.GateTest):
         self.hooks.ask("POST", f"/consumers/{self.name}/start", {})
         headers, _ = self.receiver.next()
         self.assertTrue(headers["webhook-id"].endswith(f"-{seq}"))
+
+    def delay_gone(self):
+        """Creates a consumer and an event, whose request gets 410 once `may_answer` is set. Returns the
+        receiver and the only gateway that may contact it."""
+        slow = Receiver()
+        slow.may_answer.clear()
+        slow.answers.put((410, {}))
+        sender = gate.Gate(self.cluster, "--webhook-key", self.key, "--webhook-allow", slow.origin,
+                           "--webhook-allow", self.receiver.origin, port=12)
+        self.addCleanup(sender.stop)
+        definition = {"url": slow.origin, "machines": ["bench"]}
+        self.assertEqual(sender.ask("PUT", f"/consumers/{self.name}", definition).status, 201)
+        self.create()
+        slow.next()
+        return slow, sender
+
+    def test_late_gone_of_a_replaced_url(self):
+        slow, _ = self.delay_gone()
+        self.put(200)
+        slow.may_answer.set()
+        self.assertEqual(json.loads(self.receiver.next()[1])["data"]["id"], self.name)
+        self.assertIsNone(self.status()["stopped"])
+
+    def test_late_gone_of_a_removed_consumer(self):
+        slow, sender = self.delay_gone()
+        with self.cluster.client() as client:
+            client.call("consumer.remove", name=self.name)
+            client.call("consumer.put", name=self.name, machines=["bench"], url=slow.origin)
+        slow.may_answer.set()
+        self.assertEqual(sender.stop(), 0)  # The gateway handles the answer before it exits.
+        self.assertIsNone(self.status()["stopped"])
 
     def test_other_addresses(self):
         """A gateway rejects URLs that are not allowed. If another program has stored such a URL, the

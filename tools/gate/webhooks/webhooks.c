@@ -43,11 +43,12 @@ struct lease {
     struct qo_result *taken; /* Owns the events. */
     const struct qo_event *events;
     size_t count, handled;
-    json_t *failed;    /* The failed events, for consumer.done. */
-    struct post *post; /* The HTTP request in progress, or NULL. */
+    json_t *failed;                    /* The failed events, for consumer.done. */
+    struct post *post;                 /* The HTTP request in progress, or NULL. */
+    char url[QO_CONSUMER_URL_MAX + 1]; /* The URL of the latest HTTP request. */
     int64_t began_us, renew_us;
     uint32_t calls; /* Calls to the cluster in progress. */
-    bool gone;      /* The receiver has answered 410 to an event of this lease. */
+    bool gone;      /* `url` has answered 410 to the next event of this lease. */
     bool reported;
 };
 
@@ -150,23 +151,6 @@ take_replies(struct webhooks *webhooks)
 /* -- Leases ---------------------------------------------------------------------------------- */
 
 static void
-ignore_result(struct webhooks *webhooks, void *subject, struct qo_result *result)
-{
-    (void)webhooks;
-    (void)subject;
-    qo_result_free(result);
-}
-
-/* Stops the consumer for all gateways, because its receiver wants no more events. */
-static void
-stop_consumer(struct webhooks *webhooks, struct subscriber *subscriber)
-{
-    struct qo_request *stop = make_request("consumer.stop", subscriber, NULL);
-    (void)qo_request_set_text(stop, "reason", "410 Gone");
-    (void)call_cluster(webhooks, stop, ignore_result, NULL);
-}
-
-static void
 finish_call(struct webhooks *webhooks, void *subject, struct qo_result *result)
 {
     struct lease *lease = subject;
@@ -191,9 +175,20 @@ report_lease(struct webhooks *webhooks, struct lease *lease)
     /* If libquorder does not accept the call, the events are delivered again after the lease has
      * expired. */
     lease->calls += call_cluster(webhooks, done, finish_call, lease);
-    if (lease->gone) {
-        stop_consumer(webhooks, lease->subscriber);
-    }
+}
+
+/* Ends the lease and stops its consumer for all gateways, because the receiver wants no more
+ * events. */
+static void
+stop_consumer(struct webhooks *webhooks, struct lease *lease)
+{
+    struct subscriber *subscriber = lease->subscriber;
+    subscriber->gone = true;
+    subscriber->pause_until_us = clock_monotonic_us() + 2 * GATE_WEBHOOK_LIST_MS * INT64_C(1000);
+    report_lease(webhooks, lease);
+    struct qo_request *stop = make_request("consumer.stop", subscriber, NULL);
+    (void)qo_request_set_text(stop, "reason", "410 Gone");
+    lease->calls += call_cluster(webhooks, stop, finish_call, lease);
 }
 
 /* Returns whether an earlier event of the order `id` has failed in this lease. If so, the gateway
@@ -251,6 +246,7 @@ continue_lease(struct webhooks *webhooks, struct lease *lease)
         confirm_lease(webhooks, lease);
         return;
     }
+    memcpy(lease->url, subscriber->url, sizeof lease->url);
     const struct post_options options = {.key = &webhooks->key,
                                          .consumer = subscriber->name,
                                          .url = subscriber->url,
@@ -282,16 +278,17 @@ finish_post(struct webhooks *webhooks, struct lease *lease, CURLcode code)
 {
     struct post_result result = post_end(webhooks->multi, lease->post, code);
     lease->post = NULL;
-    if (result.gone) { /* The event is neither done nor failed. */
-        lease->gone = lease->subscriber->gone = true;
-        lease->subscriber->pause_until_us =
-            clock_monotonic_us() + 2 * GATE_WEBHOOK_LIST_MS * INT64_C(1000);
-    } else {
-        if (!result.done) {
-            add_failed(lease, &lease->events[lease->handled], &result);
-        }
-        lease->handled++;
+    lease->gone = result.gone;
+    if (result.gone) {
+        /* The event is neither done nor failed. consumer.stop takes only a name, and the consumer
+         * or its URL may have been replaced during the request. */
+        confirm_lease(webhooks, lease);
+        return;
     }
+    if (!result.done) {
+        add_failed(lease, &lease->events[lease->handled], &result);
+    }
+    lease->handled++;
     continue_lease(webhooks, lease);
 }
 
@@ -472,7 +469,11 @@ handle_confirmation(struct webhooks *webhooks, void *subject, struct qo_result *
     json_t *consumer = json_array_get(consumers, 0);
     if (has_lease(consumer, lease) && update_subscriber(webhooks, consumer)) {
         memcpy(subscriber->confirmed, lease->id, sizeof subscriber->confirmed);
-        continue_lease(webhooks, lease);
+        if (lease->gone && strcmp(lease->url, subscriber->url) == 0) {
+            stop_consumer(webhooks, lease);
+        } else {
+            continue_lease(webhooks, lease);
+        }
     } else {
         subscriber->listed = false; /* Takes no more leases, unless the next list has a URL. */
         report_lease(webhooks, lease);
@@ -482,7 +483,8 @@ handle_confirmation(struct webhooks *webhooks, void *subject, struct qo_result *
 }
 
 /* Reads the current definition of the lease's consumer. Then continues the lease, or returns its
- * remaining events if they are not for this gateway. */
+ * remaining events if they are not for this gateway. Stops the consumer if its current URL has
+ * answered 410. */
 static void
 confirm_lease(struct webhooks *webhooks, struct lease *lease)
 {

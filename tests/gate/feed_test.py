@@ -255,8 +255,8 @@ class RideTest(gate.GateTest):
     def setUp(self):
         self.assertEqual(self.gate.ask("PUT", "/machines", RIDE).status, 200)
 
-    def follow(self, driver, more=""):
-        stream = gate.Stream(self.gate, f"?machine=ride&match=driver={driver}{more}", token="any")
+    def follow(self, driver, more="", token="any"):
+        stream = gate.Stream(self.gate, f"?machine=ride&match=driver={driver}{more}", token=token)
         self.addCleanup(stream.close)
         eventually(lambda: stream.opened.is_set() or not self.gate.is_up(), what="an open stream")
         return stream
@@ -333,6 +333,26 @@ class Restored(RideTest):
         for order in orders:
             self.create(order, "cem")
         self.check_ends([stream], orders, "cem")
+
+    def test_a_match_discards_its_orders_after_a_restore(self):
+        """The restore undoes a swap of two drivers. The streams without a token share a filter."""
+        self.create("eva-0", "eva")
+        self.create("foreign", "other")
+        backup = self.back_up("swap")
+        streams = [self.follow("eva", token=token) for token in ("any", None, None)]
+        for order, driver in (("eva-0", "other"), ("foreign", "eva")):
+            body = {"attributes": {"driver": driver}}
+            self.assertEqual(self.gate.ask("POST", f"/orders/{order}/events/assign", body).status, 200)
+        for stream in streams:
+            while stream.next()[2]["id"] != "foreign":
+                pass
+        self.restore(backup)
+        for stream in streams:
+            self.assertEqual(stream.next()[0], "position_lost")
+        for n in range(2):  # Takes the numbers of the lost events.
+            self.create(f"filler-{n}", "other")
+        self.assertEqual(self.gate.ask("POST", "/orders/foreign/events/end", {}).status, 200)
+        self.check_ends(streams, ["eva-0"], "eva")
 
     def test_a_match_ignores_the_window_from_before_a_restore(self):
         """The gateway's buffer of events begins 8,192 events before the end of the lost feed."""

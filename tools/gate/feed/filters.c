@@ -167,14 +167,27 @@ machine_of(const json_t *wanted)
     return json_object_iter_key(json_object_iter(json_object_get(wanted, "machines")));
 }
 
+/* Returns a string that the caller releases with free(). */
+static char *
+make_key(json_t *wanted, uint64_t epoch)
+{
+    json_t *parts = json_array();
+    json_add(parts, json_incref(wanted));
+    json_add(parts, json_natural(epoch));
+    char *key = json_dumps(parts, JSON_SORT_KEYS | JSON_COMPACT);
+    json_decref(parts);
+    return key;
+}
+
 static struct filter *
-join_filter(struct filters *filters, const json_t *given, bool is_private)
+join_filter(struct filters *filters, const json_t *given, uint64_t epoch, bool is_private)
 {
     json_t *wanted = filter_read_query(given);
-    char *key = json_dumps(wanted, JSON_SORT_KEYS | JSON_COMPACT);
+    const json_t *match = json_object_get(wanted, "match");
+    epoch = match != NULL ? epoch : 0;
+    char *key = make_key(wanted, epoch);
     const struct index_entry *known = is_private ? NULL : index_find(&filters->by_key, key);
     const json_t *ids = json_object_get(wanted, "ids");
-    const json_t *match = json_object_get(wanted, "match");
     bool full = ids != NULL || match != NULL
                     ? filters->by_id.count + json_object_size(ids) > GATE_FILTER_IDS_ALL_MAX
                     : filters->general_count == GATE_FILTERS_MAX;
@@ -184,7 +197,8 @@ join_filter(struct filters *filters, const json_t *given, bool is_private)
         json_decref(wanted);
     } else {
         filter = mem_zalloc(sizeof *filter);
-        *filter = (struct filter){.key = key, .wanted = wanted, .is_private = is_private};
+        *filter =
+            (struct filter){.key = key, .wanted = wanted, .epoch = epoch, .is_private = is_private};
         if (match != NULL) {
             filter->match = match_new(machine_of(wanted), match);
         }
@@ -197,16 +211,16 @@ join_filter(struct filters *filters, const json_t *given, bool is_private)
 }
 
 struct filter *
-filter_join(struct filters *filters, const json_t *given)
+filter_join(struct filters *filters, const json_t *given, uint64_t epoch)
 {
-    return join_filter(filters, given, false);
+    return join_filter(filters, given, epoch, false);
 }
 
 struct filter *
-filter_join_private(struct filters *filters, const json_t *given)
+filter_join_private(struct filters *filters, const json_t *given, uint64_t epoch)
 {
     QO_PRE(json_object_get(given, "match") != NULL);
-    return join_filter(filters, given, true);
+    return join_filter(filters, given, epoch, true);
 }
 
 void
@@ -220,6 +234,12 @@ filter_leave(struct filters *filters, struct filter *filter)
 }
 
 /* -- Events ----------------------------------------------------------------------------------- */
+
+bool
+filter_fits_epoch(const struct filter *filter, uint64_t epoch)
+{
+    return filter->match == NULL || filter->epoch == epoch;
+}
 
 bool
 filter_matches(const struct filter *filter, const struct frame *frame)
@@ -266,7 +286,8 @@ learn_event(struct filters *filters, const struct frame *frame)
     for (; entry != NULL; entry = index_next(entry)) {
         /* The filter was found through `by_id`, so it already tracks this order. Therefore
          * match_learn() does not change `by_id` while this loop iterates over it. */
-        if (entry->filter->match != NULL && !entry->filter->is_private) {
+        if (entry->filter->match != NULL && !entry->filter->is_private &&
+            entry->filter->epoch == filters->epoch) {
             match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
                         latest_seq);
         }
@@ -277,29 +298,15 @@ learn_event(struct filters *filters, const struct frame *frame)
         char *key = value != NULL ? match_make_key(frame->machine, name, value) : NULL;
         entry = key != NULL ? index_find(&filters->by_value, key) : NULL;
         for (; entry != NULL; entry = index_next(entry)) {
-            match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
-                        latest_seq);
+            if (entry->filter->epoch == filters->epoch) {
+                match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
+                            latest_seq);
+            }
         }
         mem_free(key);
         mem_free(value);
     }
     json_decref(attributes);
-}
-
-/* Called for the first event of each epoch. An epoch ends when the cluster is restored from a
- * backup. The restored cluster reuses sequence numbers, so the recorded positions are reset. */
-static void
-begin_epoch(struct filters *filters, uint64_t epoch)
-{
-    bool is_first = filters->epoch == 0;
-    filters->epoch = epoch;
-    filters->latest_seq = 0;
-    for (struct filter *filter = filters->named; filter != NULL && !is_first;
-         filter = filter->next) {
-        if (filter->match != NULL && !filter->is_private) {
-            filter->match->known_seq = 0;
-        }
-    }
 }
 
 static void
@@ -315,8 +322,9 @@ compare_event(struct filters *filters, struct filter *filter, const struct frame
 void
 filters_find(struct filters *filters, const struct frame *frame, uint64_t epoch)
 {
-    if (epoch != filters->epoch) {
-        begin_epoch(filters, epoch);
+    if (epoch != filters->epoch) { /* A restored cluster reuses sequence numbers. */
+        filters->epoch = epoch;
+        filters->latest_seq = 0;
     }
     if (filters->by_value.count > 0) {
         learn_event(filters, frame);

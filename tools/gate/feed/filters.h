@@ -26,9 +26,12 @@ struct filter {
     struct filter *next, *previous; /* In `named` or `general` of `struct filters`. */
     struct filter *next_found;
     json_t *wanted;      /* See filter_read_query(). */
-    char *key;           /* `wanted` as a string, by which filters are compared. */
+    char *key;           /* `wanted` and `epoch` as a string, by which filters are compared. */
     struct match *match; /* NULL without `match`. */
-    bool is_private;     /* See filter_join_private(). */
+    /* With `match`, the epoch in which its orders were searched; otherwise 0. A restore begins a
+     * new epoch, which has other orders and reuses sequence numbers, so it needs a new filter. */
+    uint64_t epoch;
+    bool is_private; /* See filter_join_private(). */
     uint32_t streams_count;
     struct stream *waiting; /* Streams that have read all buffered events (window.h). */
     uint64_t found_seq;     /* The first matching event since these streams began to wait, or 0. */
@@ -57,14 +60,16 @@ struct qo_request *filter_make_request(const json_t *wanted, uint32_t limit);
 
 /* Returns the filter for the query parameters `given`, and counts one more stream as its user.
  * Creates the filter if no other stream uses it. Returns NULL if there are too many filters, or too
- * many ids in all filters. */
-struct filter *filter_join(struct filters *filters, const json_t *given);
+ * many ids in all filters. `epoch` is the cluster's epoch; only a filter with `match` needs it. */
+struct filter *filter_join(struct filters *filters, const json_t *given, uint64_t epoch);
 /* Like filter_join(), for a query with `match` whose stream reads all events itself. A match must
  * learn events in sequence, so the filter is not shared, and filters_find() does not update it. */
-struct filter *filter_join_private(struct filters *filters, const json_t *given);
+struct filter *filter_join_private(struct filters *filters, const json_t *given, uint64_t epoch);
 /* Removes a stream from its filter, and frees the filter if no other stream uses it. */
 void filter_leave(struct filters *filters, struct filter *filter);
 
+/* Reports whether the filter can select events of this epoch. */
+bool filter_fits_epoch(const struct filter *filter, uint64_t epoch);
 bool filter_matches(const struct filter *filter, const struct frame *frame);
 
 /* Sets the initial orders of a new filter that has `match`. `ids` lists the orders that match as of

@@ -88,8 +88,8 @@ begin_match(struct streams *streams, struct filter *filter, const json_t *found)
     const struct window *window = &streams->window;
     uint64_t seq = (uint64_t)json_integer_value(json_object_get(found, "seq")) + 1;
     filter_set_orders(&streams->filters, filter, json_object_get(found, "ids"), seq - 1);
-    /* Without a subscription, the window is outdated. It may even be from before a restore. */
-    if (filter->is_private || streams->feed == NULL) {
+    /* The window is outdated if it has no subscription, or is from before a restore. */
+    if (filter->is_private || streams->feed == NULL || window->epoch != filter->epoch) {
         return true;
     }
     bool complete = seq >= window->first_seq;
@@ -112,14 +112,16 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
     struct streams *streams = gate->streams;
     const struct qo_page *page =
         exchange_succeeded(exchange) ? qo_result_page(exchange->result) : NULL;
+    uint64_t current_epoch = page != NULL ? page->epoch : 0;
     bool is_private = exchange->caller != NULL && json_object_get(exchange->given, "match") != NULL;
-    struct filter *filter = streams->ending ? NULL
-                            : is_private ? filter_join_private(&streams->filters, exchange->given)
-                                         : filter_join(&streams->filters, exchange->given);
+    struct filter *filter =
+        streams->ending ? NULL
+        : is_private    ? filter_join_private(&streams->filters, exchange->given, current_epoch)
+                        : filter_join(&streams->filters, exchange->given, current_epoch);
     if (filter == NULL) {
         return NULL;
     }
-    gate_note_event(gate, page != NULL ? page->epoch : 0, 0);
+    gate_note_event(gate, current_epoch, 0);
     if (page != NULL && exchange->caller == NULL) {
         streams_open_feed(streams, page->high_seq, page->epoch);
     }
@@ -135,7 +137,7 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
                               .connection = exchange->connection,
                               .filter = filter,
                               .iso = exchange->iso,
-                              .epoch = seq == 0 && page != NULL ? page->epoch : epoch,
+                              .epoch = epoch != 0 ? epoch : current_epoch,
                               .next_seq = seq != 0 ? seq : next,
                               .send_alive = true};
     if (is_private && stream->next_seq > filter->match->known_seq + 1) {
@@ -156,8 +158,8 @@ address_of(const struct exchange *exchange)
 }
 
 /* Begins a stream after a node has accepted the filter and returned the end of the feed. If no node
- * has answered in time, the end is unknown, so the stream begins only if the client has given a
- * start position. */
+ * has answered in time, the end and the epoch are unknown. The stream then begins only if the
+ * client has given a start position, and no `match`. */
 static enum MHD_Result
 begin_stream(struct exchange *exchange)
 {
@@ -167,8 +169,8 @@ begin_stream(struct exchange *exchange)
     uint64_t seq = 0;
     (void)read_start(exchange, &epoch, &seq);
     if (!exchange_succeeded(exchange) &&
-        (seq == 0 || exchange->result == NULL ||
-         qo_result_outcome(exchange->result) == QO_OUTCOME_REFUSED)) {
+        (seq == 0 || json_object_get(exchange->given, "match") != NULL ||
+         exchange->result == NULL || qo_result_outcome(exchange->result) == QO_OUTCOME_REFUSED)) {
         return exchange_failed(exchange);
     }
     if (exchange->is_head) {

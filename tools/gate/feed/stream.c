@@ -29,7 +29,8 @@ is_in_window(const struct stream *stream)
     return stream->caller == NULL && stream->streams->feed != NULL &&
            stream->next_seq >= window->first_seq &&
            (stream->next_seq >= window->next_seq || window_at(window, stream->next_seq) != NULL) &&
-           (stream->epoch == 0 || stream->epoch == window->epoch);
+           (stream->epoch == 0 || stream->epoch == window->epoch) &&
+           filter_fits_epoch(stream->filter, window->epoch);
 }
 
 /* -- Writing --------------------------------------------------------------------------------- */
@@ -116,9 +117,7 @@ put_lost(struct stream *stream, struct room *room, const struct qo_failure *fail
     put_text(stream, room, head, (size_t)size);
     put_text(stream, room, data, strlen(data));
     put_text(stream, room, "\n\n", 2);
-    if (stream->filter->is_private && stream->epoch != failure->epoch) {
-        stream->filter->match->known_seq = 0; /* A restored cluster reuses sequence numbers. */
-    }
+    stream->outdated = !filter_fits_epoch(stream->filter, failure->epoch);
     stream->start_seq = 0;
     stream->epoch = failure->epoch;
     stream->next_seq = first;
@@ -228,8 +227,9 @@ put_page(struct stream *stream, struct room *room)
         struct frame *frame = frame_make(&events[stream->page_next++]);
         struct filters *filters = &stream->streams->filters;
         if (stream->filter->match != NULL) { /* The cluster cannot filter events by `match`. */
-            filter_learn(filters, stream->filter, frame,
-                         stream->filter->is_private ? 0 : filters->latest_seq);
+            bool is_updated =
+                !stream->filter->is_private && stream->filter->epoch == filters->epoch;
+            filter_learn(filters, stream->filter, frame, is_updated ? filters->latest_seq : 0);
         }
         if (frame->seq >= stream->start_seq &&
             (stream->filter->match == NULL || filter_matches(stream->filter, frame))) {
@@ -274,6 +274,9 @@ write_stream(struct stream *stream, char *buffer, size_t size)
     struct room room = {buffer, size};
     bool had_page = false;
     put_rest(stream, &room);
+    if (stream->outdated) {
+        return room.left < size ? (ssize_t)(size - room.left) : MHD_CONTENT_READER_END_OF_STREAM;
+    }
     if (stream->page != NULL &&
         clock_monotonic_us() - stream->page_since_us > GATE_PAGE_MS_MAX * INT64_C(1000)) {
         return MHD_CONTENT_READER_END_OF_STREAM;

@@ -21,7 +21,7 @@ struct stream {
     struct caller *caller; /* NULL without a token. With one, the stream never uses the window, but
                               reads pages with the rights of the token. */
     bool iso;
-    uint64_t epoch, next_seq; /* `epoch` is 0 until the first event determines it. */
+    uint64_t epoch, next_seq; /* `epoch` is 0 until a node has reported it. */
     /* The client's start position, if the stream reads earlier events to update its private filter.
      * These events are not sent. Otherwise 0. */
     uint64_t start_seq;
@@ -36,6 +36,9 @@ struct stream {
     int64_t page_since_us;
     bool at_end;   /* The last page reached the end of the feed. */
     bool rejected; /* A node rejected the filter. The client gets the error when it reconnects. */
+    /* The cluster was restored after the search for the orders of `match`. The stream ends after
+     * `position_lost`. When the client reconnects, the gateway searches again. */
+    bool outdated;
 
     struct stream *next; /* The link in one list: `filter->waiting`, `postponed` or `with_page`. */
     bool send_alive;     /* Send a keep-alive message next. */

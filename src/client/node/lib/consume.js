@@ -26,7 +26,8 @@ import { toParams } from './values.js';
 function describe(error) {
   const allowed = [...String(error)].filter((one) => one >= ' ' || one === '\n' || one === '\t').join('');
   const bytes = Buffer.from(allowed).subarray(0, ERROR_BYTES);
-  return new TextDecoder().decode(bytes, { stream: true }); // Omits an incomplete character at the end.
+  // `stream` omits an incomplete character at the end.
+  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes, { stream: true });
 }
 
 /**

@@ -131,13 +131,17 @@ export function encodeNotification(method, params) {
   return encoder.encode([2, method, [params]]);
 }
 
+// Works around a bug of the decoder: it drops a leading U+FEFF from strings of more than 200 bytes. So this
+// file decodes long keys (keyDecoder) and all other strings (decodeStrings()) itself.
+const LONG_KEY_BYTES = 200;
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
+
 // The decoder rejects the key `__proto__`, but an attribute may have this name. So the key is replaced by a
 // placeholder until fromWire() creates the object. The placeholder cannot collide with a real key, because no
 // string of the protocol contains U+0000.
 const PROTO = '\0__proto__';
-const utf8 = new TextDecoder();
 const keyDecoder = {
-  canBeCached: (/** @type {number} */ size) => size === '__proto__'.length,
+  canBeCached: (/** @type {number} */ size) => size === '__proto__'.length || size > LONG_KEY_BYTES,
   decode(/** @type {Uint8Array} */ bytes, /** @type {number} */ at, /** @type {number} */ size) {
     const key = utf8.decode(bytes.subarray(at, at + size));
     return key === '__proto__' ? PROTO : key;
@@ -145,13 +149,27 @@ const keyDecoder = {
 };
 
 /**
+ * Decodes the raw strings of a message. Modifies its maps.
+ * @param {any} value
+ * @returns {unknown}
+ */
+function decodeStrings(value) {
+  if (value === null || typeof value !== 'object') return value;
+  if (value instanceof Uint8Array) return utf8.decode(value);
+  if (Array.isArray(value)) return value.map(decodeStrings);
+  for (const key of Object.keys(value)) value[key] = decodeStrings(value[key]);
+  return value;
+}
+
+/**
  * Yields the messages of a connection.
  * @param {AsyncIterable<Uint8Array>} stream
  * @returns {AsyncIterable<unknown>}
  */
-export function decodeMessages(stream) {
+export async function* decodeMessages(stream) {
   const decoder = new Decoder({
     useBigInt64: true,
+    rawStrings: true,
     keyDecoder,
     maxStrLength: MESSAGE_BYTES,
     maxBinLength: MESSAGE_BYTES,
@@ -159,7 +177,7 @@ export function decodeMessages(stream) {
     maxMapLength: MESSAGE_BYTES,
     maxExtLength: 0,
   });
-  return decoder.decodeStream(stream);
+  for await (const message of decoder.decodeStream(stream)) yield decodeStrings(message);
 }
 
 const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'limits', 'store', 'states']);

@@ -48,6 +48,15 @@ test('values are returned as they were sent', async () => {
   assert.ok(!('note' in stored), 'undefined is not sent');
 });
 
+test('a leading U+FEFF is part of a string', async () => {
+  // The decoder has separate paths for short strings, for long ones, and for keys as long as `__proto__`.
+  const strings = [0, 6, 300].map((length) => `\uFEFF${'x'.repeat(length)}`);
+  const attributes = { many: strings, extra: Object.fromEntries(strings.map((one) => [one, one])) };
+  const id = await order();
+  await q.send(id, 'go', attributes);
+  assert.deepEqual((await q.get(id)).attributes, attributes);
+});
+
 test('times after the year 2255 are exact', async () => {
   const id = await order();
   const due = new Date('2999-12-31T23:59:59.999Z');

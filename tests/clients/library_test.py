@@ -2,13 +2,15 @@
 """
 Goal: batch() and consume() of the Python client behave as client.py describes, also with unusual arguments
 and when the program stops a worker.
-Method: call them on a real cluster.
+Method: call them on a real cluster, or on a simulated node if an answer must be missing.
 """
 
 import asyncio
 import concurrent.futures
 import sys
 import threading
+
+import msgpack
 
 from bed import ROOT, integration
 
@@ -31,6 +33,31 @@ def in_thread(call, *args):
 
     threading.Thread(target=run, daemon=True).start()
     return future.result(HANG_S)
+
+
+async def unanswered_batch(operations):
+    """Sends a batch to a simulated node, which closes the client when the batch arrives. Returns the error of
+    the call and the request ids that the node received."""
+    received = []
+
+    async def serve(reader, writer):
+        unpacker = msgpack.Unpacker()
+        while data := await reader.read(4096):
+            unpacker.feed(data)
+            for _, msgid, method, params in unpacker:
+                if method == "order.batch":
+                    received.extend(one["request_id"] for one in params[0]["operations"])
+                    await q.close()
+                    writer.close()
+                    return
+                hello = {"protocol": 1, "cluster_id": "c", "epoch": 1, "leader": address}
+                writer.write(msgpack.packb([1, msgid, None, hello]))
+
+    async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+        address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+        q = quorder.AsyncClient(address, timeout=HANG_S)
+        [error] = await asyncio.gather(q.batch(operations), return_exceptions=True)
+    return error, received
 
 
 class Library(integration.Test):
@@ -57,6 +84,12 @@ class Library(integration.Test):
         created, sent = self.q.history("batch")
         self.assertIsNotNone(created.request_id)
         self.assertEqual(sent.request_id, "mine")
+
+    def test_an_unknown_outcome_has_the_request_ids_of_a_batch(self):
+        operation = {"op": "transition", "id": "o-1", "event": "go"}
+        error, received = asyncio.run(unanswered_batch([operation, {**operation, "request_id": "mine"}]))
+        self.assertIsInstance(error, quorder.UnknownOutcome)
+        self.assertEqual(error.request_ids, [received[0], "mine"])
 
     def test_a_handler_can_close_the_client(self):
         self.add_consumer("closing", events=3)

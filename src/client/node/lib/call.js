@@ -266,7 +266,8 @@ export class Call {
    */
   #describe(error, outcome) {
     const { ids, isWrite } = this.frame;
-    const requestId = isWrite && ids?.length === 1 ? ids[0] : undefined;
-    return Object.assign(error, { outcome, requestId, copies: this.copies });
+    const requestIds = isWrite ? ids : undefined;
+    const requestId = requestIds?.length === 1 ? requestIds[0] : undefined;
+    return Object.assign(error, { outcome, requestId, requestIds, copies: this.copies });
   }
 }

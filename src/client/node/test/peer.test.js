@@ -209,6 +209,15 @@ test('a write always has a request id, and keeps the id of the program', async (
   assert.equal(named.request_id, 'p-1');
 });
 
+test('an unknown outcome has the request ids of a batch', async (t) => {
+  // The client is closed when the batch arrives, so no answer reaches the call.
+  const { peer, client } = await start(t, () => new Promise(() => void client.close()));
+  const operation = /** @type {const} */ ({ op: 'transition', id: 'o-1', event: 'pay' });
+  const error = await client.batch([operation, { ...operation, requestId: 'mine' }]).catch((why) => why);
+  const [generated] = peer.requests.flatMap(({ params }) => params.operations);
+  assert.deepEqual([error.name, error.requestIds], ['UnknownOutcome', [generated.request_id, 'mine']]);
+});
+
 test('consume() throws if an option cannot be sent', async (t) => {
   const { client } = await start(t, consumerWith());
   await assert.rejects(client.consume('mail', () => {}, { limit: NaN }), { field: 'limit' });

@@ -214,6 +214,7 @@ class Core:
             self.queues[call.to].pop(call, None)
         if error:
             error.request_id = call.request_id
+            error.request_ids = list(call.request_ids)
         if isinstance(error, NotFound):
             explain(error, call.request.params)
         elif any(isinstance(one, NotFound) for one in call.results):

@@ -23,6 +23,8 @@ class QuorderError(Exception):
         super().__init__(message)
         self.details: Dict[str, Any] = details or {}
         self.request_id: Optional[str] = None  # Set for a creation, a transition or an atomic batch.
+        # All request ids of the call. A batch that is not atomic has one for each operation, in sequence.
+        self.request_ids: List[str] = []
         # A command can have effects on other orders. If the command was refused because another order refused
         # such an effect, this is the id of that order.
         self.order: Optional[str] = self.details.get("order")
@@ -47,7 +49,8 @@ class UnknownOutcome(QuorderError):
 
     Repeat the call with this error's `request_id`, on the same client. The client remembers the id. If the
     cluster refuses the repeat, the client does not report that as long as the first call may still be
-    executed. For a batch that is not atomic, `results` has the known result of each operation.
+    executed. To repeat a batch that is not atomic, give each operation its id from `request_ids`. If any
+    answer to such a batch arrived, `results` has the known result of each operation.
     """
 
     number, code = 302, "unknown_outcome"

@@ -88,7 +88,7 @@ test('calls wait for a node that starts late, and the reason is logged at once',
   assert.deepEqual(logged.slice(1), [`info: ${address} responds.`]);
 });
 
-test('waiting for a leader is logged once', async (t) => {
+test('waiting for a leader is logged once', { timeout: 60_000 }, async (t) => {
   /** @type {string[]} */
   const logged = [];
   let wake = () => {};
@@ -110,8 +110,10 @@ test('waiting for a leader is logged once', async (t) => {
   });
   const put = client.putResource('seat', 'left', 2);
   await first;
+  // The client learns of the leader from its next heartbeat, which may come after the end of the call.
+  const second = /** @type {Promise<void>} */ (new Promise((resolve) => (wake = resolve)));
   peer.isLeader = true;
-  await put;
+  await Promise.all([put, second]);
   await client.hello();
   assert.deepEqual(logged, [
     'warn: No node knows a leader; calls that need one wait until their time is over.',

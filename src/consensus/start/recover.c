@@ -10,7 +10,10 @@
 #include <sys/random.h>
 
 #include "common/assert.h"
+#include "discarded_state.h"
+#include "fetched_state.h"
 #include "files/path.h"
+#include "files/trees.h"
 #include "identity.h"
 #include "log/log_disk.h"
 #include "members/address_book.h"
@@ -37,12 +40,32 @@ read_or_extend_log(const char *directory, const struct raft_configuration *membe
     return done || write_reason(text_out, "%.200s: %.280s", path, failure.text);
 }
 
+/* Checks that the member's next start will use the present store and log. Otherwise that start
+ * would replace or ignore the log, and with it the configuration that the recovery appends. */
+static bool
+is_state_in_place(const char *directory, char *text_out)
+{
+    /* This case comes first, because the installation also replaces a discarded store. */
+    if (tree_exists(directory, READY_DIRECTORY)) {
+        return write_reason(text_out,
+                            "%.300s/" READY_DIRECTORY " has a state that is not installed yet: "
+                            "start the node to install it, stop it, and repeat this command",
+                            directory);
+    }
+    return !discarded_state_exists(directory) ||
+           write_reason(text_out,
+                        "%.300s has no usable state, because `quorderd rebuild` has moved its "
+                        "store to store.damaged: recover another member, or restore a backup",
+                        directory);
+}
+
 bool
 consensus_read_end(const char *directory, struct consensus_end *end_out, char *text_out)
 {
     struct consensus_identity identity;
     node_directory_open(directory, &identity); /* Ends the process if the node is running. */
-    return read_or_extend_log(directory, NULL, end_out, text_out);
+    return is_state_in_place(directory, text_out) &&
+           read_or_extend_log(directory, NULL, end_out, text_out);
 }
 
 /* Returns the highest id of any member so far, lost ones included: no id is ever used again. */
@@ -68,7 +91,8 @@ consensus_recover(const char *directory, struct consensus_end *end_out, char *te
     struct raft_configuration members;
     node_directory_open(directory, &identity);
     /* The new origin cannot be undone, so a missing or damaged log must be noticed first. */
-    if (!read_or_extend_log(directory, NULL, end_out, text_out)) {
+    if (!is_state_in_place(directory, text_out) ||
+        !read_or_extend_log(directory, NULL, end_out, text_out)) {
         return false;
     }
     identity.last_id = find_last_id(directory, &identity);

@@ -97,5 +97,34 @@ class Failed(Survivor):
         self.cluster.leader()
 
 
+class Incomplete(Survivor):
+    """The survivor was being rebuilt from the state of another member."""
+
+    def assert_rejected(self, n, *phrases):
+        identity = self.cluster.data(n) / "identity"
+        before = identity.read_bytes()
+        for words in (("--look",), ()):
+            done = self.recover(n, *words)
+            self.assertEqual(done.returncode, 11, done.stdout)
+            for phrase in phrases:
+                self.assertIn(phrase, done.stderr)
+        self.assertEqual(identity.read_bytes(), before)
+
+    def test_discarded_store(self):
+        self.cluster.kill(3)
+        subprocess.run([QUORDERD, "rebuild", "--data", self.cluster.data(3)], check=True,
+                       capture_output=True, timeout=quorder.HANG)
+        self.assert_rejected(3, "store.damaged", "recover another member")
+
+    def test_fetched_state(self):
+        """The directory is empty, as after a crash in the last step of an installation."""
+        self.cluster.kill(2)
+        (self.cluster.data(2) / "reborn").mkdir()
+        self.assert_rejected(2, "reborn", "start the node")
+        self.cluster.restart(2)
+        self.cluster.kill_at_once([n for n in self.cluster.all() if not self.cluster.ended(n)])
+        self.assertEqual(self.recover(2).returncode, 0)
+
+
 if __name__ == "__main__":
     quorder.main()

@@ -8,6 +8,8 @@ for orders, histories, the feed and refusals. The answers must not contain the c
 `keep.clean` and after a simulated day, the files of the members must not contain the data either.
 """
 
+import contextlib
+import os
 import subprocess
 import time
 
@@ -153,6 +155,26 @@ class Forget(quorder.Test):
                          lines="\n".join(["unknown", *listed]))
         self.assertIn('"forgotten": 300', again)
         self.assertEqual(self.client.call("order.get", id="m-000")["version"], 3)
+
+    def test_ids_with_control_characters(self):
+        parcel = "x\x9b2J\u202e\\n"
+        self.create(parcel)
+        self.send(parcel, "deliver")
+        self.client.call("order.forget", id=parcel, reason="request of May")
+        self.assertIn(parcel, self.ctl("order", "forgotten").split("\n"), "`order forget -` needs exact ids")
+        self.assertIn(r'"x\u009b2j\u202e\\n"', self.ctl("order", "forgotten", "-o", "jsonl").lower())
+        self.assertIn(r"x\u009b2J\u202e\\n", self.ctl_on_terminal("order", "forgotten").split())
+
+    def ctl_on_terminal(self, *words):
+        screen, terminal = os.openpty()
+        shown = b""
+        with subprocess.Popen([CTL, *words, "-e", ",".join(self.cluster.addresses())], stdout=terminal):
+            os.close(terminal)
+            with contextlib.suppress(OSError):  # Reading fails with EIO after the program has ended.
+                while chunk := os.read(screen, 4096):
+                    shown += chunk
+        os.close(screen)
+        return shown.decode()
 
     def test_no_file_has_a_forgotten_value(self):
         values = [f"Person {n:05} {self.rng.getrandbits(64):016x}" for n in range(100)]

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/types.h>
+#include <unistd.h>
 
 #include "attributes.h"
 #include "calls.h"
@@ -13,6 +14,7 @@
 #include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "tools/text.h"
 
 static const struct table_column sum_columns[] = {
     {"FORGOTTEN", "forgotten", TABLE_PLAIN},
@@ -171,6 +173,21 @@ run_order_forget(struct ctl *ctl)
 
 /* -- order forgotten ------------------------------------------------------------------------- */
 
+/* Escapes the id only for a terminal. In a file or a pipe, `order forget -` needs the exact id,
+ * which cannot contain a line break. */
+static void
+print_id(const char *id)
+{
+    struct buf shown = {0};
+    if (isatty(STDOUT_FILENO) == 0) {
+        (void)puts(id);
+        return;
+    }
+    text_show(&shown, bytes_text(id));
+    printf("%.*s\n", BYTES_FORMAT(buf_bytes(&shown)));
+    buf_free(&shown);
+}
+
 /* Prints one id per line, so that `order forget -` can read them. With -o json or yaml, prints one
  * list instead. */
 int
@@ -203,13 +220,10 @@ run_order_forgotten(struct ctl *ctl)
     json_t *id = NULL;
     json_array_foreach(all, index, id)
     {
-        if (status == EXIT_OK && (ctl->format == FORMAT_TABLE || ctl->format == FORMAT_JSONL)) {
-            if (ctl->format == FORMAT_TABLE) {
-                (void)fputs(json_string_value(id), stdout);
-            } else {
-                (void)json_dumpf(id, stdout, JSON_ENCODE_ANY);
-            }
-            (void)putchar('\n');
+        if (status == EXIT_OK && ctl->format == FORMAT_TABLE) {
+            print_id(json_string_value(id));
+        } else if (status == EXIT_OK && ctl->format == FORMAT_JSONL) {
+            ctl_print_json(ctl, id);
         }
     }
     json_decref(all);

@@ -9,6 +9,7 @@ their tokens send allowed and forbidden requests to the leader and to followers.
 import hashlib
 import hmac
 import http.client
+import os
 import secrets
 import subprocess
 import time
@@ -45,6 +46,15 @@ states: {SENT: {}, READ: {final: true}}
 initial: SENT
 events: {read: {from: SENT, to: READ}}
 """
+EXPENSE = """
+machine: expense
+version: 1
+attributes: {approver: {type: string, required: true}}
+states: {ASKED: {}, PAID: {final: true}}
+initial: ASKED
+events: {approve: {from: ASKED, to: PAID, when: actor = approver}}
+"""
+QUORDERCTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
 QUORDERD = quorder.BUILD / "src" / "server" / "quorderd"
 EVERYTHING = ["read", "write", "amend", "operate", "admin"]
 
@@ -72,7 +82,7 @@ class Connection(quorder.Connection):
 
 
 class Access(quorder.Test):
-    machines = (quorder.TOGGLE, TICKET, VISIT, LETTER)
+    machines = (quorder.TOGGLE, TICKET, VISIT, LETTER, EXPENSE)
 
     @classmethod
     def setUpClass(cls):
@@ -354,13 +364,27 @@ class Access(quorder.Test):
                 received += [event["id"] for event in page["events"]]
             self.assertEqual(received, ["first", "second"])
 
+    def test_order_send_acts_as_the_principal(self):
+        token = self.put("eva", may=["read", "write"])
+        self.turn_on()
+        with self.shown(token) as eva:
+            eva.call("order.create", id="lunch", machine="expense", attributes={"approver": "eva"})
+            for words, state in ((("--dry-run",), "ASKED"), ((), "PAID")):
+                done = subprocess.run(
+                    [QUORDERCTL, "--endpoints", ",".join(self.cluster.addresses()), "--timeout", "60s",
+                     "order", "send", "-", "--machine", "expense", *words], input="id,state\nlunch,PAID\n",
+                    env=dict(os.environ, QUORDER_TOKEN=token), capture_output=True, text=True,
+                    timeout=quorder.HANG, check=False)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertEqual(eva.call("order.get", id="lunch")["state"], state)
+
     def test_restore_without_tokens(self):
         token = self.put("keeper", may=["read", "write"])
         self.turn_on()
         backup = self.cluster.directory / "backup.tar"
-        subprocess.run([quorder.BUILD / "tools" / "ctl" / "quorderctl", "--endpoints",
-                        ",".join(self.cluster.addresses()), "--secret-file", self.secret_file, "backup",
-                        "create", backup], check=True, capture_output=True, timeout=quorder.HANG)
+        subprocess.run([QUORDERCTL, "--endpoints", ",".join(self.cluster.addresses()), "--secret-file",
+                        self.secret_file, "backup", "create", backup], check=True, capture_output=True,
+                       timeout=quorder.HANG)
         for number, (words, error) in enumerate((((), None), (("--drop-tokens",), 102)), 11):
             address = f"127.0.0.1:{self.cluster.base + number}"
             data = self.cluster.directory / f"restored-{number}"

@@ -47,6 +47,7 @@ struct sending {
     struct machine_cache cache;
     struct records *records;
     const struct machine *machine;
+    json_t *actor; /* The actor that the conditions of events see; a string or null. */
     struct refused_rows refused;
     struct forecast *forecast;  /* NULL unless this is a dry run. */
     struct seen forecast_steps; /* In a dry run: the step_key() of each row that can be moved. */
@@ -115,7 +116,7 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
     if (machine == NULL) {
         (void)record_reject(record, "the machine of order '%s' cannot be read", record->id);
     } else if (!plan_event(machine, bytes_text(state), wanted, held, record->attributes, record->id,
-                           sending->ctl->actor, &event, why)) {
+                           json_string_value(sending->actor), &event, why)) {
         if (has_passed(sending, record, wanted)) {
             sending->unchanged++;
         } else {
@@ -386,6 +387,22 @@ open_rows(struct sending *sending, const struct record_options *options)
                : status;
 }
 
+/* Like a node, uses the principal if the user has not given an actor. Returns an exit status. */
+static int
+find_actor(struct sending *sending)
+{
+    if (sending->ctl->actor != NULL) {
+        sending->actor = json_text(sending->ctl->actor);
+        return EXIT_OK;
+    }
+    struct qo_request request = {.method = QO_METHOD_HELLO};
+    struct qo_result *hello = ctl_call(sending->ctl, &request);
+    int status = ctl_check_result(sending->ctl, hello);
+    sending->actor = status == EXIT_OK ? json_of_key(hello, "principal") : NULL;
+    qo_result_free(hello);
+    return status;
+}
+
 /* Like send_file(), for a dry run. */
 static int
 try_file(struct sending *sending)
@@ -421,6 +438,7 @@ run_order_send(struct ctl *ctl)
     sending->ctl = ctl;
     sending->cache.ctl = ctl;
     int status = open_rows(sending, &options);
+    status = status == EXIT_OK ? find_actor(sending) : status;
     if (status == EXIT_OK) {
         status = ctl->dry_run ? try_file(sending) : send_file(sending);
         print_sums(sending);
@@ -430,6 +448,7 @@ run_order_send(struct ctl *ctl)
     }
     status = status == EXIT_OK && sending->refused.count > 0 ? EXIT_ERROR : status;
     records_close(sending->records);
+    json_decref(sending->actor);
     machine_cache_free(&sending->cache);
     mem_free(sending);
     return status;

@@ -58,7 +58,7 @@ qo_integration_tests(tools
 if(NOT sanitized)
     qo_integration_tests(members clocks)
     qo_integration_tests(storage crash_lost_writes storage)
-    qo_integration_tests(tools played)
+    qo_integration_tests(tools played root)
 endif()
 
 # Other load changes the results of these tests: the measured offset of a clock, and the memory of a

@@ -2,7 +2,7 @@
 add_library(qo_ctl STATIC
     backup/backup.c backup/fetch.c backup/follow.c backup/keep.c
     arguments.c attributes.c calls.c certificates.c commands.c completion.c failures.c help.c hints.c known.c
-    option_table.c output.c pages.c program.c repeat.c
+    option_table.c output.c pages.c program.c repeat.c root.c
     cluster/access.c cluster/changes.c cluster/clean.c cluster/cluster.c cluster/health.c cluster/leader.c cluster/members.c
     cluster/view.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
@@ -16,6 +16,7 @@ add_library(qo_ctl STATIC
     orders/resources.c
     orders/consumers.c queue/consume.c
     queue/job.c queue/printed.c queue/signals.c queue/skipped.c queue/take.c)
+set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_include_directories(qo_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(qo_ctl
     PUBLIC qo_tools_records qo_tools_results qo_tools qo_backup qo_common qo_machine PkgConfig::JANSSON

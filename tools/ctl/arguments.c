@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/access.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/nearest.h"
 #include "help.h"
 #include "option_table.h"
+#include "root.h"
 #include "tools/times.h"
 
 enum { TIMEOUT_MS_MAX = 24 * 3600 * 1000 };
@@ -138,7 +138,9 @@ read_global_option(struct ctl *ctl, int key, const char *value)
         return true;
     case KEY_SECRET_FILE:
         ctl->secret_file = value;
-        return ctl_become_root(value);
+        root_close(ctl->root); /* The option may be repeated. */
+        ctl->root = root_open(value);
+        return ctl->root != NULL;
     default:
         if (key >= KEY_TLS && key <= KEY_TLS_LAST) {
             options_use_tls(key - KEY_TLS, value);

@@ -113,6 +113,7 @@ struct ctl {
     const char *node;
     struct endpoints node_given; /* Holds the string of `node`. */
     const char *secret_file;     /* NULL without --secret-file. */
+    struct root *root;           /* NULL without --secret-file. */
 
     uint64_t given; /* The options from KEY_OWN on that the user has given, as OWN() bits. */
     const char *request_id;

@@ -15,6 +15,7 @@
 #include "ctl.h"
 #include "failures.h"
 #include "help.h"
+#include "root.h"
 #include "tools/text.h"
 
 enum { TIMEOUT_MS_DEFAULT = 5000 };
@@ -93,6 +94,7 @@ main(int argc, char **argv)
     ctl->timeout_ms = TIMEOUT_MS_DEFAULT;
     int status = run_command(ctl, argc, argv);
     qo_client_close(ctl->client);
+    root_close(ctl->root);
     int error = flush_output();
     if (error != 0 && error != EPIPE) {
         fprintf(stderr, "quorderctl: cannot write the output: %s.\n", strerror(error));

@@ -20,8 +20,7 @@ const struct option_spec option_specs[] = {
      "file with the token that shows who you are (default:\nQUORDER_TOKEN_FILE; QUORDER_TOKEN is a "
      "token itself)"},
     {KEY_SECRET_FILE, 0, "secret-file", "FILE",
-     "act as root, with the secret of the cluster's members; new connections fail after five "
-     "minutes, so give long-running commands a token"},
+     "act as root, with the secret of the cluster's members"},
     OPTIONS_TLS(KEY_TLS),
     {KEY_HELP, 'h', "help", NULL, "print this help"},
     {KEY_VERSION, 0, "version", NULL, "print the version"},

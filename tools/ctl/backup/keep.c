@@ -105,8 +105,7 @@ start_creator(struct keep *keep, const char *directory)
         words[count++] = node;
     }
     if (ctl->secret_file != NULL) {
-        /* The new process must make its own access token from the cluster's secret, because the
-         * token that it inherits in the environment expires after minutes. */
+        /* The new process makes its own tokens, because it may outlive this one (root.h). */
         (void)snprintf(secret, sizeof secret, "%s", ctl->secret_file);
         words[count++] = secret_option;
         words[count++] = secret;

@@ -1,13 +1,9 @@
-/* The commands `access` and `audit`, and the option --secret-file. A principal is a service or a
- * person with rights and tokens. Thread: main. */
-#include "cluster/access.h"
-
-#include <errno.h>
+/* The commands `access` and `audit`. A principal is a service or a person with rights and tokens.
+ * Thread: main. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <time.h>
 
 #include "calls.h"
 #include "commands.h"
@@ -33,40 +29,6 @@ static const struct table_column audit_columns[] = {
     {"TARGET", "target", TABLE_PLAIN},
 };
 #define COUNT(columns) (uint32_t)(sizeof(columns) / sizeof(columns)[0])
-
-/* -- --secret-file --------------------------------------------------------------------------- */
-
-bool
-ctl_become_root(const char *path)
-{
-    char secret[QO_SECRET_BYTES_MAX + 2], at[24], token[128];
-    FILE *file = fopen(path, "re");
-    size_t size = file == NULL ? 0 : fread(secret, 1, sizeof secret, file);
-    if (file == NULL || ferror(file) != 0) {
-        fprintf(stderr, "--secret-file: cannot read '%s': %s.\n", path, strerror(errno));
-    }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    size -= size > 0 && secret[size - 1] == '\n' ? 1 : 0;
-    if (size < QO_SECRET_BYTES_MIN || size > QO_SECRET_BYTES_MAX) {
-        if (file != NULL) {
-            fprintf(stderr, "--secret-file: '%s' is not the secret of a cluster.\n", path);
-        }
-        return false;
-    }
-    (void)snprintf(at, sizeof at, "%lld", (long long)time(NULL));
-    const struct bytes parts[] = {bytes_text("quorder root "), bytes_text(at)};
-    struct sha256 proof = hash_hmac_sha256(bytes_make(secret, size), parts, 2);
-    int used = snprintf(token, sizeof token, "root.%s.", at);
-    QO_ASSERT(used > 0 && (size_t)used + 2 * sizeof proof.bytes < sizeof token);
-    hash_hex(bytes_make(proof.bytes, sizeof proof.bytes), token + used);
-    int failed = setenv("QUORDER_TOKEN", token, 1);
-    QO_ASSERT(failed == 0);
-    explicit_bzero(secret, sizeof secret);
-    explicit_bzero(token, sizeof token);
-    return true;
-}
 
 /* -- Principals ------------------------------------------------------------------------------ */
 

@@ -13,7 +13,12 @@ qo_unit_test(apply/effects LINKS qo_store qo_machine qo_wire)
 qo_unit_test(apply/take LINKS qo_store qo_machine)
 qo_unit_test(apply/forget LINKS qo_store qo_machine qo_feed)
 qo_unit_test(apply/keep LINKS qo_store qo_machine)
-target_link_options(apply_keep_test PRIVATE -Wl,--wrap=store_events_end
+qo_unit_test(apply/keep_forget LINKS qo_store qo_machine)
+qo_unit_test(apply/keep_members LINKS qo_store qo_machine)
+qo_unit_test(apply/keep_periods LINKS qo_store qo_machine)
+qo_unit_test(apply/keep_request_ids LINKS qo_store qo_machine)
+qo_unit_test(apply/keep_indexes LINKS qo_store qo_machine)
+target_link_options(apply_keep_indexes_test PRIVATE -Wl,--wrap=store_events_end
     -Wl,--wrap=store_view_get_order)
 qo_unit_test(apply/resources LINKS qo_store qo_machine qo_wire)
 qo_unit_test(apply/member LINKS qo_store qo_machine)

@@ -24,7 +24,7 @@ join(struct filters *filters, uint32_t first, uint32_t count)
         json_add(list, json_integer(first));
     }
     json_set(given, count == 0 ? "shard" : "id", list);
-    struct filter *filter = filter_join(filters, given);
+    struct filter *filter = filter_join(filters, given, 1);
     json_decref(given);
     return filter;
 }

@@ -61,8 +61,8 @@ orders_start_and_stop_matching(void **state)
     json_t *query = json_loads(given, 0, NULL);
     json_t *ids = json_pack("[s, s]", "new", "old");
     (void)state;
-    struct filter *filter = filter_join(filters, query);
-    assert_ptr_equal(filter_join(filters, query), filter);
+    struct filter *filter = filter_join(filters, query, 1);
+    assert_ptr_equal(filter_join(filters, query, 1), filter);
     filter_set_orders(filters, filter, ids, 10);
     assert_true(new_event_matches(filters, 11, "old", "d-7"));
     assert_false(new_event_matches(filters, 12, "other", "d-8"));
@@ -99,7 +99,7 @@ old_orders_are_forgotten(void **state)
     json_t *query = json_loads(given, 0, NULL);
     char id[24];
     (void)state;
-    struct filter *filter = filter_join(filters, query);
+    struct filter *filter = filter_join(filters, query, 1);
     for (uint32_t i = 0; i < GATE_MATCH_ORDERS_MAX + 10; i++) {
         (void)snprintf(id, sizeof id, "o-%u", i);
         assert_true(new_event_matches(filters, i + 1, id, "d-7"));

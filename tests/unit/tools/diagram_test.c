@@ -75,6 +75,15 @@ imports_state_diagrams(void **state)
          "  lost: {from: Waiting_for_payment, to: Lost} # The diagram names no event.\n"
          "  add_note: {from: Paid}\n"
          "  ended: {from: Paid, to: ENDED} # The diagram names no event.\n"},
+        {"durations with several units, or with words after them",
+         "stateDiagram\n [*] --> A\n A --> B: expire after 1 hour 30 min\n B --> C: after(1d12h)\n"
+         " C --> D: lose after 2h without news\n D --> [*]\n",
+         "machine: m\nversion: 1\ninitial: A\nstates:\n  A: {timeout: {after: 90m, event: "
+         "expire}}\n"
+         "  B: {timeout: {after: 36h, event: c}}\n  C: {timeout: {after: 2h, event: lose}}\n"
+         "  D: {final: true}\nevents:\n  expire: {from: A, to: B}\n"
+         "  c: {from: B, to: C} # The diagram names no event.\n"
+         "  lose: {from: C, to: D} # without news\n"},
         {"a choice",
          "stateDiagram\n state check <<choice>>\n [*] --> New\n New --> check: pay\n"
          " check --> Paid: ok\n check --> New: declined\n Paid --> [*]\n",

@@ -1,6 +1,7 @@
 /* See labels.h. Thread: any. */
 #include "labels.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -27,7 +28,8 @@ next_letter(struct bytes label, size_t *at)
 {
     uint8_t head = label.data[(*at)++];
     if (head < 0x80) {
-        return is_letter((char)head) || strchr(".:-", head) != NULL ? (char)head : '_';
+        bool allowed = is_letter((char)head) || head == '.' || head == ':' || head == '-';
+        return allowed ? (char)head : '_';
     }
     uint8_t second = *at < label.size ? label.data[*at] : 0;
     while (*at < label.size && (label.data[*at] & 0xc0) == 0x80) {
@@ -59,14 +61,12 @@ label_make_name(struct arena *arena, struct bytes label)
 struct bytes
 label_lower_case(struct arena *arena, struct bytes name)
 {
-    struct bytes lower = arena_copy(arena, name);
     uint8_t *letters = arena_alloc(arena, name.size + 1);
     for (size_t i = 0; i < name.size; i++) {
         uint8_t c = name.data[i];
         letters[i] = c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
     }
-    lower.data = letters;
-    return lower;
+    return bytes_make(letters, name.size);
 }
 
 /* -- Labels of arrows ------------------------------------------------------------------------ */
@@ -88,39 +88,78 @@ decode_entities(struct arena *arena, struct bytes label)
     return bytes_make(text, size);
 }
 
-/* Reads a duration such as "30 minutes" and returns it in the notation of definitions ("30m").
- * Returns an empty string if `text` does not begin with a duration. `*size_out` gets the number of
- * bytes read. */
-static struct bytes
-read_duration(struct arena *arena, struct bytes text, size_t *size_out)
+/* Returns the first offset from `at` on whose character is not one of `characters`. */
+static size_t
+skip_any(struct bytes text, size_t at, const char *characters)
 {
-    static const char *const units[][2] = {
-        {"milliseconds", "ms"}, {"ms", "ms"}, {"minutes", "m"}, {"minute", "m"}, {"mins", "m"},
-        {"min", "m"},           {"m", "m"},   {"seconds", "s"}, {"second", "s"}, {"secs", "s"},
-        {"sec", "s"},           {"s", "s"},   {"hours", "h"},   {"hour", "h"},   {"h", "h"},
-        {"days", "d"},          {"day", "d"}, {"d", "d"},
+    while (at < text.size && text.data[at] != '\0' && strchr(characters, text.data[at]) != NULL) {
+        at++;
+    }
+    return at;
+}
+
+struct unit {
+    const char *word;   /* In a diagram. */
+    const char *symbol; /* In a definition. */
+    uint64_t ms;
+};
+
+/* Reads a number and a unit, such as "30 minutes", at `*at`, and advances `*at` past them. Returns
+ * NULL if the text has something else there. */
+static const struct unit *
+read_amount(struct bytes text, size_t *at, uint64_t *number_out)
+{
+    enum {
+        DIGITS_MAX = 4,
+        SECOND = 1000,
+        MINUTE = 60 * SECOND,
+        HOUR = 60 * MINUTE,
+        DAY = 24 * HOUR
     };
-    size_t digits = 0;
-    while (digits < text.size && digits < 4 && text.data[digits] >= '0' &&
-           text.data[digits] <= '9') {
-        digits++;
+    static const struct unit units[] = {
+        {"milliseconds", "ms", 1}, {"ms", "ms", 1},          {"seconds", "s", SECOND},
+        {"second", "s", SECOND},   {"secs", "s", SECOND},    {"sec", "s", SECOND},
+        {"s", "s", SECOND},        {"minutes", "m", MINUTE}, {"minute", "m", MINUTE},
+        {"mins", "m", MINUTE},     {"min", "m", MINUTE},     {"m", "m", MINUTE},
+        {"hours", "h", HOUR},      {"hour", "h", HOUR},      {"h", "h", HOUR},
+        {"days", "d", DAY},        {"day", "d", DAY},        {"d", "d", DAY},
+    };
+    size_t first = skip_any(text, *at, " "), word = skip_any(text, first, "0123456789");
+    if (word == first || word - first > DIGITS_MAX) {
+        return NULL;
     }
-    size_t unit = digits + (digits < text.size && text.data[digits] == ' ');
-    if (digits == 0 || text.data[0] == '0') {
-        return bytes_make("", 0);
+    *number_out = 0;
+    for (size_t i = first; i < word; i++) {
+        *number_out = *number_out * 10 + (uint64_t)(text.data[i] - '0');
     }
+    word = skip_any(text, word, " ");
+    size_t end = skip_any(text, word, "abcdefghijklmnopqrstuvwxyz");
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        size_t size = strlen(units[i][0]), end = unit + size;
-        if (end <= text.size && memcmp(text.data + unit, units[i][0], size) == 0 &&
-            (end == text.size || !is_letter((char)text.data[end]))) {
-            char after[16];
-            int written =
-                snprintf(after, sizeof after, "%.*s%s", (int)digits, text.data, units[i][1]);
-            *size_out = end;
-            return arena_copy(arena, bytes_make(after, (size_t)written));
+        if (bytes_equal(bytes_make(text.data + word, end - word), bytes_text(units[i].word))) {
+            *at = end;
+            return &units[i];
         }
     }
-    return bytes_make("", 0);
+    return NULL;
+}
+
+/* Reads a duration such as "1 hour 30 minutes" at `*at`, and advances `*at` past it. Returns it in
+ * the notation of definitions, which has one unit ("90m"), or an empty string if there is none. */
+static struct bytes
+read_duration(struct arena *arena, struct bytes text, size_t *at)
+{
+    const struct unit *smallest = NULL, *unit;
+    uint64_t number, ms = 0;
+    while ((unit = read_amount(text, at, &number)) != NULL) {
+        ms += number * unit->ms;
+        smallest = smallest == NULL || unit->ms < smallest->ms ? unit : smallest;
+    }
+    if (ms == 0) {
+        return bytes_make("", 0);
+    }
+    char after[32];
+    int size = snprintf(after, sizeof after, "%" PRIu64 "%s", ms / smallest->ms, smallest->symbol);
+    return arena_copy(arena, bytes_make(after, (size_t)size));
 }
 
 /* Returns the offset of `word` in `text` as a whole word, or `text.size`. */
@@ -156,14 +195,15 @@ label_split(struct arena *arena, struct bytes label)
         out.restart = true;
         event.size = restart - 1;
     }
-    size_t after = find_word(event, "after"), size = 0;
-    size_t from = after + strlen("after");
-    while (from < event.size && (event.data[from] == ' ' || event.data[from] == '(')) {
-        from++;
-    }
-    if (from < event.size) {
-        out.after = read_duration(arena, bytes_make(event.data + from, event.size - from), &size);
-        event.size = out.after.size > 0 ? after : event.size;
+    size_t after = find_word(event, "after");
+    size_t at = skip_any(event, after + strlen("after"), " (");
+    out.after = read_duration(arena, event, &at);
+    if (out.after.size > 0) {
+        at = skip_any(event, at, " )");
+        if (at < event.size) { /* Words after the duration are kept like a condition. */
+            out.rest = bytes_make(text.data + at, text.size - at);
+        }
+        event.size = after;
     }
     out.event = label_make_name(arena, event);
     if (out.event.size == 0 && out.after.size == 0) {

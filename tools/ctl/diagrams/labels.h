@@ -21,7 +21,7 @@ struct bytes label_lower_case(struct arena *arena, struct bytes name);
 /* The parts of the label of an arrow: `expire after 72h`, `pay [in time] / thank`. */
 struct label_parts {
     struct bytes event; /* The event, converted to a name; may be empty. */
-    struct bytes rest;  /* Condition and action, as written. */
+    struct bytes rest;  /* Condition, action and words after a duration, as written. */
     struct bytes after; /* A timeout's duration in definition syntax ("72h"); may be empty. */
     /* Whether the label contains `(restart)`. `quorderctl machine graph` adds this mark to an event
      * that restarts the state's timeout. */

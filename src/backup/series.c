@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/hash.h"
 #include "mark.h"
 
@@ -139,11 +140,30 @@ compare_segments(const void *a, const void *b)
     return compare_places(one->epoch, one->first, other->epoch, other->first);
 }
 
+/* Calls `add` with each name in the directory, until one call fails. */
+static bool
+add_all(struct series *series, DIR *listing,
+        bool (*add)(struct series *series, const char *name, struct buf *found, char *why_out),
+        struct buf *found, char *why_out)
+{
+    int error;
+    rewinddir(listing);
+    for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
+        if (!add(series, name, found, why_out)) {
+            return false;
+        }
+    }
+    if (error != 0) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "%.400s: it cannot be read: %s", series->directory,
+                       strerror(error));
+    }
+    return error == 0;
+}
+
 bool
 series_open(const char *directory, struct series *series, char *why_out)
 {
     struct buf states = {0}, segments = {0};
-    const struct dirent *entry;
     *series = (struct series){0};
     (void)snprintf(series->directory, sizeof series->directory, "%s", directory);
     DIR *listing = opendir(directory);
@@ -152,18 +172,12 @@ series_open(const char *directory, struct series *series, char *why_out)
                        strerror(errno));
         return false;
     }
-    bool right = true;
-    while (right && (entry = readdir(listing)) != NULL) {
-        right = add_state(series, entry->d_name, &states, why_out);
-    }
+    bool right = add_all(series, listing, add_state, &states, why_out);
     /* The first pass has found the cluster id, which is part of the mark's name. The segments are
      * listed after the mark is read. Otherwise `backup follow` could begin and mark a segment in
      * between, and its entries would seem to be lost. */
     right = right && mark_read(series, why_out);
-    rewinddir(listing);
-    while (right && (entry = readdir(listing)) != NULL) {
-        right = add_segment(series, entry->d_name, &segments, why_out);
-    }
+    right = right && add_all(series, listing, add_segment, &segments, why_out);
     (void)closedir(listing);
     series->states = (struct series_state *)(void *)states.data;
     series->states_count = (uint32_t)(states.size / sizeof *series->states);

@@ -16,6 +16,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
+#include "common/directory.h"
 #include "common/histogram.h"
 #include "common/ring.h"
 #include "log_aio.h"
@@ -73,12 +74,10 @@ disk_names(void *context, void (*each)(void *arg, const char *name), void *arg)
         }
         return error;
     }
-    const struct dirent *entry;
-    errno = 0;
-    while ((entry = readdir(directory)) != NULL) {
-        each(arg, entry->d_name);
+    int error;
+    for (const char *name; (name = directory_next(directory, &error)) != NULL;) {
+        each(arg, name);
     }
-    int error = errno;
     (void)closedir(directory);
     return error;
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "fetched_state.h"
 #include "files/checked.h"
 #include "files/path.h"
@@ -51,16 +52,14 @@ consensus_directory_is_free(const char *directory)
 {
     /* A directory still counts as empty if it has these entries. They exist in every new file
      * system, or belong to a restore that has failed or is in progress. */
-    static const char *const ignored[] = {".", "..", "lost+found", INCOMING_DIRECTORY,
-                                          READY_DIRECTORY};
+    static const char *const ignored[] = {"lost+found", INCOMING_DIRECTORY, READY_DIRECTORY};
     DIR *listing = opendir(directory);
     if (listing == NULL) {
         return errno == ENOENT;
     }
     bool unfinished = false, has_identity = false, has_created = false, has_other = false;
-    const struct dirent *entry;
-    while ((entry = readdir(listing)) != NULL) {
-        const char *name = entry->d_name;
+    int error;
+    for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
         if (is_one_of(name, ignored, sizeof ignored / sizeof ignored[0])) {
             continue;
         }
@@ -73,8 +72,8 @@ consensus_directory_is_free(const char *directory)
     }
     (void)closedir(listing);
     bool free = !has_other && !has_identity && (unfinished || !has_created);
-    errno = free ? 0 : ENOTEMPTY;
-    return free;
+    errno = error == 0 && !free ? ENOTEMPTY : error;
+    return errno == 0;
 }
 
 /* Creates the log with the first configuration in it. */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/limits.h"
 
 void
@@ -24,15 +25,14 @@ directory_make(const char *path)
 void
 directory_names(const char *path, void (*each)(void *context, const char *name), void *context)
 {
-    struct dirent *entry;
     DIR *directory = opendir(path);
-    if (directory == NULL) {
-        qo_fatal(FATAL_STORAGE, "cannot read directory %s: %s", path, strerror(errno));
+    int error = errno;
+    const char *name;
+    while (directory != NULL && (name = directory_next(directory, &error)) != NULL) {
+        each(context, name);
     }
-    while ((entry = readdir(directory)) != NULL) {
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
-            each(context, entry->d_name);
-        }
+    if (directory == NULL || error != 0) {
+        qo_fatal(FATAL_STORAGE, "cannot read directory %s: %s", path, strerror(error));
     }
     closedir(directory);
 }

@@ -19,8 +19,8 @@ void directory_names(const char *path, void (*each)(void *context, const char *n
                      void *context);
 /* Removes a directory and its files, if it exists. It must not contain directories. */
 void directory_remove(const char *path);
-/* Renames a directory durably. If `to` already exists, the function only syncs the parent directory
- * of `to`, and returns false. */
+/* Renames a directory durably. If `to` already exists and is not empty, the function only syncs the
+ * parent directory of `to`, and returns false. */
 bool directory_rename(const char *from, const char *to);
 
 #endif

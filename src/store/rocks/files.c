@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/hash.h"
 
 static const char part_suffix[] = ".part";
@@ -88,19 +89,23 @@ files_list(const char *directory, struct store_file **files_out)
     struct buf files = {0}, tail = {0};
     struct store_file file;
     DIR *listing = opendir(directory);
-    const struct dirent *entry;
+    int error;
     if (listing == NULL) {
         return UINT32_MAX;
     }
-    while ((entry = readdir(listing)) != NULL) {
+    for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
         /* The store creates only regular files with short names. All others are ignored. */
-        if (strlen(entry->d_name) <= STORE_FILE_NAME_MAX &&
-            describe_file(directory, entry->d_name, &tail, &file)) {
+        if (strlen(name) <= STORE_FILE_NAME_MAX && describe_file(directory, name, &tail, &file)) {
             buf_append(&files, &file, sizeof file);
         }
     }
     (void)closedir(listing);
     buf_free(&tail);
+    if (error != 0) {
+        buf_free(&files);
+        errno = error;
+        return UINT32_MAX;
+    }
     *files_out = (struct store_file *)(void *)files.data;
     return (uint32_t)(files.size / sizeof file);
 }

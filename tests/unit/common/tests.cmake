@@ -1,5 +1,6 @@
 qo_unit_test(common/arena)
 qo_unit_test(common/dial)
+qo_unit_test(common/directory)
 qo_unit_test(common/hash)
 qo_unit_test(common/histogram)
 qo_unit_test(common/host_port)

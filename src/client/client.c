@@ -215,7 +215,7 @@ read_options(const struct qo_options *options, size_t size, struct qo_options *o
     return true;
 }
 
-/* Called by programs that were compiled with release 0.1.0, and by bindings for other languages.
+/* Called by programs that were compiled with an older header, and by bindings for other languages.
  * Their struct qo_options ends before `token`. The name is in parentheses, because quorder.h has a
  * macro of this name. */
 struct qo_client *(qo_client_open)(const struct qo_options *options)

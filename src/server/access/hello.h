@@ -13,7 +13,8 @@
  *
  * Limits: a connection is closed after QO_WRONG_TOKENS_MAX wrong tokens. While access control is
  * on, it is also closed after QO_STRANGER_MS without a principal. A token of `root`, which a client
- * computes from the cluster's secret and the time, is valid for QO_ROOT_TOKEN_S. Thread: loop.
+ * computes from the cluster's secret and the time, is accepted if that time differs from the node's
+ * clock by at most QO_ROOT_TOKEN_S. Thread: loop.
  */
 #ifndef SERVER_ACCESS_HELLO_H
 #define SERVER_ACCESS_HELLO_H
@@ -31,7 +32,7 @@ struct offered_token;
 void hello_answer(struct node *node, struct request *request, const struct wire_request *wire);
 /* Returns the identity of the principal that has the token. If no principal has it, returns the
  * identity of the principal called `name`, which is the common name in the client's certificate.
- * Returns NULL if neither exists. */
+ * Returns NULL if neither exists, or the cluster's level is below 5. */
 struct identity *hello_identify(struct node *node, const char *name, struct offered_token *token);
 /* Returns whether the token belongs to a principal or proves that the client is `root`. */
 bool hello_knows_bearer(struct node *node, struct bytes token);

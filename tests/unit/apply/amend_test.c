@@ -64,7 +64,7 @@ world_with_tables(void)
 
 /* The arguments of an amendment. A field that is NULL or 0 is omitted: that part of the order stays
  * unchanged, or, for `expect_version`, the order's version is not checked. */
-struct hand {
+struct amendment {
     const char *id, *state, *attributes, *request_id;
     uint32_t version;
     uint64_t expect_version;
@@ -72,20 +72,20 @@ struct hand {
 };
 
 static const struct outcome *
-amend(struct world *world, struct hand hand)
+amend(struct world *world, struct amendment given)
 {
     struct arena arena = {0};
     struct operation operation = {
         .kind = OPERATION_AMEND,
-        .id = bytes_text(hand.id),
-        .machine_version = hand.version,
-        .state = text_or_none(hand.state),
-        .has_expect_version = hand.expect_version != 0,
-        .expect_version = hand.expect_version,
+        .id = bytes_text(given.id),
+        .machine_version = given.version,
+        .state = text_or_none(given.state),
+        .has_expect_version = given.expect_version != 0,
+        .expect_version = given.expect_version,
         .reason = bytes_text("tidying up"),
-        .attributes = list_of(&arena, hand.attributes == NULL ? "" : hand.attributes)};
-    struct command command = command_of(&operation, 1, hand.request_id);
-    command.dry_run = hand.dry_run;
+        .attributes = list_of(&arena, given.attributes == NULL ? "" : given.attributes)};
+    struct command command = command_of(&operation, 1, given.request_id);
+    command.dry_run = given.dry_run;
     const struct outcome *outcome = world_outcome(world, &command);
     arena_free(&arena);
     return outcome;
@@ -125,11 +125,11 @@ moves_to_another_version(void **state)
     struct order_record record;
     struct event_record event;
     (void)state;
-    assert_refused(amend(&world, (struct hand){.id = "t-1", .version = 2}), QO_INVALID_ATTRIBUTE,
-                   "remark", MACHINE_UNDECLARED);
+    assert_refused(amend(&world, (struct amendment){.id = "t-1", .version = 2}),
+                   QO_INVALID_ATTRIBUTE, "remark", MACHINE_UNDECLARED);
     world.time += 10 * SECOND_US;
     const struct outcome *outcome =
-        amend(&world, (struct hand){.id = "t-1", .version = 2, .attributes = "remark=nil"});
+        amend(&world, (struct amendment){.id = "t-1", .version = 2, .attributes = "remark=nil"});
     assert_applied(outcome);
     assert_int_equal(machine_version(outcome->receipt.definition->machine), 2);
     assert_int_equal(machine_version(outcome->receipt.left->machine), 1);
@@ -162,24 +162,25 @@ the_target_state_checks_its_attributes(void **state)
 {
     struct world world = world_with_tables();
     (void)state;
-    assert_refused(amend(&world, (struct hand){.id = "t-1",
-                                               .version = 2,
-                                               .state = "SEATED",
-                                               .attributes = "remark=nil"}),
+    assert_refused(amend(&world, (struct amendment){.id = "t-1",
+                                                    .version = 2,
+                                                    .state = "SEATED",
+                                                    .attributes = "remark=nil"}),
                    QO_INVALID_ATTRIBUTE, "seat", MACHINE_HAS);
     assert_refused(
         amend(&world,
-              (struct hand){.id = "t-1", .version = 2, .attributes = "guests=9,remark=nil"}),
+              (struct amendment){.id = "t-1", .version = 2, .attributes = "guests=9,remark=nil"}),
         QO_INVALID_ATTRIBUTE, "guests", MACHINE_MAX);
-    assert_refused(amend(&world, (struct hand){.id = "t-1", .attributes = "code=nil"}),
+    assert_refused(amend(&world, (struct amendment){.id = "t-1", .attributes = "code=nil"}),
                    QO_INVALID_ATTRIBUTE, "code", MACHINE_MISSING);
-    assert_refused(amend(&world, (struct hand){.id = "t-1", .attributes = "colour=nil"}),
+    assert_refused(amend(&world, (struct amendment){.id = "t-1", .attributes = "colour=nil"}),
                    QO_INVALID_ATTRIBUTE, "colour", MACHINE_UNDECLARED);
-    assert_string_equal(amend(&world, (struct hand){.id = "t-1", .version = 7})->what, "version");
-    assert_string_equal(amend(&world, (struct hand){.id = "t-1", .state = "SEATED"})->what,
+    assert_string_equal(amend(&world, (struct amendment){.id = "t-1", .version = 7})->what,
+                        "version");
+    assert_string_equal(amend(&world, (struct amendment){.id = "t-1", .state = "SEATED"})->what,
                         "state");
-    assert_string_equal(amend(&world, (struct hand){.id = "t-9"})->what, "order");
-    assert_refused(amend(&world, (struct hand){.id = "t-1", .expect_version = 7}),
+    assert_string_equal(amend(&world, (struct amendment){.id = "t-9"})->what, "order");
+    assert_refused(amend(&world, (struct amendment){.id = "t-1", .expect_version = 7}),
                    QO_VERSION_CONFLICT, NULL, MACHINE_HAS);
     world_close(&world);
 }
@@ -189,7 +190,7 @@ claims_follow_the_order(void **state)
 {
     struct world world = world_with_tables();
     (void)state;
-    const struct hand seat = {
+    const struct amendment seat = {
         .id = "t-1", .version = 2, .state = "SEATED", .attributes = "remark=nil,seat=w"};
     assert_applied(amend(&world, seat));
     assert_applied(world_create(&world, "t-2", "table", "code=def", NULL));
@@ -197,16 +198,16 @@ claims_follow_the_order(void **state)
                    MACHINE_HAS);
 
     /* Even an immutable value can be changed. Then another order can have the old value. */
-    assert_refused(amend(&world, (struct hand){.id = "t-2", .attributes = "code=abc"}),
+    assert_refused(amend(&world, (struct amendment){.id = "t-2", .attributes = "code=abc"}),
                    QO_NOT_UNIQUE, NULL, MACHINE_HAS);
-    assert_applied(amend(&world, (struct hand){.id = "t-1", .attributes = "code=new"}));
-    assert_applied(amend(&world, (struct hand){.id = "t-2", .attributes = "code=abc"}));
+    assert_applied(amend(&world, (struct amendment){.id = "t-1", .attributes = "code=new"}));
+    assert_applied(amend(&world, (struct amendment){.id = "t-2", .attributes = "code=abc"}));
 
     /* Moving t-1 back to version 1, which has no seats, frees its seat. */
-    assert_applied(amend(&world, (struct hand){.id = "t-1",
-                                               .version = 1,
-                                               .state = "EATING",
-                                               .attributes = "guests=4,seat=nil"}));
+    assert_applied(amend(&world, (struct amendment){.id = "t-1",
+                                                    .version = 1,
+                                                    .state = "EATING",
+                                                    .attributes = "guests=4,seat=nil"}));
     assert_applied(world_send(&world, "t-2", "sit", "seat=w", NULL));
     world_close(&world);
 }
@@ -219,10 +220,11 @@ leaves_a_final_state(void **state)
     assert_applied(world_send(&world, "t-1", "sit", "", NULL));
     assert_applied(world_send(&world, "t-1", "pay", "", NULL));
     assert_applied(world_create(&world, "t-2", "table", "code=abc", NULL));
-    assert_refused(amend(&world, (struct hand){.id = "t-1", .state = "EATING"}), QO_NOT_UNIQUE,
+    assert_refused(amend(&world, (struct amendment){.id = "t-1", .state = "EATING"}), QO_NOT_UNIQUE,
                    NULL, MACHINE_HAS);
-    assert_applied(amend(&world, (struct hand){.id = "t-2", .state = "LEFT"}));
-    const struct outcome *outcome = amend(&world, (struct hand){.id = "t-1", .state = "EATING"});
+    assert_applied(amend(&world, (struct amendment){.id = "t-2", .state = "LEFT"}));
+    const struct outcome *outcome =
+        amend(&world, (struct amendment){.id = "t-1", .state = "EATING"});
     assert_applied(outcome);
     assert_int_equal(outcome->receipt.version, 4);
     assert_applied(world_send(&world, "t-1", "pay", "", NULL));
@@ -233,14 +235,14 @@ static void
 a_repeat_returns_the_receipt(void **state)
 {
     struct world world = world_with_tables();
-    const struct hand hand = {
+    const struct amendment given = {
         .id = "t-1", .version = 2, .attributes = "remark=nil", .request_id = "tidy"};
     (void)state;
-    const struct outcome *outcome = amend(&world, hand);
+    const struct outcome *outcome = amend(&world, given);
     assert_applied(outcome);
     uint64_t seq = outcome->receipt.seq;
-    assert_replay_of(amend(&world, hand), seq, 2);
-    outcome = amend(&world, hand);
+    assert_replay_of(amend(&world, given), seq, 2);
+    outcome = amend(&world, given);
     assert_int_equal(machine_version(outcome->receipt.left->machine), 1);
     assert_int_equal(outcome->receipt.event, RECORD_AMEND);
     world_close(&world);
@@ -253,10 +255,10 @@ a_dry_run_leaves_no_trace(void **state)
     struct order_record record;
     (void)state;
     uint64_t seq = store_applied(world.store)->seq;
-    struct hand hand = {.id = "t-1", .version = 2, .dry_run = true};
-    assert_refused(amend(&world, hand), QO_INVALID_ATTRIBUTE, "remark", MACHINE_UNDECLARED);
-    hand.attributes = "remark=nil";
-    const struct outcome *outcome = amend(&world, hand);
+    struct amendment given = {.id = "t-1", .version = 2, .dry_run = true};
+    assert_refused(amend(&world, given), QO_INVALID_ATTRIBUTE, "remark", MACHINE_UNDECLARED);
+    given.attributes = "remark=nil";
+    const struct outcome *outcome = amend(&world, given);
     assert_applied(outcome);
     assert_true(order_record_decode(outcome->record, &record));
     assert_int_equal(record.version, 2);
@@ -274,7 +276,7 @@ counts_are_equal_after_a_restart(void **state)
     struct world world = world_with_tables();
     (void)state;
     assert_applied(
-        amend(&world, (struct hand){.id = "t-1", .version = 2, .attributes = "remark=nil"}));
+        amend(&world, (struct amendment){.id = "t-1", .version = 2, .attributes = "remark=nil"}));
     for (int i = 0; i < 2; i++) {
         const struct definition *definition =
             registry_find(store_registry(world.store), REGISTRY_PUBLISHED, bytes_text("table"), 2);

@@ -63,7 +63,7 @@ sends_writes_to_the_leader_and_local_reads_to_any(void **state)
     assert_ends(call, QO_OUTCOME_REFUSED);
 }
 
-/* A program can name the method or use enum qo_method. The client treats both alike. */
+/* The method may be a string ("order.get") or an enum qo_method. The test uses both. */
 static void
 sends_local_reads_to_the_same_node(void **state)
 {
@@ -150,7 +150,7 @@ sends_calls_to_the_new_leader(void **state)
     peer_receipt(second, 1, true);
     const struct qo_result *result = assert_ends(call, QO_OUTCOME_OK);
     assert_true(qo_result_receipt(result)->replayed);
-    /* After the next hello, all calls go to the new leader. */
+    /* After two more hellos, all calls go to the new leader. */
     uint32_t hellos = world.hellos;
     while (world.hellos < hellos + 2) {
         call = start_call(&pay);
@@ -238,7 +238,8 @@ refusal_is_final_at_once_if_no_copy_is_in_doubt(void **state)
     (void)state;
     world_open(1, (struct qo_options){0});
     struct test_call *call = start_call(&pay);
-    /* These errors say that the request had no effect, so a later refusal is certain. */
+    /* These errors mean that the copies had no effect, so the client treats the refusal that
+     * follows as final. */
     peer_error(peer_next(), QO_UNAVAILABLE);
     peer_error(peer_next(), QO_TIMEOUT);
     static const struct bytes allowed[] = {{(const uint8_t *)"ship", 4}};
@@ -350,7 +351,7 @@ only_completely_sent_copies_are_in_doubt(void **state)
     memset(source, 'x', SOURCE);
     world_open(1, (struct qo_options){.deadline_ms = 5000});
     wait_for_connections();
-    world.nodes[0].deaf = true; /* Its kernel accepts some megabytes. */
+    world.nodes[0].deaf = true; /* The kernel still accepts some megabytes. */
     size_t taken = measure_socket_capacity(world.nodes[0].port);
     const struct qo_request put = {.method = QO_METHOD_MACHINE_PUT, .source = source};
     for (uint32_t i = 0; i < CALLS; i++) {
@@ -649,7 +650,8 @@ shows_its_token_to_each_node(void **state)
     (void)unlink(path);
 }
 
-/* Programs that were compiled with release 0.1.0 pass a smaller struct. */
+/* Older programs call the function qo_client_open(), not the macro of that name. Their struct
+ * qo_options ends before `token`, so the function must not read further. */
 static void
 ignores_options_beyond_the_struct_of_an_old_program(void **state)
 {

@@ -321,17 +321,26 @@ log_loaded(const struct log *log)
     return &log->loaded;
 }
 
+void *
+log_take_loaded(struct log *log, size_t at)
+{
+    QO_PRE(at < log->loaded.count && log->loaded_memory[at] != NULL);
+    void *data = log->loaded_memory[at];
+    log->loaded_memory[at] = NULL;
+    return data;
+}
+
 void
 log_forget_loaded(struct log *log)
 {
-    for (uint32_t i = 0; i < log->loaded_memory_count; i++) {
+    for (size_t i = 0; i < log->loaded_used; i++) {
         mem_free(log->loaded_memory[i]);
     }
     mem_free(log->loaded_memory);
     mem_free(log->loaded_entries);
     buf_free(&log->loaded_manifest);
     log->loaded_memory = NULL;
-    log->loaded_memory_count = 0;
+    log->loaded_used = log->loaded_capacity = 0;
     log->loaded_entries = NULL;
     log->loaded = (struct log_loaded){0};
 }

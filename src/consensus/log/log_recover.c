@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "common/assert.h"
 #include "common/bytes.h"
@@ -133,7 +132,7 @@ struct walk {
     struct log_failure *failure;
     /* The checksum seed and the contents of the current segment. */
     uint32_t seed;
-    const uint8_t *data;
+    uint8_t *data;
     /* The state after the records that were read so far. */
     uint64_t expected;   /* Sequence of the next record, or 0 before the first one. */
     uint32_t chain;      /* Checksum of the last record. */
@@ -175,6 +174,7 @@ is_next_record(const struct walk *walk, uint64_t at, struct log_record *record_o
                                     QO_IMPLIES(chained, record_out->previous == walk->chain)));
 }
 
+/* Copies the entry out of the segment's buffer, and replaces an earlier entry with its index. */
 static void
 keep_entry(struct walk *walk, const struct log_record *record)
 {
@@ -184,8 +184,19 @@ keep_entry(struct walk *walk, const struct log_record *record)
         log->loaded_capacity = log->loaded_capacity == 0 ? 1024 : 2 * log->loaded_capacity;
         log->loaded_entries =
             mem_realloc(log->loaded_entries, log->loaded_capacity * sizeof *log->loaded_entries);
+        log->loaded_memory =
+            mem_realloc(log->loaded_memory, log->loaded_capacity * sizeof *log->loaded_memory);
     }
-    log->loaded_entries[at] = (struct log_entry){record->term, record->type, record->data};
+    QO_ASSERT(at <= log->loaded_used);
+    if (at == log->loaded_used) {
+        log->loaded_used++;
+    } else {
+        mem_free(log->loaded_memory[at]);
+    }
+    void *copy = memcpy(mem_alloc(record->data.size), record->data.data, record->data.size);
+    log->loaded_memory[at] = copy;
+    log->loaded_entries[at] =
+        (struct log_entry){record->term, record->type, bytes_make(copy, record->data.size)};
     bool drops = (log->options.without & LOG_WITHOUT_DROPPING) == 0;
     if (drops || record->index > walk->last) {
         walk->last = record->index;
@@ -288,28 +299,28 @@ static bool
 read_segment(struct walk *walk, uint32_t segment)
 {
     struct log *log = walk->log;
-    void *memory;
-    uint64_t size = log->root.segment_bytes;
-    uint8_t *data = log_blocks_alloc(size, &memory);
-    /* Without huge pages, the page faults would take longer than reading the file. */
-    (void)madvise(data, size, MADV_HUGEPAGE);
-    log->loaded_memory[log->loaded_memory_count++] = memory;
-    int error =
-        log->disk->read(log->disk->context, log->segments[segment].file, 0, data, (size_t)size);
+    int error = log->disk->read(log->disk->context, log->segments[segment].file, 0, walk->data,
+                                (size_t)log->root.segment_bytes);
     if (error != 0) {
         return log_report(walk->failure, FATAL_STORAGE, "segment-%04u of the log: %s",
                           log->segments[segment].number, strerror(error));
     }
-    walk->data = data;
     walk->seed = log_seed(log, &log->segments[segment]);
-    if (!walk_log_segment(walk, segment)) {
-        return false;
+    return walk_log_segment(walk, segment);
+}
+
+static bool
+read_segments(struct walk *walk)
+{
+    void *memory;
+    bool right = true;
+    walk->data = log_blocks_alloc(walk->log->root.segment_bytes, &memory);
+    for (uint32_t i = 0; right && i < walk->log->count; i++) {
+        right = read_segment(walk, i);
     }
-    if (log->segments[segment].first_index == 0) { /* No entry refers to this memory. */
-        mem_free(memory);
-        log->loaded_memory_count--;
-    }
-    return true;
+    mem_free(memory);
+    walk->data = NULL;
+    return right;
 }
 
 /* -- Checks ------------------------------------------------------------------------------------ */
@@ -419,13 +430,7 @@ log_recover(struct log *log, uint64_t mark, struct log_failure *failure_out)
         walk.expected = 1;
         walk.base = walk.last = log->root.base_index;
     }
-    log->loaded_memory = mem_zalloc(log->count * sizeof *log->loaded_memory);
-    for (uint32_t i = 0; i < log->count; i++) {
-        if (!read_segment(&walk, i)) {
-            return false;
-        }
-    }
-    if (!check_walk_end(&walk, mark) || !check_snapshot(&walk) ||
+    if (!read_segments(&walk) || !check_walk_end(&walk, mark) || !check_snapshot(&walk) ||
         !repair_headers(log, failure_out) || !reuse_leftover(log, &leftover, failure_out)) {
         return false;
     }

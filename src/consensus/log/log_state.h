@@ -87,10 +87,10 @@ struct log {
 
     struct log_loaded loaded;
     struct log_entry *loaded_entries;
-    size_t loaded_capacity;
+    void **loaded_memory; /* The data of each entry, or NULL after log_take_loaded(). */
+    /* Items of both arrays. `loaded_used` exceeds `loaded.count` if the log was truncated. */
+    size_t loaded_used, loaded_capacity;
     struct buf loaded_manifest;
-    void **loaded_memory; /* The bytes of each segment that has entries. */
-    uint32_t loaded_memory_count;
 };
 
 void log_root_encode(const struct log_root *root, uint8_t out[LOG_ROOT_BYTES]);

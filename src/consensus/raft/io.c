@@ -39,16 +39,17 @@ reject_log(struct raft_io *raft, const char *text)
 /* -- Loading ----------------------------------------------------------------------------------- */
 
 /* Each entry gets a memory block of its own. If entries share one, libraft searches its whole log
- * for other users of the block whenever it frees an entry. */
+ * for other users of the block whenever it frees an entry. The block is not copied, because libraft
+ * frees with mem_free() (process.c). */
 static bool
-load_entry(const struct log_entry *from, struct raft_entry *to)
+load_entry(struct log *log, size_t at, struct raft_entry *to)
 {
+    const struct log_entry *from = &log_loaded(log)->entries[at];
     if (from->type < RAFT_COMMAND || from->type > RAFT_CHANGE) {
         return false;
     }
     *to = (struct raft_entry){.term = from->term, .type = from->type};
-    to->buf = (struct raft_buffer){raft_malloc(from->data.size + 1), from->data.size};
-    memcpy(to->buf.base, from->data.data, from->data.size);
+    to->buf = (struct raft_buffer){log_take_loaded(log, at), from->data.size};
     return true;
 }
 
@@ -67,7 +68,7 @@ load_log(/* NOLINT(readability-function-size): the shape is raft_io's. */ struct
     *n_entries = loaded->count;
     *entries = loaded->count == 0 ? NULL : raft_malloc(loaded->count * sizeof **entries);
     for (size_t i = 0; i < loaded->count; i++) {
-        if (!load_entry(&loaded->entries[i], &(*entries)[i])) {
+        if (!load_entry(io->log, i, &(*entries)[i])) {
             return reject_log(raft, "an entry of the log has an unknown type");
         }
     }

@@ -170,6 +170,8 @@ struct log_loaded {
     size_t count;
 };
 const struct log_loaded *log_loaded(const struct log *log);
+/* Returns the data of `entries[at]`, which the caller then owns and frees with mem_free(). */
+void *log_take_loaded(struct log *log, size_t at);
 void log_forget_loaded(struct log *log);
 
 /* Frees the memory. The disk must have stopped, so that no callback follows. Only tests call

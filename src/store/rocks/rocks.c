@@ -114,6 +114,8 @@ rocks_open(const char *directory, const struct rocks_options *options)
         rocksdb_options_destroy(families[family]);
     }
     rocks->newest = rocksdb_readoptions_create();
+    rocks->passing = rocksdb_readoptions_create();
+    rocksdb_readoptions_set_fill_cache(rocks->passing, 0);
     rocks->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(rocks->write, 1);
     if (options->read_only) {
@@ -151,6 +153,7 @@ rocks_close(struct rocks *rocks)
         rocksdb_compactionfilter_destroy(rocks->filter);
     }
     rocksdb_readoptions_destroy(rocks->newest);
+    rocksdb_readoptions_destroy(rocks->passing);
     rocksdb_writeoptions_destroy(rocks->write);
     rocksdb_cache_destroy(rocks->cache);
     if (rocks->read_only != NULL) {
@@ -298,7 +301,7 @@ rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count, st
         data[i] = (const char *)keys[i].bytes;
         sizes[i] = keys[i].size;
     }
-    rocksdb_batched_multi_get_cf(rocks->db, rocks->newest, rocks->families[FAMILY_ORDERS], count,
+    rocksdb_batched_multi_get_cf(rocks->db, rocks->passing, rocks->families[FAMILY_ORDERS], count,
                                  data, sizes, values, errors, false);
     for (uint32_t i = 0; i < count; i++) {
         check_error(errors[i], "reading orders");

@@ -82,7 +82,8 @@ bool rocks_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum 
 bool rocks_get_durable(struct rocks *rocks, enum family family, const struct key *key,
                        struct buf *out);
 /* Reads many keys of `orders` in one call. The values are allocated in `arena`. The value of a
- * missing key is BYTES_NONE. */
+ * missing key is BYTES_NONE. The blocks that it reads are not added to the block cache, because
+ * the state thread has its own cache of orders. */
 enum { ROCKS_GET_ORDERS_MAX = 64 };
 void rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count,
                       struct arena *arena, struct bytes *values_out);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "buckets.h"
+#include "common/assert.h"
 
 /* Sizes and rates. The rate is an estimate of what a shared disk can spare. */
 enum {
@@ -137,25 +138,28 @@ options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memta
     rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
 }
 
+/* Keeps the indexes and filters of files in the block cache, so that its limit covers them. */
 static void
-options_of_family(rocksdb_options_t *options, enum family family, uint32_t shards,
-                  uint64_t memtable_bytes, rocksdb_cache_t *cache)
+cache_indexes(rocksdb_block_based_table_options_t *table)
 {
-    rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
-    rocksdb_block_based_options_set_block_cache(table, cache);
-    rocksdb_block_based_options_set_block_size(table, BLOCK_BYTES);
-    /* Indexes and filters of files are in the cache, so that one limit covers all memory for
-     * reading. */
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks_with_high_priority(table, 1);
     rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
-    /* Filters are partitioned, because the cache consists of shards, which have 4 MiB each in a
-     * cache of 256 MiB. With a few million rows, a whole filter would not fit into a shard, and
-     * would be read from the file for every get. Without partitions, a benchmark reached a thousand
+    /* They are partitioned, because the cache consists of shards, which have 4 MiB each in a cache
+     * of 256 MiB. With a few million rows, a whole filter would not fit into a shard, and would be
+     * read from the file for every get. Without partitions, a benchmark reached a thousand
      * transitions a second instead of fifty thousand. */
     rocksdb_block_based_options_set_index_type(
         table, rocksdb_block_based_table_index_type_two_level_index_search);
     rocksdb_block_based_options_set_partition_filters(table, 1);
+}
+
+static void
+options_of_files(rocksdb_options_t *options, enum family family, rocksdb_cache_t *cache)
+{
+    rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
+    rocksdb_block_based_options_set_block_cache(table, cache);
+    rocksdb_block_based_options_set_block_size(table, BLOCK_BYTES);
     if (family == FAMILY_ORDERS || family == FAMILY_INDEX) {
         /* Creating an order and checking a unique value look up keys that usually do not exist. */
         rocksdb_block_based_options_set_filter_policy(
@@ -165,10 +169,21 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
         /* The filter contains prefixes (buckets.h), and nearly every key has its own. Adding whole
          * keys doubled its size, to 1.5 MB for 600,000 orders, without any gain. */
         rocksdb_block_based_options_set_whole_key_filtering(table, 0);
+        /* Each open file of orders keeps its index and filter in memory, outside the cache. Reading
+         * one order checks up to a dozen filters, and finding each in the cache would be slow. */
+        rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 0);
+    } else {
+        cache_indexes(table);
     }
     rocksdb_options_set_block_based_table_factory(options, table);
     rocksdb_block_based_options_destroy(table);
+}
 
+static void
+options_of_family(rocksdb_options_t *options, enum family family, uint32_t shards,
+                  uint64_t memtable_bytes, rocksdb_cache_t *cache)
+{
+    options_of_files(options, family, cache);
     options_of_levels(options, family, memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
     rocksdb_options_set_write_buffer_size(
@@ -193,6 +208,23 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
     }
 }
 
+/* Earlier releases partitioned the indexes and filters of `orders`. rocks_get_orders() does not
+ * fill the block cache, so it would read these partitions from the file for each order. Therefore
+ * they are pinned in the cache until their file is compacted. The C interface has no function for
+ * this option. Frees `options` and returns the new ones. */
+static rocksdb_options_t *
+with_pinned_partitions(rocksdb_options_t *options)
+{
+    char *error = NULL;
+    rocksdb_options_t *pinned = rocksdb_options_create();
+    rocksdb_get_options_from_string(
+        options, "block_based_table_factory={metadata_cache_options={partition_pinning=kAll}}",
+        pinned, &error);
+    QO_ASSERT(error == NULL);
+    rocksdb_options_destroy(options);
+    return pinned;
+}
+
 rocksdb_cache_t *
 rocks_cache(uint64_t bytes)
 {
@@ -210,5 +242,5 @@ rocks_options_of(enum family family, const struct rocks_options *given, rocksdb_
         options_of_database(options, given->compaction_bytes_per_s);
     }
     options_of_family(options, family, given->shards, memtable_bytes, cache);
-    return options;
+    return family == FAMILY_ORDERS ? with_pinned_partitions(options) : options;
 }

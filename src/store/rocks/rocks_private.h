@@ -13,8 +13,9 @@ struct rocks {
     rocksdb_t *db;
     rocksdb_column_family_handle_t *families[FAMILIES];
     rocksdb_cache_t *cache;
-    rocksdb_readoptions_t *newest; /* For reads without a snapshot. Constant. */
-    rocksdb_writeoptions_t *write; /* Disables the write-ahead log. Constant. */
+    rocksdb_readoptions_t *newest;  /* For reads without a snapshot. Constant. */
+    rocksdb_readoptions_t *passing; /* Like `newest`, but does not fill the block cache. */
+    rocksdb_writeoptions_t *write;  /* Disables the write-ahead log. Constant. */
     /* The batch of the last write, to reuse its memory; NULL while a thread uses it. */
     _Atomic(rocksdb_writebatch_t *) spare;
     rocksdb_compactionfilter_t *filter; /* May be NULL. */

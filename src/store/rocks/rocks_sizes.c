@@ -54,6 +54,7 @@ rocks_sizes(struct rocks *rocks, void (*each)(void *context, const char *name, u
         {"sst_events", "rocksdb.total-sst-files-size", FAMILY_EVENTS, FAMILY_EVENTS},
         {"sst_index", "rocksdb.total-sst-files-size", FAMILY_INDEX, FAMILY_INDEX},
         {"memtables", "rocksdb.cur-size-all-mem-tables", FAMILY_META, FAMILY_INDEX},
+        {"sst_memory", "rocksdb.estimate-table-readers-mem", FAMILY_META, FAMILY_INDEX},
         {"compaction_pending", "rocksdb.estimate-pending-compaction-bytes", FAMILY_META,
          FAMILY_INDEX},
         {"orders_rows", "rocksdb.estimate-num-keys", FAMILY_ORDERS, FAMILY_ORDERS},

@@ -71,12 +71,13 @@ endforeach()
 
 # The longest tests start first, so that none of them runs alone at the end. For comparison, the tests in
 # tests/clients have a COST of 50.
-foreach(name bytes storage flips crash played tools)
+foreach(name bytes storage flips crash played tools backup timers)
     if(TEST integration/${name})
         set_tests_properties(integration/${name} PROPERTIES COST 100)
     endif()
 endforeach()
-foreach(name backup crash_lost_writes errors local members once reads rebuild rolling timers tls_update update)
+foreach(name access consumers crash_lost_writes errors feed keep local members once reads rebuild rolling
+        tls_update update)
     if(TEST integration/${name})
         set_tests_properties(integration/${name} PROPERTIES COST 60)
     endif()

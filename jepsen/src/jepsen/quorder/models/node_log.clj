@@ -17,7 +17,8 @@
   [faults]
   (cond-> []
     ;; log_no_room: the Raft log waits for disk space. A failed assertion of RocksDB ends the node with SIGABRT, 6.
-    (:disk-full faults) (conj ended-by-disk " log_no_room " "ended by signal 6$")
+    (:disk-full faults) (conj ended-by-disk " log_no_room " "ended by signal 6$"
+                              " rebuild_failed .*No space left on device")
     (:members faults)   (conj " status=19 ")  ; The node was removed.
     (:damage faults)    (conj " log_damaged " ended-by-damage)
     (:update faults)    (conj "ended by signal 15$"))) ; SIGTERM, if the node has only just started.

@@ -176,9 +176,9 @@ class Flips(quorder.Test):
         why = "" if outcome == "harmless" else self.fatal_line(n)
         print(f"node {n}, {place}, {flip}: {outcome} {why[-200:]}", flush=True)
         outcomes[place][outcome] += 1
+        self.cluster.kill(n)  # Otherwise a background thread could still find the flip.
         flip.toggle()
-        if outcome != "harmless":
-            self.cluster.restart(n)
+        self.cluster.restart(n)
         self.start_walkers()
 
     def test_never_serves_wrong_data(self):

@@ -105,7 +105,7 @@ simulation_finds_without(probe_from_end,believe_refusals 200) # a member that st
 simulation_finds_without(round_question 200) # a stale read
 simulation_finds_without(round_nonce 1000) # a stale read
 simulation_finds_without(round_voters 1000) # a stale read
-simulation_finds_without(round_next 1000) # a stale read
+simulation_finds_without(round_next 1000 LONG) # a stale read
 simulation_finds_without(round_term 3000 LONG) # a stale read
 simulation_finds_without(silence 2000 LONG) # a new leader without an acknowledged entry
 simulation_finds_without(log_durable 1000) # two entries committed at one index
@@ -116,9 +116,9 @@ simulation_finds_without(clamp_acks 6000 LONG) # libraft turns itself off
 simulation_finds_without(learn_terms 1000) # no leader
 simulation_finds_without(stored_candidacy 100) # a candidate that names an entry that is not on its disk
 simulation_finds_without(pace_completions 500) # requests without an answer
-simulation_finds_without(watch 1000) # a node that should have ended
+simulation_finds_without(watch 1000 LONG) # a node that should have ended
 simulation_finds_without(spare_unstored 1000) # two entries committed at one index
-simulation_finds_without(step_back 1000) # a member that stays behind
+simulation_finds_without(step_back 1000 LONG) # a member that stays behind
 simulation_finds_without(forget_silent 20) # a vote refused because of a lost leader
 simulation_finds_without(late_votes 2000 LONG) # a vote against a leader
 simulation_finds_without(windows 2000 LONG) # a message that is too large

@@ -38,9 +38,9 @@ reject_log(struct raft_io *raft, const char *text)
 
 /* -- Loading ----------------------------------------------------------------------------------- */
 
-/* Each entry gets a memory block of its own. If entries share one, libraft searches its whole log
- * for other users of the block whenever it frees an entry. The block is not copied, because libraft
- * frees with mem_free() (process.c). */
+/* libraft takes over the entry's memory block, and later frees it with mem_free() (process.c). Each
+ * entry has a separate block. If entries shared one, libraft would search its whole log for other
+ * users of the block whenever it frees an entry. */
 static bool
 load_entry(struct log *log, size_t at, struct raft_entry *to)
 {

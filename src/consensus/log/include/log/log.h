@@ -170,7 +170,8 @@ struct log_loaded {
     size_t count;
 };
 const struct log_loaded *log_loaded(const struct log *log);
-/* Returns the data of `entries[at]`, which the caller then owns and frees with mem_free(). */
+/* Returns the data of `entries[at]`, which the caller then owns and frees with mem_free(). Call it
+ * at most once for each entry, and before log_forget_loaded(). */
 void *log_take_loaded(struct log *log, size_t at);
 void log_forget_loaded(struct log *log);
 

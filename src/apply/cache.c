@@ -1,19 +1,24 @@
 /*
  * See cache.h. Thread: state.
  *
- * The cache is a hash table with a linked list for each bucket. The number of lists is derived from
- * the limit in bytes and never changes, since moving millions of records to a larger table would
- * stop the thread for seconds. The lists become longer if the records are small.
+ * The cache is a hash table with a linked list for each bucket. The table grows with the number of
+ * records, so that the table of a small cache stays in the CPU's caches. Moving millions of records
+ * to a larger table would stop the thread for seconds. Therefore the table grows by one list at a
+ * time, which takes over a part of the records of one older list (linear hashing). The limit in
+ * bytes determines the largest number of lists. The lists become longer if the records are small.
  */
 #include "cache.h"
 
 #include "common/assert.h"
+#include "common/hash.h"
 #include "common/limits.h"
 
 enum {
-    LISTS_MIN = 1024,
-    /* The number of lists is the cache's limit divided by this size. A typical record with its id
-     * has about this size, so most lists have one record. */
+    LISTS_MIN = 1024, /* A power of two. */
+    LISTS_MAX = 1 << 30,
+    LISTS_PER_ITEM = 2, /* Until the table has its largest size. */
+    /* The largest number of lists is the cache's limit divided by this size. A typical record with
+     * its id has about this size, so most lists of a full cache have one record. */
     BYTES_PER_LIST = 192,
     /* malloc() rounds sizes up to a multiple of ALLOCATION_STEP, and uses ALLOCATION_EXTRA bytes of
      * each block itself. */
@@ -36,8 +41,9 @@ struct item {
 };
 
 struct cache {
-    struct item **lists;
-    uint32_t lists_count;
+    struct item **lists; /* Has room for `lists_max`. Unused pages take no memory. */
+    uint32_t lists_count, lists_max;
+    uint32_t mask; /* The lowest 2^n - 1 that is at least `lists_count` - 1. */
     uint32_t hand; /* The next list that cache_trim() examines. */
     uint32_t turn; /* Counts cache_trim() calls, one per log entry, modulo TURNS. */
     uint64_t count;
@@ -59,10 +65,12 @@ cache_open(uint64_t bytes_max)
     struct cache *cache = mem_zalloc(sizeof *cache);
     uint64_t lists = bytes_max / BYTES_PER_LIST;
     cache->bytes_max = bytes_max;
-    cache->lists_count = lists < LISTS_MIN    ? LISTS_MIN
-                         : lists > UINT32_MAX ? UINT32_MAX
-                                              : (uint32_t)lists;
-    cache->lists = mem_zalloc(cache->lists_count * sizeof cache->lists[0]);
+    cache->lists_max = lists < LISTS_MIN   ? LISTS_MIN
+                       : lists > LISTS_MAX ? LISTS_MAX
+                                           : (uint32_t)lists;
+    cache->lists = mem_zalloc(cache->lists_max * sizeof cache->lists[0]);
+    cache->lists_count = LISTS_MIN;
+    cache->mask = LISTS_MIN - 1;
     return cache;
 }
 
@@ -82,11 +90,33 @@ cache_close(struct cache *cache)
     mem_free(cache);
 }
 
-/* The high half of the hash selects the list. */
+/* The high half of the hash selects the list. If this list does not exist yet, its items are in the
+ * list whose number differs only in the highest bit. */
 static struct item **
 list_of(const struct cache *cache, uint64_t hash)
 {
-    return &cache->lists[(hash >> 32) * cache->lists_count >> 32];
+    uint32_t number = (uint32_t)(hash >> 32) & cache->mask;
+    return &cache->lists[number < cache->lists_count ? number : number & cache->mask >> 1];
+}
+
+/* Adds a list to the table, and moves the items that now belong to this list. */
+static void
+add_list(struct cache *cache)
+{
+    uint32_t number = cache->lists_count++;
+    if (number > cache->mask) {
+        cache->mask = 2 * cache->mask + 1;
+    }
+    struct item **older = &cache->lists[number & cache->mask >> 1], *item = *older;
+    *older = NULL;
+    __builtin_prefetch(older[1]); /* For the next call. */
+    while (item != NULL) {
+        struct item *next = item->next;
+        struct item **list = list_of(cache, hash_xxh64(bytes_make(item->data, item->id_size)));
+        item->next = *list;
+        *list = item;
+        item = next;
+    }
 }
 
 /* Returns where the pointer to the order's item is stored. If the order has no item, returns the
@@ -166,6 +196,7 @@ cache_put(struct cache *cache, struct bytes id, uint64_t hash, struct bytes reco
 {
     QO_PRE(id.size >= 1 && id.size <= CACHE_KEY_MAX && record.size >= 1);
     QO_PRE(record.size < 1 << RECORD_BITS);
+    QO_VERIFY(hash == hash_xxh64(id));
     struct item **place = find_place(cache, id, hash), *item = *place;
     size_t steps = item_steps(id, record);
     if (item == NULL || item->steps < steps) {
@@ -186,6 +217,10 @@ cache_put(struct cache *cache, struct bytes id, uint64_t hash, struct bytes reco
     memcpy(item->data + id.size, record.data, record.size);
     item->record_size = record.size & ((1u << RECORD_BITS) - 1);
     note_use(cache, item);
+    while (cache->lists_count < cache->count * LISTS_PER_ITEM &&
+           cache->lists_count < cache->lists_max) {
+        add_list(cache);
+    }
 }
 
 static void

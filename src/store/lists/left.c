@@ -50,6 +50,12 @@ owns_slot(uint64_t entered_seq, uint64_t seq)
 }
 
 void
+left_expect(const struct left *left, uint64_t entered_seq)
+{
+    __builtin_prefetch(slot_of(left, entered_seq), 1);
+}
+
+void
 left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq)
 {
     QO_PRE(entered_seq <= committed_seq);

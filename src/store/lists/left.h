@@ -44,6 +44,9 @@ void left_close(struct left *left);
  * it in the commit whose last event is `committed_seq`. Thread: state. */
 void left_put(struct left *left, uint64_t entered_seq, uint64_t committed_seq);
 
+/* Prefetches the memory that left_put() will change into the CPU's caches. */
+void left_expect(const struct left *left, uint64_t entered_seq);
+
 /* Reports whether the row with this seq is known to be stale in a view that ends with event
  * `view_seq`. */
 bool left_known_stale(const struct left *left, uint64_t entered_seq, uint64_t view_seq);

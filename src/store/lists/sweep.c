@@ -140,6 +140,7 @@ sweep_leave(struct store *store, uint16_t machine, uint16_t state, uint64_t ente
 {
     struct list_key left = {.entered_seq = entered_seq, .machine = machine, .state = state};
     buf_append(&store->sweep_counters.left, &left, sizeof left);
+    left_expect(&store->left, entered_seq);
 }
 
 static bool

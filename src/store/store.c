@@ -1,4 +1,5 @@
-/* See store/store.h. Thread: state, except store_open() and store_sizes(). */
+/* See store/store.h. Thread: state, except store_open(), store_sizes() and
+ * store_compaction_bytes(). */
 #include "store/store.h"
 
 #include <stdlib.h>
@@ -550,4 +551,10 @@ store_sizes(struct store *store, void (*each)(void *context, const char *name, u
     rocks_sizes(store->rocks, each, context);
     each(context, "sweep_backlog", sweep_backlog_count(store));
     each(context, "checkpoints", atomic_load(&store->checkpoints));
+}
+
+uint64_t
+store_compaction_bytes(struct store *store)
+{
+    return rocks_orders_bytes(store->rocks);
 }

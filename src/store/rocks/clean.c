@@ -16,9 +16,6 @@
 #include "store_state.h"
 
 enum {
-    /* If order.forget has erased data from more orders than this, the whole column family `orders`
-     * is compacted, because most of its files contain some of these orders. */
-    ORDERS_ALONE_MAX = 32,
     /* If the seqs of two events differ by at most this, one compaction covers both. A file has
      * about 300,000 events. */
     EVENTS_APART = 65536,
@@ -98,8 +95,7 @@ store_find_unclean(struct store *store)
 
 /* Rows whose old versions may still be in files. */
 struct unclean {
-    struct buf seqs; /* uint64_t: the seqs of events. */
-    struct buf ids;  /* struct key: the keys of the first ORDERS_ALONE_MAX orders. */
+    struct buf seqs;                   /* uint64_t: the seqs of events. */
     bool machines[QO_DEFINITIONS_MAX]; /* Set for each machine that has one of the events. */
     uint64_t orders;                   /* The number of forgotten orders. */
 };
@@ -111,11 +107,8 @@ add_unclean(void *context, struct store_view *view, struct bytes id,
     struct unclean *unclean = context;
     struct buf bytes = {0};
     struct event_record event = {.prev = forgotten->seq};
-    const struct key key = key_order(hash_shard(id, view->store->shards), id);
+    (void)id;
     unclean->orders++;
-    if (unclean->orders <= ORDERS_ALONE_MAX) {
-        buf_append(&unclean->ids, &key, sizeof key);
-    }
     /* Visits the events of the order, from the last to the first. If the order was removed after it
      * was forgotten, its events are missing, and the loop ends. If its id was then reused for a new
      * order that was forgotten too, the loop visits the events of the new order. */
@@ -170,21 +163,6 @@ compact_family(struct store *store, enum family family)
     memset(end.bytes, 0xff, sizeof end.bytes);
     end.size = sizeof end.bytes;
     rocks_compact(store->rocks, family, &from, &end);
-}
-
-static void
-compact_orders(struct store *store, const struct unclean *unclean)
-{
-    if (unclean->orders > ORDERS_ALONE_MAX) {
-        compact_family(store, FAMILY_ORDERS);
-        return;
-    }
-    for (size_t at = 0; at < unclean->ids.size; at += sizeof(struct key)) {
-        struct key from, end;
-        memcpy(&from, unclean->ids.data + at, sizeof from);
-        end = key_behind_prefix(&from, from.size);
-        rocks_compact(store->rocks, FAMILY_ORDERS, &from, &end);
-    }
 }
 
 static void
@@ -277,21 +255,20 @@ may_drop_removed(struct store *store)
     return removal_may_drop(store, &store->clean_keep);
 }
 
-/* Compacts whole families, because removed orders are spread over all files of these families. */
+/* Rewrites the files that may contain forgotten orders and, if `removes` is set, removed ones. */
 static void
-compact_removed(struct store *store)
+compact_unclean(struct store *store, struct unclean *unclean, bool removes)
 {
-    removal_clean(store);
+    if (unclean->orders > 0) {
+        compact_events(store, unclean);
+        compact_indexes(store, unclean);
+    }
+    if (removes) {
+        removal_clean(store);
+        compact_family(store, FAMILY_INDEX); /* All its files may have rows of removed orders. */
+    }
+    /* Even for one order, because RocksDB can only compact whole tiers (rocks_options.c). */
     compact_family(store, FAMILY_ORDERS);
-    compact_family(store, FAMILY_INDEX);
-}
-
-static void
-compact_forgotten(struct store *store, struct unclean *unclean)
-{
-    compact_events(store, unclean);
-    compact_orders(store, unclean);
-    compact_indexes(store, unclean);
 }
 
 /* Determines which erasures this cleaning covers. Later erasures need another cleaning. */
@@ -324,13 +301,8 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed)
     struct store_view *view = store_view_begin(store);
     walk_unclean(view, add_unclean, unclean);
     store_view_end(view);
-    if (unclean->orders > 0) {
-        compact_forgotten(store, unclean);
-    }
-    if (removes) {
-        compact_removed(store);
-    }
     if (removes || unclean->orders > 0) {
+        compact_unclean(store, unclean, removes);
         log_line(LOG_INFO, "store_cleaned", "forgotten=%llu removed=%s took_ms=%lld",
                  (unsigned long long)unclean->orders, removes ? "yes" : "no",
                  (long long)(clock_wall_us() - begun_us) / 1000);
@@ -338,7 +310,6 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed)
     store->clean_begun_s = 0;
     store->clean_ended_s = clock_wall_us() / 1000000;
     buf_free(&unclean->seqs);
-    buf_free(&unclean->ids);
     mem_free(unclean);
     return true;
 }

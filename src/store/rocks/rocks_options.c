@@ -17,9 +17,19 @@ enum {
     BUCKETS_MIN = 1024,
     BLOOM_BITS = 10,
     BLOCK_BYTES = 8 * 1024,
-    ORDERS_FLUSHES_MERGED = 8,
-    ORDERS_LEVEL_GROWTH = 4,
-    BACKGROUND_JOBS = 2,
+    /* The number of tiers of `orders` at which RocksDB merges some, slows writes, and stops them.
+     */
+    ORDERS_TIERS_MERGED = 12,
+    ORDERS_TIERS_SLOWED = 32,
+    ORDERS_TIERS_STOPPED = 48,
+    ORDERS_TIERS_MERGED_MIN = 4, /* In one compaction. */
+    /* All tiers are merged when the newer ones together reach this share of the oldest. */
+    ORDERS_NEWER_PERCENT = 100,
+    INDEX_FILES_PER_MEMTABLE = 4,
+    INDEX_FILE_GROWTH = 2, /* From one level to the next. */
+    /* One flush and two compactions. Merging all tiers of `orders` can take minutes, and the other
+     * compactions cannot wait that long. RocksDB starts the second one only if files pile up. */
+    BACKGROUND_JOBS = 3,
     RATE_BYTES_PER_S = 128 * MIB,
     RATE_REFILL_US = 100 * 1000,
     RATE_FAIRNESS = 10,
@@ -115,27 +125,43 @@ no_state(void *state)
     (void)state;
 }
 
-/* Chooses when files are compacted and compressed. Decision 0005 has the measurements. */
+/* Every flush has orders from the whole range of keys, so merging it into a level would rewrite all
+ * rows of this level. Therefore `orders` uses RocksDB's universal compaction, which keeps tiers
+ * ("sorted runs"), and merges tiers of similar size. Only the oldest tier lives long enough for
+ * compression to be worth the time. Decision 0005 has the measurements. */
+static void
+options_of_tiers(rocksdb_options_t *options)
+{
+    rocksdb_universal_compaction_options_t *tiers = rocksdb_universal_compaction_options_create();
+    rocksdb_universal_compaction_options_set_min_merge_width(tiers, ORDERS_TIERS_MERGED_MIN);
+    rocksdb_universal_compaction_options_set_max_size_amplification_percent(tiers,
+                                                                            ORDERS_NEWER_PERCENT);
+    rocksdb_options_set_compaction_style(options, rocksdb_universal_compaction);
+    rocksdb_options_set_universal_compaction_options(options, tiers);
+    rocksdb_universal_compaction_options_destroy(tiers);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_TIERS_MERGED);
+    rocksdb_options_set_level0_slowdown_writes_trigger(options, ORDERS_TIERS_SLOWED);
+    rocksdb_options_set_level0_stop_writes_trigger(options, ORDERS_TIERS_STOPPED);
+    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
+}
+
 static void
 options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memtable_bytes)
 {
+    /* Flushed files are compacted soon, so compressing them is not worth the time. */
+    static const int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
-    if (family != FAMILY_ORDERS) {
-        /* Flushed files are compacted soon, so compressing them is not worth the time. */
-        static const int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
-        rocksdb_options_set_compression(options, rocksdb_lz4_compression);
-        rocksdb_options_set_compression_per_level(options, compression, 2);
-        return;
+    rocksdb_options_set_compression(options, rocksdb_lz4_compression);
+    rocksdb_options_set_compression_per_level(options, compression, 2);
+    if (family == FAMILY_INDEX) {
+        /* A flush of `index` is small, but spans many lists, so its compaction rewrites most of the
+         * first level. Therefore this level is small, and so are its files. */
+        rocksdb_options_set_max_bytes_for_level_base(options, memtable_bytes);
+        rocksdb_options_set_target_file_size_base(options,
+                                                  memtable_bytes / INDEX_FILES_PER_MEMTABLE);
+        rocksdb_options_set_target_file_size_multiplier(options, INDEX_FILE_GROWTH);
     }
-    /* Every flush has orders from the whole range of keys, so a compaction rewrites many old rows
-     * for each new one. It rewrites fewer if it merges more flushes at once, and if neighbouring
-     * levels differ less in size. Only the last level keeps rows long enough for compression to be
-     * worth the time. */
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_FLUSHES_MERGED);
-    rocksdb_options_set_max_bytes_for_level_base(options, ORDERS_FLUSHES_MERGED * memtable_bytes);
-    rocksdb_options_set_max_bytes_for_level_multiplier(options, ORDERS_LEVEL_GROWTH);
-    rocksdb_options_set_compression(options, rocksdb_no_compression);
-    rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
 }
 
 /* Keeps the indexes and filters of files in the block cache, so that its limit covers them. */
@@ -184,7 +210,11 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
                   uint64_t memtable_bytes, rocksdb_cache_t *cache)
 {
     options_of_files(options, family, cache);
-    options_of_levels(options, family, memtable_bytes);
+    if (family == FAMILY_ORDERS) {
+        options_of_tiers(options);
+    } else {
+        options_of_levels(options, family, memtable_bytes);
+    }
     rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
     rocksdb_options_set_write_buffer_size(
         options, family == FAMILY_META ? (size_t)MEMTABLE_META_MIB * MIB : (size_t)memtable_bytes);

@@ -7,6 +7,7 @@ Method: under load, fill the small file system of a node, or make its writes and
 tests/support/failing_writes.c. Test a leader and a follower.
 """
 
+import base64
 import os
 import pathlib
 import shutil
@@ -19,6 +20,7 @@ LIBRARY = quorder.preloaded("failing_writes.so")
 BETWEEN = scale(100, 250, 3000)   # Minimum number of acknowledged writes between two faults.
 STORAGE = 12                      # Exit status after a failure of the disk.
 SMALL = 640 << 20                 # Bytes of the small file systems. The load alone never fills them.
+NOTE_BYTES = 16000
 
 
 class Storage(quorder.Test):
@@ -100,11 +102,10 @@ class FailingDisk(Storage):
         print("EIO-sync", self.wait_for_storage_error(n)[-200:], flush=True)
 
 
-class FullDisk(Storage):
+class SmallDisks(Storage):
     """Each node directory is on a small tmpfs, in a mount namespace that ends with this test."""
 
-    flags = ("--disk-reserve", "1", "--log-bytes", "8388608", "--memtable-bytes", "1048576",
-             "--cache-bytes", "16777216")
+    flags = ("--log-bytes", "8388608", "--memtable-bytes", "1048576", "--cache-bytes", "16777216")
 
     @classmethod
     def setUpClass(cls):
@@ -150,6 +151,29 @@ class FullDisk(Storage):
             self.cluster.kill(n)
             self.cluster.run("restart", str(n), check=False)
         return not self.cluster.ended(n)
+
+
+class DefaultReserve(SmallDisks):
+    nodes = 1
+
+    def test_covers_a_copy_of_all_orders(self):
+        call = self.cluster.at(1).call
+
+        def reserve():
+            return call("cluster.status")["members"][0]["disk_reserve"]
+
+        self.assertEqual(reserve(), SMALL // 20)
+        orders_bytes = SMALL // 16
+        for order in range(orders_bytes // NOTE_BYTES):
+            note = base64.b64encode(self.rng.randbytes(NOTE_BYTES * 3 // 4)).decode()
+            call("order.create", id=f"large-{order}", machine="toggle", request_id=f"large-{order}",
+                 attributes={"note": note})
+        # The newest orders are still in memtables.
+        quorder.eventually(lambda: reserve() > 0.85 * orders_bytes, what="a larger reserve")
+
+
+class FullDisk(SmallDisks):
+    flags = ("--disk-reserve", "1", *SmallDisks.flags)
 
     def test_node_runs_again_when_there_is_room(self):
         self.start_walkers()

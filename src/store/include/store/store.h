@@ -289,5 +289,8 @@ uint64_t store_sweep(struct store *store, uint64_t rows_max);
  * in bytes, or a count, for example of flushes or checkpoints. */
 void store_sizes(struct store *store, void (*each)(void *context, const char *name, uint64_t bytes),
                  void *context);
+/* Returns the free disk space that the largest compaction may need. This compaction writes a new
+ * copy of all orders before it deletes their old files. Thread: any. */
+uint64_t store_compaction_bytes(struct store *store);
 
 #endif

@@ -1,7 +1,7 @@
 qo_module(apply
     SOURCES
         access.c apply.c audit.c cache.c change.c claims.c decide.c definition.c digest.c effects.c entry.c
-        events.c forget.c group.c indexes.c keep.c level.c light.c member.c order.c overlay.c pages.c refusals.c
+        events.c forget.c group.c indexes.c keep.c level.c light.c member.c order.c overlay.c pages.c read_ahead.c refusals.c
         request_content.c request_ids.c resource.c step.c take.c timer.c uniques.c warm.c
         consumers/command.c consumers/consumer.c consumers/done.c consumers/lease.c
         consumers/parked.c consumers/removal.c consumers/rows.c

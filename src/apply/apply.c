@@ -60,6 +60,7 @@ apply_close(struct apply *apply)
     buf_free(&apply->encoded);
     buf_free(&apply->page);
     buf_free(&apply->undo);
+    buf_free(&apply->expected);
     keep_free(&apply->keep);
     mem_free(apply->fronts);
     mem_free(apply->kind_capacities);
@@ -132,21 +133,10 @@ prefetch_missing(struct apply *apply, const struct missing *missing)
         operation->absent = records[i].data == NULL;
         if (!operation->absent) {
             apply->orders_read++;
+            apply->has_missed = true;
             cache_put(apply->cache, missing->keys[i].id, operation->hash, records[i]);
         }
     }
-}
-
-static uint32_t
-orders_count(const struct command *command)
-{
-    return command->kind == COMMAND_TIMER ? 1 : command->operations_count;
-}
-
-static struct bytes
-order_id(const struct command *command, uint32_t number)
-{
-    return command->kind == COMMAND_TIMER ? command->timer_id : command->operations[number].id;
 }
 
 /* Reads all orders that the entry names and that are not in the cache, with one call to the store.
@@ -158,7 +148,7 @@ prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
 {
     uint64_t total = 0;
     for (uint32_t i = 0; i < count; i++) {
-        total += orders_count(&prepared[i].command);
+        total += command_orders_count(&prepared[i].command);
     }
     struct missing missing = {
         .keys = arena_alloc(&apply->scratch, total * sizeof missing.keys[0]),
@@ -168,8 +158,8 @@ prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
     struct prepared_operation *operation = operations;
     for (uint32_t i = 0; i < count; i++) {
         prepared[i].operations = operation;
-        for (uint32_t n = 0; n < orders_count(&prepared[i].command); n++) {
-            *operation = order_prepare(apply, order_id(&prepared[i].command, n));
+        for (uint32_t n = 0; n < command_orders_count(&prepared[i].command); n++) {
+            *operation = order_prepare(apply, command_order_id(&prepared[i].command, n));
             cache_expect(apply->cache, operation++->hash);
         }
     }
@@ -177,9 +167,9 @@ prefetch(struct apply *apply, struct prepared_command *prepared, uint32_t count)
         cache_expect_record(apply->cache, operations[i].hash);
     }
     for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t n = 0; n < orders_count(&prepared[i].command); n++) {
-            prefetch_one(apply, order_id(&prepared[i].command, n), &prepared[i].operations[n],
-                         &missing);
+        for (uint32_t n = 0; n < command_orders_count(&prepared[i].command); n++) {
+            prefetch_one(apply, command_order_id(&prepared[i].command, n),
+                         &prepared[i].operations[n], &missing);
         }
     }
     if (missing.count > 0) {
@@ -194,10 +184,10 @@ static void
 expect_next_orders(const struct apply *apply, const struct prepared_command *prepared,
                    uint32_t number, uint32_t count)
 {
-    if (number + 2 < count && orders_count(&prepared[number + 2].command) > 0) {
+    if (number + 2 < count && command_orders_count(&prepared[number + 2].command) > 0) {
         cache_expect(apply->cache, prepared[number + 2].operations[0].hash);
     }
-    if (number + 1 < count && orders_count(&prepared[number + 1].command) > 0) {
+    if (number + 1 < count && command_orders_count(&prepared[number + 1].command) > 0) {
         cache_expect_record(apply->cache, prepared[number + 1].operations[0].hash);
     }
 }
@@ -281,7 +271,7 @@ entry_begin_execution(struct apply *apply, struct arena *results)
         apply->consumer_written = NULL;
     }
     buf_clear(&apply->events);
-    apply->members_changed = apply->removes = false;
+    apply->members_changed = apply->removes = apply->has_missed = false;
     apply->erased = 0;
     apply->results = results;
     apply->effects = NULL;

@@ -288,6 +288,12 @@ cache_bytes(const struct cache *cache)
 }
 
 uint64_t
+cache_bytes_max(const struct cache *cache)
+{
+    return cache->bytes_max;
+}
+
+uint64_t
 cache_count(const struct cache *cache)
 {
     return cache->count;

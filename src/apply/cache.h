@@ -58,6 +58,7 @@ void cache_trim(struct cache *cache);
 /* Reports whether the cache has reached its limit. */
 bool cache_full(const struct cache *cache);
 uint64_t cache_bytes(const struct cache *cache); /* Current size, including the table. */
+uint64_t cache_bytes_max(const struct cache *cache);
 uint64_t cache_count(const struct cache *cache);
 /* Estimates how many orders fit in the empty cache, assuming about 200 bytes for each. */
 uint64_t cache_usual_count(const struct cache *cache);

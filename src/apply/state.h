@@ -170,6 +170,8 @@ struct apply {
     struct applied_point applied; /* Includes the executed commands of the current entry. */
     struct apply_counters counters;
     uint64_t orders_read;         /* Orders that were read from the store after a cache miss. */
+    bool has_missed;              /* The latest entry has read such an order. */
+    struct buf expected;          /* The orders of apply_expect(), for read_ahead.c. */
     struct store_members members; /* Includes the changes of the current entry. */
     struct store_keep keep;       /* Includes the changes of the current entry. */
 
@@ -260,6 +262,19 @@ order_prepare(const struct apply *apply, struct bytes id)
 {
     uint64_t hash = hash_xxh64(id);
     return (struct prepared_operation){.hash = hash, .shard = (uint32_t)(hash % apply->shards)};
+}
+
+/* The orders that a command names: that of a timer, or those of its operations. */
+static inline uint32_t
+command_orders_count(const struct command *command)
+{
+    return command->kind == COMMAND_TIMER ? 1 : command->operations_count;
+}
+
+static inline struct bytes
+command_order_id(const struct command *command, uint32_t number)
+{
+    return command->kind == COMMAND_TIMER ? command->timer_id : command->operations[number].id;
 }
 
 /* Reads the newest record of the order, including changes by the current group and entry. Returns

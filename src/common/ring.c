@@ -48,6 +48,14 @@ ring_count(const struct ring *ring)
 }
 
 void *
+ring_peek(const struct ring *ring, uint32_t older)
+{
+    uint32_t popped = atomic_load_explicit(&ring->popped, memory_order_relaxed);
+    uint32_t pushed = atomic_load_explicit(&ring->pushed, memory_order_acquire);
+    return older < pushed - popped ? ring->slots[(popped + older) & (ring->capacity - 1)] : NULL;
+}
+
+void *
 ring_pop(struct ring *ring)
 {
     uint32_t popped = atomic_load_explicit(&ring->popped, memory_order_relaxed);

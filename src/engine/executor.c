@@ -23,6 +23,7 @@ struct executor {
     struct executor_options options;
     struct apply *apply;
     bool warm;                          /* apply_warm() need not try to fill the cache again. */
+    uint32_t read_ahead;                /* Waiting entries whose orders have been read ahead. */
     _Atomic(uint32_t) wake_for_entries; /* 1: the state thread wakes the loop after each entry. */
 
     struct ring to_state, to_loop;
@@ -68,12 +69,32 @@ execute_item(struct executor *executor, struct item *item)
     };
 }
 
+/* If many entries wait, fills the cache faster than they would by themselves. */
+static void
+fill_cache(struct executor *executor)
+{
+    uint32_t waiting = ring_count(&executor->to_state);
+    if (!executor->warm && waiting >= QO_WARM_ENTRIES_MIN) {
+        executor->warm = apply_warm(executor->apply);
+    }
+    if (waiting >= QO_READ_AHEAD_ENTRIES_MIN && apply_has_missed(executor->apply)) {
+        const struct item *item;
+        bool more = true;
+        while (more && (item = ring_peek(&executor->to_state, executor->read_ahead)) != NULL) {
+            more = apply_expect(executor->apply, buf_bytes(&item->entry));
+            executor->read_ahead++;
+        }
+        apply_read_ahead(executor->apply);
+    }
+}
+
 void
 executor_execute(struct executor *executor)
 {
-    if (!executor->warm && ring_count(&executor->to_state) >= QO_WARM_ENTRIES_MIN) {
-        executor->warm = apply_warm(executor->apply);
+    if (executor->read_ahead == 0) {
+        fill_cache(executor);
     }
+    executor->read_ahead -= executor->read_ahead > 0 ? 1 : 0;
     struct item *item = ring_pop(&executor->to_state);
     QO_ASSERT(item != NULL);
     execute_item(executor, item);

@@ -69,14 +69,19 @@ key_order(uint32_t shard, struct bytes id)
     return key_order_hashed(shard, hash_xxh64(id), id);
 }
 
+uint64_t
+key_order_start(uint32_t shard, uint64_t hash)
+{
+    QO_PRE(shard < QO_SHARDS_MAX);
+    return (uint64_t)shard << 56 | (hash & UINT64_MAX >> 8);
+}
+
 struct key
 key_order_hashed(uint32_t shard, uint64_t hash, struct bytes id)
 {
-    QO_PRE(shard < QO_SHARDS_MAX);
     struct key key;
     key.size = 0;
-    key_add_64(&key, hash);
-    key.bytes[0] = (uint8_t)shard;
+    key_add_64(&key, key_order_start(shard, hash));
     key_add_id(&key, id);
     return key;
 }

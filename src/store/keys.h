@@ -73,6 +73,8 @@ struct key {
 struct key key_order(uint32_t shard, struct bytes id);
 /* Like key_order(), for a caller that has already computed hash_xxh64(id). */
 struct key key_order_hashed(uint32_t shard, uint64_t hash, struct bytes id);
+/* The first eight bytes of this key, as a number. */
+uint64_t key_order_start(uint32_t shard, uint64_t hash);
 struct bytes key_order_id(struct bytes key);
 struct key key_event(uint64_t seq);
 struct key key_list(uint16_t machine, uint16_t state, uint64_t entered_seq);

@@ -529,6 +529,12 @@ store_get_orders(struct store *store, const struct store_order_key *keys, uint32
     fetchers_read(store->fetchers, keys, count, arena, records_out);
 }
 
+uint64_t
+store_order_position(uint32_t shard, uint64_t hash)
+{
+    return key_order_start(shard, hash);
+}
+
 void
 store_each_order(struct store *store, store_each_order_fn *each, void *context)
 {

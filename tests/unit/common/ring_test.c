@@ -41,7 +41,9 @@ compare_with_model(const struct ring_case *c, uint64_t *prng)
             out += item != NULL;
             empty += item == NULL;
         }
-        right = right && ring_count(&ring) == in - out;
+        uint32_t older = (uint32_t)seed_below(prng, c->capacity + 1);
+        right = right && ring_count(&ring) == in - out &&
+                ring_peek(&ring, older) == (out + older < in ? &items[out + older] : NULL);
         if (!right) {
             fail_msg("%s: step %u, in %u, out %u", c->name, step, in, out);
         }

@@ -18,6 +18,8 @@
 #include "support/seed.h"
 #include "unit/apply/support.h"
 
+enum { STORED_ORDERS = 3 * QO_READ_AHEAD_ENTRIES_MIN };
+
 struct scene {
     struct scene *next; /* Lets the leak checker reach all executors, which are never freed. */
     struct world world; /* Has the store, and encodes entries. */
@@ -27,9 +29,11 @@ struct scene {
     uint32_t loop_wakes;
     /* The numbers of entries that were pushed, and of those whose results the loop has taken. */
     uint32_t pushed, taken;
-    uint64_t last_index; /* The last entry whose result the loop has taken. */
-    bool back;           /* The next event of the order `a` is `back`. */
-    sem_t items, loop;   /* For the real thread. */
+    uint64_t last_index;      /* The last entry whose result the loop has taken. */
+    uint64_t misses;          /* The cache misses up to that entry. */
+    uint32_t missing_entries; /* Entries before or during which the number of misses has risen. */
+    bool back;                /* The next event of the order `a` is `back`. */
+    sem_t items, loop;        /* For the real thread. */
     bool threaded;
 };
 
@@ -65,6 +69,8 @@ entry_executed(void *context, const struct executed *executed)
     assert_int_equal(executed->results->commands_count, 1);
     assert_applied(&executed->results->commands[0].outcomes[0]);
     scene->last_index = executed->index;
+    scene->missing_entries += executed->counters.cache_misses > scene->misses ? 1 : 0;
+    scene->misses = executed->counters.cache_misses;
     scene->taken++;
 }
 
@@ -118,7 +124,16 @@ push_raft_internal_entry(struct scene *scene)
     executor_push(scene->executor, ++scene->world.index, scene->world.term, BYTES_NONE, 0);
 }
 
-/* A node with an order `a`, and no waiting requests. */
+static const char *
+stored_id(uint32_t order, char id[16])
+{
+    (void)snprintf(id, 16, "stored-%u", (unsigned)order);
+    return id;
+}
+
+/* A node with an order `a`, STORED_ORDERS orders that are not in the cache, and no waiting
+ * requests.
+ */
 static int
 start(void **state)
 {
@@ -127,6 +142,10 @@ start(void **state)
     scene->next = scenes;
     scenes = scene;
     scene->world = world_with_machines();
+    for (uint32_t order = 0; order < STORED_ORDERS; order++) {
+        char id[16];
+        assert_applied(world_create(&scene->world, stored_id(order, id), "loop", "", NULL));
+    }
     scene->last_index = scene->world.index;
     apply_close(scene->world.apply);
     const struct executor_options options = {
@@ -445,6 +464,37 @@ after_a_burst_only_the_pool_is_kept(void **state)
     buf_free(&note);
 }
 
+/* -- Backlogs ---------------------------------------------------------------------------------- */
+
+/* Lets two entries for each of the orders wait, and executes them. Returns for how many entries the
+ * store was read. */
+static uint32_t
+execute_backlog(struct scene *scene, uint32_t first, uint32_t orders)
+{
+    char id[16];
+    scene->missing_entries = 0;
+    for (uint32_t i = 0; i < 2 * orders; i++) {
+        push(scene, transition_of(stored_id(first + i % orders, id), i < orders ? "go" : "back",
+                                  BYTES_NONE));
+    }
+    executor_hurry(scene->executor);
+    run_thread(scene);
+    executor_take_back(scene->executor);
+    assert_int_equal(scene->taken, scene->pushed);
+    return scene->missing_entries;
+}
+
+static void
+the_orders_of_a_long_backlog_are_read_at_once(void **state)
+{
+    enum { FEW = QO_READ_AHEAD_ENTRIES_MIN / 4, MANY = QO_READ_AHEAD_ENTRIES_MIN };
+    struct scene *scene = *state;
+    assert_int_equal(execute_backlog(scene, 0, FEW), FEW);
+    /* The first entry shows that the cache is cold. All other orders are read before the second. */
+    assert_int_equal(execute_backlog(scene, FEW, MANY), 2);
+    assert_int_equal(execute_backlog(scene, FEW + MANY, MANY), 2);
+}
+
 int
 main(void)
 {
@@ -464,6 +514,7 @@ main(void)
         cmocka_unit_test_setup_teardown(no_result_is_missed_when_the_loop_starts_to_wait, start,
                                         stop),
         cmocka_unit_test_setup_teardown(buffers_of_a_large_entry_are_freed, start, stop),
+        cmocka_unit_test_setup_teardown(the_orders_of_a_long_backlog_are_read_at_once, start, stop),
         cmocka_unit_test_setup_teardown(after_a_burst_only_the_pool_is_kept, start, stop),
     };
     return cmocka_run_group_tests_name("engine/executor", tests, NULL, NULL);

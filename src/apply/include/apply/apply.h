@@ -188,6 +188,19 @@ bool apply_light(struct apply *apply, struct bytes entry);
  * Thread: state. */
 bool apply_warm(struct apply *apply);
 
+/* These functions read the orders of a backlog into the cache, for example after a crash. They read
+ * in the order of the store's keys, so that neighbouring orders share one read of the disk. They
+ * change only the speed of apply_execute(), never its results. Call them between two entries.
+ *
+ * apply_has_missed() reports whether the latest entry had to read an order from the store.
+ * apply_expect() notes the orders that a waiting entry names and that are not in the cache. It
+ * returns false when it has enough orders (QO_READ_AHEAD_ORDERS_MAX, QO_READ_AHEAD_CACHE_SHARE).
+ * apply_read_ahead() reads the noted orders; the entries must stay valid until then.
+ * Thread: state. */
+bool apply_has_missed(const struct apply *apply);
+bool apply_expect(struct apply *apply, struct bytes entry);
+void apply_read_ahead(struct apply *apply);
+
 /* Reports whether the principal (an authenticated client) may send this order.take. The principal
  * must have access to the machine. In addition, the latest definition must have at least one rule
  * for the event that allows the principal's roles. If not, the function returns false and fills

@@ -5,8 +5,8 @@
  * through another. No function waits or allocates.
  *
  * Order       First in, first out.
- * Visibility  After ring_pop(), the consumer sees everything that the producer wrote before
- *             ring_push().
+ * Visibility  After ring_peek() or ring_pop(), the consumer sees everything that the producer wrote
+ *             before ring_push().
  * Thread      ring_push(): the producer. ring_pop(): the consumer. ring_init(): before both start.
  * Memory      The caller owns `slots`, which must outlive the ring. The ring owns an item from a
  *             successful push until it is popped.
@@ -38,6 +38,10 @@ __attribute__((warn_unused_result)) bool ring_push(struct ring *ring, void *item
 
 /* Returns the number of items. The producer may have added more since. Thread: the consumer. */
 uint32_t ring_count(const struct ring *ring);
+
+/* Returns the item that has `older` items before it, without removing it; NULL if there is no such
+ * item. Thread: the consumer. */
+void *ring_peek(const struct ring *ring, uint32_t older);
 
 /* Removes and returns the oldest item; NULL if the ring is empty. */
 void *ring_pop(struct ring *ring);

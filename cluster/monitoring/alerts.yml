@@ -81,7 +81,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left"
-          description: "Writes are rejected when free space falls below the reserve (the setting `disk_reserve`, and the metric `quorder_disk_reserve_bytes`)."
+          description: "Writes are rejected when free space falls below the reserve (`disk_reserve`, by default the smaller of 1 GiB and 5 % of the disk)."
 
       - alert: QuorderMemberBehind
         expr: quorder_member_lag_entries > 10000

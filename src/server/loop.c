@@ -324,9 +324,8 @@ on_tick(uv_timer_t *timer)
 static uint64_t
 default_disk_reserve(uint64_t disk_bytes)
 {
-    uint64_t share = disk_bytes / 20, compaction = store_compaction_bytes(node.store);
-    uint64_t usual = share < QO_DISK_RESERVE_MAX ? share : QO_DISK_RESERVE_MAX;
-    return usual > compaction ? usual : compaction;
+    uint64_t share = disk_bytes / 20;
+    return share < QO_DISK_RESERVE_MAX ? share : QO_DISK_RESERVE_MAX;
 }
 
 /* Measures the free disk space. While it is below `disk_reserve`, new writes are rejected. The log

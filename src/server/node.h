@@ -32,8 +32,8 @@ struct node_options {
                               * accepted. */
     struct tls_files tls;    /* `ca` verifies the certificates of clients. */
     bool tls_required;
-    /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default
-     * (QO_DISK_RESERVE_MAX). */
+    /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default: 5 %
+     * of the disk, at most 1 GiB. */
     uint64_t disk_reserve;
     uint64_t log_bytes_max;             /* 0: default */
     uint64_t cache_bytes;               /* 0: default */

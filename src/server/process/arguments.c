@@ -65,7 +65,7 @@ static const char settings_text[] =
     "  --tls-required BOOL   true: refuse plain connections; default false\n"
     "  --log-level LEVEL     debug, info (default), warn, error\n"
     "  --disk-reserve BYTES  reject writes when less disk is free; default: the smaller of 1 GiB\n"
-    "                        and 5 %, but at least the size of the files of orders\n"
+    "                        and 5 %\n"
     "  --log-bytes BYTES     log between two snapshots, default 268435456\n"
     "  --cache-bytes BYTES   cache of recently used orders, default an eighth of the memory\n"
     "  --block-cache-bytes BYTES  cache of the store's files, default 268435456\n"

@@ -12,7 +12,7 @@
  *   iterate           rocks_walk()       rocks_seek(), rocks_seek_back(), rocks_next(), rocks_row()
  *   make durable      rocks_checkpoint()
  *   drop events       rocks_compact()
- *   report sizes      rocks_sizes()      rocks_orders_bytes()
+ *   report sizes      rocks_sizes()
  *
  * Atomic    Reads, snapshots, checkpoints and a restart after a crash show a write completely or
  *           not at all, in all families.
@@ -127,7 +127,5 @@ void rocks_compact(struct rocks *rocks, enum family family, const struct key *fr
  * of flushes. */
 void rocks_sizes(struct rocks *rocks, void (*each)(void *context, const char *name, uint64_t bytes),
                  void *context);
-/* Returns the size of the current files of `orders`. */
-uint64_t rocks_orders_bytes(struct rocks *rocks);
 
 #endif

@@ -74,12 +74,3 @@ rocks_sizes(struct rocks *rocks, void (*each)(void *context, const char *name, u
     each(context, "block_cache", rocksdb_cache_get_usage(rocks->cache));
     each(context, "flushes", count_flushes(rocks, FAMILY_ORDERS));
 }
-
-uint64_t
-rocks_orders_bytes(struct rocks *rocks)
-{
-    uint64_t bytes = 0;
-    (void)rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS],
-                                  "rocksdb.live-sst-files-size", &bytes);
-    return bytes;
-}

@@ -785,10 +785,3 @@ rocks_sizes(struct rocks *rocks, void (*each)(void *context, const char *name, u
 {
     each(context, "flushes", rocks->media->flushes);
 }
-
-uint64_t
-rocks_orders_bytes(struct rocks *rocks)
-{
-    (void)rocks;
-    return 0; /* The simulated database has no files. */
-}

@@ -83,6 +83,14 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left"
           description: "Writes are rejected when free space falls below the reserve (`disk_reserve`, by default the smaller of 1 GiB and 5 % of the disk)."
 
+      - alert: QuorderCompactionWaits
+        expr: quorder_compaction_waits == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has too little disk space to compact its orders"
+          description: "Writes continue, but reads become slower, and erased data stays in the files. The log line `compaction_waits` shows how many bytes must be free."
+
       - alert: QuorderMemberBehind
         expr: quorder_member_lag_entries > 10000
         for: 5m

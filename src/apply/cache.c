@@ -45,7 +45,7 @@ struct cache {
     uint32_t lists_count, lists_max;
     uint32_t mask; /* The lowest 2^n - 1 that is at least `lists_count` - 1. */
     uint32_t hand; /* The next list that cache_trim() examines. */
-    uint32_t turn; /* Counts cache_trim() calls, one per log entry, modulo TURNS. */
+    uint32_t turn; /* Counts cache_trim() calls modulo TURNS. Each log entry makes one. */
     uint64_t count;
     uint64_t items_bytes, bytes_max;
 };

@@ -69,7 +69,7 @@ execute_item(struct executor *executor, struct item *item)
     };
 }
 
-/* If many entries wait, fills the cache faster than they would by themselves. */
+/* If many entries wait, loads their orders into the cache in bulk. */
 static void
 fill_cache(struct executor *executor)
 {

@@ -48,6 +48,7 @@
 #include "status/resource_sums.h"
 #include "store/index.h"
 #include "store/keep.h"
+#include "store/room.h"
 
 /* Exactly one node runs in a process. */
 static struct node node;
@@ -55,6 +56,8 @@ static uv_prepare_t before_poll;
 static uv_check_t after_poll;
 static uv_timer_t tick_timer, disk_timer, sweep_timer;
 static uv_signal_t signals[3];
+/* The free disk space when the running sweep started, and the part of it that must remain free. */
+static uint64_t sweep_free_bytes, sweep_margin_bytes;
 static char store_directory[QO_PATH_MAX];
 static const char *listens_later; /* The address to listen on; NULL once the port is open. */
 
@@ -357,13 +360,15 @@ check_disk(uv_timer_t *timer)
     engine_set_disk_low(node.engine, low);
 }
 
-/* Does the periodic background work on the store. It deletes stale rows from the lists of the
- * orders in each state, fills new indexes, computes the metrics of resources and consumers, and
- * deletes removed events from the store's files. Runs on a thread of libuv's pool. */
+/* Does the periodic background work on the store. It checks the room for compactions, deletes stale
+ * rows from the lists of the orders in each state, fills new indexes, computes the metrics of
+ * resources and consumers, and deletes removed events from the store's files. Runs on a thread of
+ * libuv's pool. */
 static void
 sweep_store(uv_work_t *work)
 {
     (void)work;
+    store_check_room(node.store, sweep_free_bytes, sweep_margin_bytes);
     (void)store_sweep(node.store, QO_SWEEP_ROWS_MAX);
     store_fill_indexes(node.store, QO_INDEX_EVENTS_MAX);
     resource_sums_count(node.resource_sums, node.store);
@@ -389,6 +394,8 @@ start_sweep(uv_timer_t *timer)
         return; /* The node is still executing its log, which must not wait for the disk longer. */
     }
     uv_timer_stop(timer);
+    sweep_free_bytes = node.disk_free;
+    sweep_margin_bytes = default_disk_reserve(node.disk_size);
     int failed = uv_queue_work(&node.loop, &work, sweep_store, on_swept);
     QO_ASSERT(failed == 0);
 }
@@ -482,6 +489,7 @@ open_store(void)
         .memtable_bytes = node.options.memtable_bytes,
         .compaction_bytes_per_s = node.options.compaction_bytes_per_s,
         .fetchers = QO_FETCHERS_MAX,
+        .checks_room = true,
     };
     static_assert(sizeof options.cluster_id >= sizeof node.identity->cluster_id, "the id fits");
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", node.identity->cluster_id);

@@ -1,5 +1,4 @@
-/* See store/store.h. Thread: state, except store_open(), store_sizes() and
- * store_compaction_bytes(). */
+/* See store/store.h. Thread: state, except store_open() and store_sizes(). */
 #include "store/store.h"
 
 #include <stdlib.h>
@@ -117,6 +116,7 @@ store_open(const struct store_options *options)
                                .block_cache_bytes = options->block_cache_bytes,
                                .memtable_bytes = options->memtable_bytes,
                                .compaction_bytes_per_s = options->compaction_bytes_per_s,
+                               .checks_room = options->checks_room,
                                .filter = removal_filter,
                                .filter_context = store};
     store->rocks = rocks_open(database, &store->options);
@@ -557,10 +557,4 @@ store_sizes(struct store *store, void (*each)(void *context, const char *name, u
     rocks_sizes(store->rocks, each, context);
     each(context, "sweep_backlog", sweep_backlog_count(store));
     each(context, "checkpoints", atomic_load(&store->checkpoints));
-}
-
-uint64_t
-store_compaction_bytes(struct store *store)
-{
-    return rocks_orders_bytes(store->rocks);
 }

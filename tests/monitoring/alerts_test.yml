@@ -23,6 +23,7 @@ tests:
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="0.01"}', values: '0+3000x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="+Inf"}', values: '0+3000x60'}
       - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '0x60'}
+      - {series: 'quorder_compaction_waits{job="quorder", instance="a"}', values: '0x60'}
       - {series: 'quorder_disk_free_bytes{job="quorder", instance="a"}', values: '50x60'}
       - {series: 'quorder_disk_size_bytes{job="quorder", instance="a"}', values: '100x60'}
       - {series: 'quorder_member_lag_entries{job="quorder", member="2"}', values: '300x60'}
@@ -57,6 +58,7 @@ tests:
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="2.5"}', values: '0+100x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="+Inf"}', values: '0+100x60'}
       - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '1x60'}
+      - {series: 'quorder_compaction_waits{job="quorder", instance="a"}', values: '1x60'}
       - {series: 'quorder_disk_free_bytes{job="quorder", instance="a"}', values: '4x60'}
       - {series: 'quorder_disk_size_bytes{job="quorder", instance="a"}', values: '100x60'}
       - {series: 'quorder_member_lag_entries{job="quorder", member="2"}', values: '20000x60'}
@@ -77,6 +79,7 @@ tests:
           - {labels: '{alertname="QuorderCatchingUp"}', value: 1}
           - {labels: '{alertname="QuorderCertificateExpires"}', value: 1}
           - {labels: '{alertname="QuorderClockOff"}', value: 1}
+          - {labels: '{alertname="QuorderCompactionWaits"}', value: 1}
           - {labels: '{alertname="QuorderDiskFills"}', value: 1}
           - {labels: '{alertname="QuorderDiskLow"}', value: 1}
           - {labels: '{alertname="QuorderDiskSlow"}', value: 1}

@@ -16,6 +16,7 @@
 #include "resource_sums.h"
 #include "sessions/certificate.h"
 #include "sessions/session.h"
+#include "store/room.h"
 
 /* Data that is collected once for all metrics. */
 struct metrics_sources {
@@ -373,6 +374,9 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("disk_low", "gauge",                                                                         \
       "1 while free space is below the reserve. If this node leads, it rejects writes.",           \
       sample_integer(r, n->disk_low))                                                              \
+    X("compaction_waits", "gauge",                                                                 \
+      "1 while the disk has no room for a copy of all orders, so that they are not compacted.",    \
+      sample_integer(r, store_lacks_room(n->store)))                                               \
     X("disk_slow", "gauge",                                                                        \
       "1 while this node's appends to the log take ten times as long as those of the others.",     \
       sample_integer(r, r->log.disk_slow))                                                         \

@@ -157,15 +157,6 @@ compact_events(struct store *store, struct unclean *unclean)
 }
 
 static void
-compact_family(struct store *store, enum family family)
-{
-    struct key from = {.bytes = {0}, .size = 1}, end;
-    memset(end.bytes, 0xff, sizeof end.bytes);
-    end.size = sizeof end.bytes;
-    rocks_compact(store->rocks, family, &from, &end);
-}
-
-static void
 compact_prefix(struct store *store, const struct key *prefix)
 {
     struct key end = key_behind_prefix(prefix, prefix->size);
@@ -265,10 +256,11 @@ compact_unclean(struct store *store, struct unclean *unclean, bool removes)
     }
     if (removes) {
         removal_clean(store);
-        compact_family(store, FAMILY_INDEX); /* All its files may have rows of removed orders. */
+        /* Every file of this family may have rows of removed orders. */
+        rocks_compact_family(store->rocks, FAMILY_INDEX);
     }
-    /* Even for one order, because RocksDB can only compact whole tiers (rocks_options.c). */
-    compact_family(store, FAMILY_ORDERS);
+    /* RocksDB can only compact all orders together, even if only one was erased. */
+    rocks_compact_family(store->rocks, FAMILY_ORDERS);
 }
 
 /* Determines which erasures this cleaning covers. Later erasures need another cleaning. */
@@ -294,7 +286,8 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed)
         begin_cleaning(store, is_of_removed);
     }
     bool removes = atomic_load(&store->removed.since) != 0;
-    if (has_snapshot_from(store, store->clean_begun_s) || (removes && !may_drop_removed(store))) {
+    if (atomic_load(&store->rocks->room) != ROOM_ENOUGH ||
+        has_snapshot_from(store, store->clean_begun_s) || (removes && !may_drop_removed(store))) {
         return false;
     }
     struct unclean *unclean = mem_zalloc(sizeof *unclean);

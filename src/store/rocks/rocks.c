@@ -91,6 +91,7 @@ rocks_open(const char *directory, const struct rocks_options *options)
     const rocksdb_options_t *given[FAMILIES];
     char *error = NULL;
     rocks->cache = rocks_cache(options->block_cache_bytes);
+    atomic_init(&rocks->room, options->checks_room ? ROOM_NOT_CHECKED : ROOM_ENOUGH);
     rocks->judge = options->filter;
     rocks->judge_context = options->filter_context;
     for (uint32_t family = 0; family < FAMILIES; family++) {
@@ -452,9 +453,10 @@ rocks_checkpoint(struct rocks *rocks, const char *directory)
     rocksdb_checkpoint_object_destroy(checkpoint);
 }
 
-void
-rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
-              const struct key *end)
+/* -- Compacting ---------------------------------------------------------------------------- */
+
+static void
+compact_keys(struct rocks *rocks, enum family family, struct bytes from, struct bytes end)
 {
     enum { FORCE_OPTIMIZED = 3 }; /* Compacts the last level, too, but no file twice. */
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
@@ -462,7 +464,28 @@ rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
     rocksdb_compactoptions_set_bottommost_level_compaction(options, FORCE_OPTIMIZED);
     rocksdb_compact_range_cf_opt(rocks->db, rocks->families[family], options,
-                                 (const char *)from->bytes, from->size, (const char *)end->bytes,
-                                 end->size);
+                                 (const char *)from.data, from.size, (const char *)end.data,
+                                 end.size);
     rocksdb_compactoptions_destroy(options);
+}
+
+/* RocksDB compacts a range only down to the deepest level that has one of its keys at the start.
+ * Meanwhile, an automatic compaction can move an old row to the next level, where it would survive.
+ * The second pass includes that level. */
+void
+rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
+              const struct key *end)
+{
+    enum { PASSES = 2 };
+    QO_PRE(family != FAMILY_ORDERS);
+    for (uint32_t pass = 0; pass < PASSES; pass++) {
+        compact_keys(rocks, family, bytes_make(from->bytes, from->size),
+                     bytes_make(end->bytes, end->size));
+    }
+}
+
+void
+rocks_compact_family(struct rocks *rocks, enum family family)
+{
+    compact_keys(rocks, family, BYTES_NONE, BYTES_NONE);
 }

@@ -54,6 +54,7 @@ struct rocks_options {
     uint64_t memtable_bytes;         /* For each family except `meta`. 0: the default. */
     uint64_t compaction_bytes_per_s; /* 0: the default. */
     bool read_only;                  /* Leaves the files unchanged. Writes are not allowed. */
+    bool checks_room;                /* See store/room.h. */
     rocks_filter_fn filter;          /* May be NULL. Any thread may call it. */
     void *filter_context;
 };
@@ -118,7 +119,8 @@ void rocks_checkpoint(struct rocks *rocks, const char *directory);
 
 /* Compacts the files with keys from `from` up to `end`, exclusive. In the family `events`, the
  * filter sees all their rows. Afterwards the files contain no deleted or overwritten rows, except
- * those that an open snapshot shows. Blocks; writes continue meanwhile. */
+ * those that an open snapshot shows. Not for `orders`, of which RocksDB can only compact all files
+ * together. Blocks; writes continue meanwhile. */
 void rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
                    const struct key *end);
 

@@ -20,8 +20,8 @@ enum {
     /* The number of tiers of `orders` at which RocksDB merges some, slows writes, and stops them.
      */
     ORDERS_TIERS_MERGED = 12,
-    ORDERS_TIERS_SLOWED = 32,
-    ORDERS_TIERS_STOPPED = 48,
+    ORDERS_TIERS_SLOWED = 48,
+    ORDERS_TIERS_STOPPED = 64,
     ORDERS_TIERS_MERGED_MIN = 4, /* In one compaction. */
     /* All tiers are merged when the newer ones together reach this share of the oldest. */
     ORDERS_NEWER_PERCENT = 100,
@@ -196,7 +196,7 @@ options_of_files(rocksdb_options_t *options, enum family family, rocksdb_cache_t
          * keys doubled its size, to 1.5 MB for 600,000 orders, without any gain. */
         rocksdb_block_based_options_set_whole_key_filtering(table, 0);
         /* Each open file of orders keeps its index and filter in memory, outside the cache. Reading
-         * one order checks up to a dozen filters, and finding each in the cache would be slow. */
+         * one order checks a filter in each tier, and finding each in the cache would be slow. */
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 0);
     } else {
         cache_indexes(table);
@@ -272,5 +272,7 @@ rocks_options_of(enum family family, const struct rocks_options *given, rocksdb_
         options_of_database(options, given->compaction_bytes_per_s);
     }
     options_of_family(options, family, given->shards, memtable_bytes, cache);
+    rocksdb_options_set_disable_auto_compactions(options,
+                                                 family == FAMILY_ORDERS && given->checks_room);
     return family == FAMILY_ORDERS ? with_pinned_partitions(options) : options;
 }

@@ -1,5 +1,5 @@
-/* rocks_private: the struct of an open database. It is shared by rocks.c and by tests that need to
- * block RocksDB's threads. */
+/* rocks_private: the struct of an open database. It is shared by the files of this folder, and by
+ * tests that need to block RocksDB's threads. */
 #ifndef STORE_ROCKS_ROCKS_PRIVATE_H
 #define STORE_ROCKS_ROCKS_PRIVATE_H
 
@@ -8,6 +8,9 @@
 #include <rocksdb/c.h>
 
 #include "rocks.h"
+
+/* Orders are compacted only with ROOM_ENOUGH (store/room.h). */
+enum room { ROOM_ENOUGH, ROOM_LACKING, ROOM_NOT_CHECKED };
 
 struct rocks {
     rocksdb_t *db;
@@ -21,8 +24,12 @@ struct rocks {
     rocksdb_compactionfilter_t *filter; /* May be NULL. */
     rocks_filter_fn judge;
     void *judge_context;
+    _Atomic(enum room) room;
     char *read_only; /* The directory of a read-only database; otherwise NULL. */
 };
+
+/* Like rocks_compact(), for all keys of a family. */
+void rocks_compact_family(struct rocks *rocks, enum family family);
 
 /* Implemented in rocks_options.c. rocks_cache() creates a block cache of `bytes`, or of the default
  * size if `bytes` is 0. rocks_options_of() creates the options of a family. The options of

@@ -105,7 +105,8 @@ class FailingDisk(Storage):
 class SmallDisks(Storage):
     """Each node directory is on a small tmpfs, in a mount namespace that ends with this test."""
 
-    flags = ("--log-bytes", "8388608", "--memtable-bytes", "1048576", "--cache-bytes", "16777216")
+    flags = ("--disk-reserve", "1", "--log-bytes", "8388608", "--memtable-bytes", "1048576",
+             "--cache-bytes", "16777216")
 
     @classmethod
     def setUpClass(cls):
@@ -153,28 +154,44 @@ class SmallDisks(Storage):
         return not self.cluster.ended(n)
 
 
-class DefaultReserve(SmallDisks):
+class RoomForCompaction(SmallDisks):
     nodes = 1
 
-    def test_covers_a_copy_of_all_orders(self):
-        call = self.cluster.at(1).call
+    def create(self):
+        name = f"large-{self.rng.getrandbits(64)}"
+        note = base64.b64encode(self.rng.randbytes(NOTE_BYTES * 3 // 4)).decode()
+        self.cluster.at(1).call("order.create", id=name, machine="toggle", request_id=name,
+                                attributes={"note": note})
 
-        def reserve():
-            return call("cluster.status")["members"][0]["disk_reserve"]
+    def leave_only(self, free_bytes):
+        """Grows the filler, because compactions and checkpoints may have freed some space."""
+        disk = os.statvfs(self.cluster.data(1))
+        excess = disk.f_bavail * disk.f_frsize - free_bytes
+        with open(self.cluster.data(1) / "filler", "ab") as file:
+            if excess > 0:
+                os.posix_fallocate(file.fileno(), file.tell(), excess)
+        return True
 
-        self.assertEqual(reserve(), SMALL // 20)
-        orders_bytes = SMALL // 16
-        for order in range(orders_bytes // NOTE_BYTES):
-            note = base64.b64encode(self.rng.randbytes(NOTE_BYTES * 3 // 4)).decode()
-            call("order.create", id=f"large-{order}", machine="toggle", request_id=f"large-{order}",
-                 attributes={"note": note})
-        # The newest orders are still in memtables.
-        quorder.eventually(lambda: reserve() > 0.85 * orders_bytes, what="a larger reserve")
+    def logged(self, event):
+        return self.cluster.log(1).read_text().count(f" {event} ")
+
+    def test_writes_continue_without_room_for_a_copy_of_all_orders(self):
+        margin = SMALL // 20
+        for _ in range(3 * margin // 2 // NOTE_BYTES):
+            self.create()
+        self.cluster.kill(1)
+        # A copy of the orders, or of their events, would fit, but would leave less than the margin.
+        short = margin * 9 // 4
+        self.leave_only(short)
+        self.cluster.restart(1)
+        quorder.eventually(lambda: self.leave_only(short) and self.logged("compaction_waits"),
+                           what="a warning")
+        self.create()
+        self.free(1)
+        quorder.eventually(lambda: self.logged("compaction_resumes"), what="room for compactions")
 
 
 class FullDisk(SmallDisks):
-    flags = ("--disk-reserve", "1", *SmallDisks.flags)
-
     def test_node_runs_again_when_there_is_room(self):
         self.start_walkers()
         for leads in (False, True):

@@ -1,18 +1,23 @@
 /*
  * Goal: the store merges the tiers of `orders` without changing any order, also if an earlier
- *     release has spread the orders over several levels.
+ *     release has spread the orders over several levels. It merges none while the disk has no room
+ *     for a copy of all orders.
  * Method: a real RocksDB is compared with a model. The linker's --wrap gives the store the leveled
- *     compaction of the releases 5fa66b4 and 1c09339 until the test reopens it.
+ *     compaction of the releases 5fa66b4 and 1c09339 when a test needs it.
  */
 #include "support/test.h"
 
 #include "rocks/rocks_private.h"
+#include "store/clean.h"
+#include "store/room.h"
 #include "store_state.h"
 #include "world.h"
 
 enum { LEVELS = 7, LEVEL_BYTES = 2048, FLUSHES_MAX = 400 };
 
-static bool is_earlier_release;
+/* Earlier releases fill the last level first. Filling the first ones makes a later merge visible.
+ */
+static enum { TIERS, LEVELS_FROM_FIRST, LEVELS_FROM_LAST } layout;
 
 rocksdb_options_t *__real_rocks_options_of(enum family family, const struct rocks_options *given,
                                            rocksdb_cache_t *cache);
@@ -25,8 +30,10 @@ __wrap_rocks_options_of(enum family family, const struct rocks_options *given,
                         rocksdb_cache_t *cache)
 {
     rocksdb_options_t *options = __real_rocks_options_of(family, given, cache);
-    if (is_earlier_release && family == FAMILY_ORDERS) {
+    if (layout != TIERS && family == FAMILY_ORDERS) {
         rocksdb_options_set_compaction_style(options, rocksdb_level_compaction);
+        rocksdb_options_set_level_compaction_dynamic_level_bytes(options,
+                                                                 layout == LEVELS_FROM_LAST);
         rocksdb_options_set_level0_file_num_compaction_trigger(options, 2);
         rocksdb_options_set_max_bytes_for_level_base(options, 2 * LEVEL_BYTES);
         rocksdb_options_set_max_bytes_for_level_multiplier(options, 2);
@@ -70,20 +77,30 @@ add_flush(struct world *world, uint32_t *flushes)
 }
 
 static void
+reopen(struct world *world, bool checks_room)
+{
+    const struct store_options options = {.directory = world->directory,
+                                          .cluster_id = "test-cluster",
+                                          .shards = WORLD_SHARDS,
+                                          .checks_room = checks_room};
+    store_close(world->store);
+    world->store = store_open(&options);
+    world->registry = store_registry(world->store);
+    world_check(world, world->store);
+}
+
+static void
 merges_the_levels_of_an_earlier_release(void **state)
 {
     uint32_t flushes = 0;
     (void)state;
-    is_earlier_release = true;
+    layout = LEVELS_FROM_FIRST;
     struct world *world = world_open(seed_init(), 0);
     while (count_levels(world->store) < 3) {
         add_flush(world, &flushes);
     }
-    store_close(world->store);
-    is_earlier_release = false;
-    world->store = world_store(world->directory, 0);
-    world->registry = store_registry(world->store);
-    world_check(world, world->store);
+    layout = TIERS;
+    reopen(world, false);
 
     /* Leveled compaction has left the last level empty. Only a merge of all tiers writes to it. */
     assert_int_equal(count_files(world->store, LEVELS - 1), 0);
@@ -94,11 +111,76 @@ merges_the_levels_of_an_earlier_release(void **state)
     world_close(world);
 }
 
+/* During a rolling update, a member with an earlier release may fetch the state of a newer one. */
+static void
+an_earlier_release_continues_with_tiers(void **state)
+{
+    uint32_t flushes = 0;
+    (void)state;
+    struct world *world = world_open(seed_init(), 0);
+    while (count_levels(world->store) == 0 || count_files(world->store, 0) < 4) {
+        add_flush(world, &flushes);
+    }
+    layout = LEVELS_FROM_LAST;
+    reopen(world, false);
+    layout = TIERS;
+    while (count_levels(world->store) < 2) {
+        add_flush(world, &flushes);
+    }
+    world_check(world, world->store);
+    world_close(world);
+}
+
+static bool
+is_of_no_removed_order(struct store_view *view, struct bytes refusal)
+{
+    (void)view, (void)refusal;
+    return false;
+}
+
+/* The flushes exceed the number at which RocksDB would stop writes if it waited for a compaction.
+ */
+static void
+compacts_orders_only_with_room_for_a_copy(void **state)
+{
+    enum { MANY = 70, MARGIN = 100 };
+    uint32_t flushes = 0;
+    (void)state;
+    struct world *world = world_open(seed_init(), 0);
+    world_entry(world);
+    reopen(world, true);
+    struct store *store = world->store;
+    while (flushes < MANY) {
+        if (flushes == MANY / 2) {
+            assert_false(store_lacks_room(store));
+            store_check_room(store, 2 * MARGIN, MARGIN);
+            assert_true(store_lacks_room(store));
+        }
+        add_flush(world, &flushes);
+    }
+    assert_int_equal(count_levels(store), 0);
+    assert_false(store_stalls(store));
+    assert_false(store_clean(store, is_of_no_removed_order));
+    world_check(world, store);
+
+    store_check_room(store, UINT32_MAX, MARGIN);
+    assert_false(store_lacks_room(store));
+    while (count_levels(store) == 0) {
+        add_flush(world, &flushes);
+    }
+    world_check(world, store);
+    store_check_room(store, 0, UINT32_MAX); /* The margin covers a copy of these few orders. */
+    assert_false(store_lacks_room(store));
+    world_close(world);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(merges_the_levels_of_an_earlier_release),
+        cmocka_unit_test(an_earlier_release_continues_with_tiers),
+        cmocka_unit_test(compacts_orders_only_with_room_for_a_copy),
     };
     return cmocka_run_group_tests_name("store/tiers", tests, NULL, NULL);
 }

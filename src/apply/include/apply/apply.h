@@ -195,7 +195,8 @@ bool apply_warm(struct apply *apply);
  * apply_has_missed() reports whether the latest entry had to read an order from the store.
  * apply_expect() notes the orders that a waiting entry names and that are not in the cache. It
  * returns false when it has enough orders (QO_READ_AHEAD_ORDERS_MAX, QO_READ_AHEAD_CACHE_SHARE).
- * apply_read_ahead() reads the noted orders; the entries must stay valid until then.
+ * apply_read_ahead() reads the noted orders; the entries must stay valid until then. Each such
+ * order counts as a cache miss now, and as a hit when its entry is executed.
  * Thread: state. */
 bool apply_has_missed(const struct apply *apply);
 bool apply_expect(struct apply *apply, struct bytes entry);

@@ -298,8 +298,7 @@
 #define QO_SWEEP_BACKLOG_MAX 4096u
 #define QO_SWEEP_UNKNOWN_MAX (1u << 16)
 #define QO_PATH_MAX 4096u
-/* By default, a node keeps 5 % of the disk free, but at most this many bytes. It keeps more if a
- * compaction may need more (store_compaction_bytes()). */
+/* The disk space that a node keeps free by default is 5 % of the disk, but at most this. */
 #define QO_DISK_RESERVE_MAX QO_MIB(1024ull)
 #define QO_DISK_LOOK_MS 500u    /* Between checks of free disk space. */
 #define QO_SWEEP_ROWS_MAX 5000u /* Rows of RocksDB that one sweep reads. Guessed. */

@@ -38,9 +38,9 @@ void store_find_unclean(struct store *store);
  * to a removed order. */
 typedef bool store_judge_refusal(struct store_view *view, struct bytes refusal);
 /* Rewrites all files that may contain data that was erased before the call. Takes as long as it
- * takes to read and write these files. Returns false if an older view (a snapshot, see
- * store/store.h), which shows the old data, is still open: call the function again later. Thread:
- * background, one at a time. */
+ * takes to read and write these files. Returns false if the disk has too little room
+ * (store/room.h), or if an older view (a snapshot, see store/store.h), which shows the old data, is
+ * still open: call the function again later. Thread: background, one at a time. */
 bool store_clean(struct store *store, store_judge_refusal *is_of_removed);
 /* Normally, the store keeps several checkpoints, and a new one replaces only the oldest. While `on`
  * is set, a new checkpoint replaces all earlier ones. Thread: any. */

@@ -48,6 +48,7 @@ struct store_options {
      * 128 MiB/s. */
     uint64_t compaction_bytes_per_s;
     uint32_t fetchers; /* Threads that help store_get_orders(); 0 to QO_FETCHERS_MAX. */
+    bool checks_room;  /* The caller will call store_check_room() regularly (store/room.h). */
 };
 
 /* The progress of executing the log. Written with every entry. */
@@ -291,8 +292,5 @@ uint64_t store_sweep(struct store *store, uint64_t rows_max);
  * in bytes, or a count, for example of flushes or checkpoints. */
 void store_sizes(struct store *store, void (*each)(void *context, const char *name, uint64_t bytes),
                  void *context);
-/* Returns the free disk space that the largest compaction may need. This compaction writes a new
- * copy of all orders before it deletes their old files. Thread: any. */
-uint64_t store_compaction_bytes(struct store *store);
 
 #endif

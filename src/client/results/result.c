@@ -41,6 +41,14 @@ new_result(const struct prepared *request, const char *node)
         id = wire->operations[0].request_id;
     }
     result->request_id = decode_text(&result->arena, id);
+    if (wire->method == WIRE_ORDER_BATCH && !wire->atomic && wire->operations_count > 0) {
+        result->batch_ids_count = wire->operations_count;
+        result->batch_ids =
+            arena_alloc(&result->arena, wire->operations_count * sizeof *result->batch_ids);
+    }
+    for (size_t i = 0; i < result->batch_ids_count; i++) {
+        result->batch_ids[i] = decode_text(&result->arena, wire->operations[i].request_id);
+    }
     result->node = node == NULL ? NULL : decode_text(&result->arena, bytes_text(node));
     result->outcome = QO_OUTCOME_FAILED;
     return result;
@@ -96,7 +104,7 @@ read_items(struct qo_result *result, const struct prepared *request, const struc
         if (!wire_read_page(&reader, &one)) {
             return false;
         }
-        item->request_id = decode_text(arena, operations[i].request_id);
+        item->request_id = qo_result_batch_request_id(result, i);
         if (one.receipt.data != NULL) {
             struct wire_reader receipt = wire_reader_of(one.receipt);
             item->receipt = decode_receipt(arena, result->body, &receipt);
@@ -441,6 +449,12 @@ const char *
 qo_result_request_id(const struct qo_result *result)
 {
     return result->request_id;
+}
+
+const char *
+qo_result_batch_request_id(const struct qo_result *result, size_t index)
+{
+    return index < result->batch_ids_count ? result->batch_ids[index] : NULL;
 }
 
 const char *

@@ -19,6 +19,8 @@ struct qo_result {
     enum qo_outcome outcome;
     uint32_t copies;
     const char *request_id, *node;
+    const char **batch_ids; /* The request ids of a batch that is not atomic. */
+    size_t batch_ids_count;
     struct answer_facts facts; /* Used to decide whether to retry the call (judge.h). */
     const struct body *body;   /* NULL if no node answered. */
     struct bytes keys;         /* The map in `body` that qo_result_value() reads. */

@@ -95,6 +95,23 @@ reports_the_known_part_of_an_expired_batch(void **state)
     assert_non_null(strstr(items[1].failure->message, "unknown"));
 }
 
+/* Without these ids, the program could not repeat the batch safely. */
+static void
+reports_the_request_ids_of_a_batch_without_an_answer(void **state)
+{
+    size_t count;
+    (void)state;
+    world_open(1, (struct qo_options){0});
+    struct test_call *call = start_call(&batch);
+    struct bytes made = peer_next()->request.operations[1].request_id;
+    world_close_client();
+    const struct qo_result *result = assert_ends(call, QO_OUTCOME_UNKNOWN);
+    assert_null(qo_result_items(result, &count));
+    assert_string_equal(qo_result_batch_request_id(result, 0), "ra");
+    assert_true(bytes_equal(bytes_text(qo_result_batch_request_id(result, 1)), made));
+    assert_null(qo_result_batch_request_id(result, 2));
+}
+
 /* The first operation succeeds, and all later copies of the batch fail. If the client reported "no
  * effect" for the whole batch, the program would repeat the first operation. */
 static void
@@ -163,6 +180,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(repeats_a_batch_until_every_outcome_is_known),
         cmocka_unit_test(reports_the_known_part_of_an_expired_batch),
+        cmocka_unit_test(reports_the_request_ids_of_a_batch_without_an_answer),
         cmocka_unit_test(keeps_receipts_when_later_copies_fail),
         cmocka_unit_test(reports_operations_without_effect),
         cmocka_unit_test(lost_rights_leave_the_outcome_unknown),

@@ -27,8 +27,8 @@ enum {
     ORDERS_NEWER_PERCENT = 100,
     INDEX_FILES_PER_MEMTABLE = 4,
     INDEX_FILE_GROWTH = 2, /* From one level to the next. */
-    /* One flush and two compactions. Merging all tiers of `orders` can take minutes, and the other
-     * compactions cannot wait that long. RocksDB starts the second one only if files pile up. */
+    /* One flush and two compactions. Merging all tiers of `orders` can take minutes, which must
+     * not delay the other compactions. RocksDB starts the second one only if files pile up. */
     BACKGROUND_JOBS = 3,
     RATE_BYTES_PER_S = 128 * MIB,
     RATE_REFILL_US = 100 * 1000,

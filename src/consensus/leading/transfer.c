@@ -193,7 +193,9 @@ look_for_leader(struct transfer *transfer)
     raft_id leader = peek_leader(raft);
     bool handed = transfer->wanted != 0 ? leader == transfer->wanted : leader != raft->id;
     if (leader != 0) {
-        end_transfer(transfer, leader, handed ? NULL : "another member leads now");
+        const char *why =
+            leader == raft->id ? "the old leader was elected again" : "another member leads now";
+        end_transfer(transfer, leader, handed ? NULL : why);
     } else if (phase_exceeds(transfer, 2 * raft->election_timeout + QO_TRANSFER_LOOK_MS)) {
         end_transfer(transfer, 0, "no leader is known");
     }

@@ -101,12 +101,66 @@ expects_only_a_share_of_a_small_cache(void **state)
     finish(backlog);
 }
 
+static void
+expects_a_limited_number_of_orders(void **state)
+{
+    struct backlog *backlog = restart(UINT64_C(1) << 30);
+    uint32_t count = 1;
+    (void)state;
+    for (bool more = expect_go(backlog, backlog->ids[0]); more; count++) {
+        assert_true(count < QO_READ_AHEAD_ORDERS_MAX);
+        more = apply_expect(backlog->world.apply, buf_bytes(&backlog->entries[0]));
+    }
+    assert_int_equal(count, QO_READ_AHEAD_ORDERS_MAX);
+    finish(backlog);
+}
+
+/* The first step of the read-ahead already fills more than its share of the cache. */
+static void
+stops_reading_large_orders(void **state)
+{
+    enum { STEP = QO_ENTRY_OPERATIONS_MAX, COUNT = STEP + 100, NOTE_BYTES = 500 };
+    static char ids[COUNT][16];
+    static struct operation operations[COUNT];
+    static struct command commands[COUNT];
+    /* A MessagePack string with a length of two bytes. */
+    uint8_t note[3 + NOTE_BYTES] = {0xda, NOTE_BYTES >> 8, NOTE_BYTES & 0xff};
+    struct buf list = {0};
+    struct backlog *backlog = restart(LARGE_CACHE);
+    struct world *world = &backlog->world;
+    (void)state;
+    memset(note + 3, 'x', NOTE_BYTES);
+    struct attributes_builder builder = attributes_build(&list);
+    attributes_append(&builder, bytes_text("note"), VALUE_TEXT, bytes_make(note, sizeof note));
+    struct bytes attributes = attributes_built(&builder);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        (void)snprintf(ids[i], sizeof ids[i], "large-%u", i);
+        struct operation creation = create_of(ids[i], "loop", attributes);
+        const struct command create = command_of(&creation, 1, NULL);
+        assert_applied(world_outcome(world, &create));
+        operations[i] = transition_of(ids[i], "go", BYTES_NONE);
+        commands[i] = command_of(&operations[i], 1, NULL);
+    }
+    world_reopen(world);
+    for (uint32_t from = 0; from < COUNT; from += COUNT / 2) {
+        struct buf *entry = &backlog->entries[backlog->count++];
+        world_encode(world, entry, commands + from, COUNT / 2);
+        assert_true(apply_expect(world->apply, buf_bytes(entry)));
+    }
+    apply_read_ahead(world->apply);
+    assert_int_equal(count_reads(backlog), STEP);
+    buf_free(&list);
+    finish(backlog);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reads_each_order_once),
         cmocka_unit_test(expects_only_a_share_of_a_small_cache),
+        cmocka_unit_test(expects_a_limited_number_of_orders),
+        cmocka_unit_test(stops_reading_large_orders),
     };
     return cmocka_run_group_tests_name("apply/read_ahead", tests, NULL, NULL);
 }

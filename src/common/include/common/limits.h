@@ -188,8 +188,8 @@
  * this many entries wait. A follower that keeps up has fewer (QO_APPLY_GROUP_ENTRIES). */
 #define QO_READ_AHEAD_ENTRIES_MIN 32u
 /* It reads about this many orders at most, which covers the backlog after a crash with default
- * memtables. It fills at most the fraction 1 / QO_READ_AHEAD_CACHE_SHARE of the cache, so that few
- * orders are evicted before they are used. */
+ * memtables. It fills about the fraction 1 / QO_READ_AHEAD_CACHE_SHARE of the cache at most, so
+ * that few orders are evicted before they are used. */
 #define QO_READ_AHEAD_ORDERS_MAX (1u << 19)
 #define QO_READ_AHEAD_CACHE_SHARE 4u
 

@@ -13,9 +13,10 @@
 
 #define LEVEL_1 1u
 #define LEVEL_4 4u /* No cluster has level 2 or 3. */
-#define LEVEL_5 5u /* Everything that was added after the release of commit 1c09339. */
+#define LEVEL_5 5u /* The release of commit 2556c6c0. */
+#define LEVEL_6 6u /* Everything that was added after the release of commit 2556c6c0. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
-#define LEVEL_NEWEST LEVEL_5
+#define LEVEL_NEWEST LEVEL_6
 
 #endif

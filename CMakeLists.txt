@@ -1,5 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorder VERSION 0.1.0 LANGUAGES C)
+project(quorder VERSION 0.2.0 LANGUAGES C)
+# The version in the soname of libquorder. It changes only if programs have to be compiled again.
+set(QUORDER_SOVERSION 0.1)
 
 include(GNUInstallDirs)
 if(PROJECT_IS_TOP_LEVEL)
@@ -33,8 +35,8 @@ pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 if(NOT QUORDER_CLIENT_ONLY)
     pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
-    pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft)
-    pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
+    include(libraft)
+    include(rocksdb)
     pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
     pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
     pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
@@ -79,6 +81,7 @@ install(FILES include/PROTOCOL.md
 install(PROGRAMS cluster/container-node DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
 install(DIRECTORY cluster/machines cluster/monitoring cluster/runbooks
     DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
+install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder" OPTIONAL)
 add_subdirectory(cluster/packaging)
 
 if(BUILD_TESTING)

@@ -1,6 +1,5 @@
 # Debian packages, built by running `cpack` in the directory of a release build: quorder (programs and
 # service), libquorder0.1 (shared library) and libquorder-dev (header and static library).
-set(soname "${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}")
 set(QUORDER_MAINTAINER "Quorder packages <packages@quorder.invalid>" CACHE STRING
     "Maintainer of the Debian packages: Name <address>")
 
@@ -23,6 +22,9 @@ foreach(unit quorderd.service quorder-gate.service)
         COMPONENT service EXCLUDE_FROM_ALL)
 endforeach()
 install(FILES ../quorderd.yaml DESTINATION /etc/quorder COMPONENT service EXCLUDE_FROM_ALL)
+
+# quorderd contains libraft. A libraft that was installed from source has no such file.
+install(FILES "${LIBRAFT_NOTICE}" DESTINATION "${CMAKE_INSTALL_DOCDIR}" RENAME libraft.copyright OPTIONAL)
 
 # Manual pages, generated from the --help output of the programs.
 find_program(HELP2MAN help2man)
@@ -67,7 +69,7 @@ file(CONFIGURE OUTPUT changelog.Debian @ONLY CONTENT
 ")
 execute_process(COMMAND gzip -9nf "${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian"
     COMMAND_ERROR_IS_FATAL ANY)
-foreach(part service/quorder library/libquorder${soname} development/libquorder-dev)
+foreach(part service/quorder library/libquorder${QUORDER_SOVERSION} development/libquorder-dev)
     get_filename_component(component ${part} DIRECTORY)
     get_filename_component(package ${part} NAME)
     install(FILES copyright "${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz"
@@ -104,7 +106,7 @@ replicates it to a majority of the nodes, and delivers it to consumers.
 .
 This package contains the node quorderd with its service, and quorderctl.")
 
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libquorder${soname})
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libquorder${QUORDER_SOVERSION})
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/triggers")
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
@@ -115,7 +117,7 @@ their outcome is known, and reads the feed of events.")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libquorder-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
-    "libquorder${soname} (= ${PROJECT_VERSION}-1), libisal-dev, libssl-dev, libxxhash-dev")
+    "libquorder${QUORDER_SOVERSION} (= ${PROJECT_VERSION}-1), libisal-dev, libssl-dev, libxxhash-dev")
 set(CPACK_DEBIAN_DEVELOPMENT_DESCRIPTION
 "client library of Quorder (development files)
 Header, static library, and files for pkg-config and CMake.")

@@ -27,7 +27,7 @@ target_include_directories(quorder INTERFACE
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 add_library(quorder::quorder ALIAS quorder) # The same name as after find_package().
 set_target_properties(quorder PROPERTIES LINKER_LANGUAGE C
-    VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
+    VERSION ${PROJECT_VERSION} SOVERSION ${QUORDER_SOVERSION})
 
 # The static library is a single object in which all other names are local, so that they cannot
 # collide with those of a program.
@@ -52,7 +52,7 @@ file(RELATIVE_PATH QO_PC_UP "/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/")
 configure_file(cmake/quorder.pc.in quorder.pc @ONLY)
 configure_file(cmake/quorder-config.cmake.in quorder-config.cmake @ONLY)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(quorder-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(quorder-config-version.cmake COMPATIBILITY SameMajorVersion)
 
 install(TARGETS quorder EXPORT quorder-targets COMPONENT client
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT client NAMELINK_COMPONENT client)

@@ -1,4 +1,5 @@
-pkg_check_modules(MSGPACK REQUIRED msgpack) # Its headers alone: nothing links with the library.
+# Only its headers are used. Before version 6, its name was msgpack.
+pkg_search_module(MSGPACK REQUIRED msgpack-c msgpack)
 qo_module(wire
     SOURCES
         answers.c canonical.c content.c cut.c decode.c decode_lists.c encode.c failure.c methods.c reader.c

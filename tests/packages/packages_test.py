@@ -22,7 +22,7 @@ import yaml
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("QUORDER_BUILD", "build/release"))
 # The only libraries that pkg-config may find.
-CLIENT_NEEDS = ("libisal", "libssl", "libcrypto", "libxxhash", "msgpack")
+CLIENT_NEEDS = ("libisal", "libssl", "libcrypto", "libxxhash", "msgpack", "msgpack-c")
 ADDRESS = f'127.0.0.1:{os.environ.get("QO_TEST_PORT", 20000 + os.getpid() % 500 * 20)}'
 
 PROJECT = """
@@ -79,6 +79,8 @@ class Client(Folders):
         known = cls.folder / "known"
         known.mkdir()
         for name in CLIENT_NEEDS:
+            if subprocess.run(["pkg-config", "--exists", name], check=False).returncode != 0:
+                continue  # A system has only one of the two names of msgpack.
             directory = run("pkg-config", "--variable=pcfiledir", name).strip()
             (known / f"{name}.pc").symlink_to(pathlib.Path(directory) / f"{name}.pc")
         cls.environment = dict(os.environ, PKG_CONFIG_LIBDIR=str(known))

@@ -1,0 +1,17 @@
+# Finds RocksDB, and rejects the versions for which src/store/rocks/rocks_options.c is not known to
+# be safe (decision 0001).
+set(rocksdb_oldest 7.8)
+set(rocksdb_first_rejected 10.9)
+
+pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
+# ROCKSDB_VERSION is cached, and an upgrade of the system changes the version.
+execute_process(COMMAND "${PKG_CONFIG_EXECUTABLE}" --modversion rocksdb
+    OUTPUT_VARIABLE rocksdb_version OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(rocksdb_version VERSION_LESS rocksdb_oldest OR
+   rocksdb_version VERSION_GREATER_EQUAL rocksdb_first_rejected)
+    message(FATAL_ERROR "RocksDB ${rocksdb_version} is not supported: Quorder needs at least "
+        "${rocksdb_oldest}, and less than ${rocksdb_first_rejected}. Members and backups exchange "
+        "RocksDB's files, and erasure relies on how RocksDB replaces its manifest. Another version "
+        "could write files that other members cannot read, or keep erased data. Set PKG_CONFIG_PATH "
+        "to a supported version, or use an archive that cluster/archive has built on Debian.")
+endif()

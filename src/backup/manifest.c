@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/moment.h"
 #include "common/assert.h"
+#include "common/moment.h"
 
 enum { LINE_MAX = 512, VERSION = 1 };
 static const char first_line[] = "quorder-backup";

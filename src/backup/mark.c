@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/moment.h"
 #include "common/assert.h"
 #include "common/hash.h"
+#include "common/moment.h"
 #include "sync.h"
 
 enum { TEXT_SIZE = 160 };

@@ -1,12 +1,13 @@
 qo_module(common
     SOURCES arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c error.c hash.c histogram.c
-        host_port.c log.c nearest.c right.c ring.c source.c thread.c
+        host_port.c log.c moment.c nearest.c right.c ring.c source.c thread.c
     HEADERS
         include/common/arena.h include/common/assert.h include/common/attributes.h
         include/common/bytes.h include/common/clock.h include/common/dial.h
         include/common/directory.h include/common/error.h
         include/common/hash.h include/common/histogram.h include/common/host_port.h
-        include/common/level.h include/common/limits.h include/common/log.h
+        include/common/level.h include/common/limits.h include/common/list.h
+        include/common/log.h include/common/moment.h
         include/common/nearest.h include/common/probing.h include/common/right.h include/common/ring.h
-        include/common/source.h include/common/thread.h
+        include/common/source.h include/common/thread.h include/common/utf8.h
     LINKS PkgConfig::ISAL PkgConfig::CRYPTO PkgConfig::XXHASH m)

@@ -2,6 +2,7 @@
 #include "common/source.h"
 
 #include "common/assert.h"
+#include "common/utf8.h"
 
 /* -- Encodings --------------------------------------------------------------------------------- */
 
@@ -12,29 +13,6 @@ source_without_mark(struct bytes text)
     enum { MARK_SIZE = sizeof mark - 1 };
     bool marked = text.size >= MARK_SIZE && memcmp(text.data, mark, MARK_SIZE) == 0;
     return marked ? bytes_make(text.data + MARK_SIZE, text.size - MARK_SIZE) : text;
-}
-
-/* Decodes the UTF-8 character at `at` and returns its size; 0 if it is invalid. */
-static size_t
-read_character(struct bytes text, size_t at, uint32_t *number_out)
-{
-    /* The lowest code point for each size. A lower one would be an overlong encoding. */
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    uint8_t head = text.data[at];
-    size_t size = head < 0x80 ? 1 : head < 0xc0 ? 0 : head < 0xe0 ? 2 : head < 0xf0 ? 3 : 4;
-    if (size == 0 || head >= 0xf8 || size > text.size - at) {
-        return 0;
-    }
-    uint32_t number = size == 1 ? head : head & (0x7fu >> size);
-    for (size_t i = 1; i < size; i++) {
-        if ((text.data[at + i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        number = number << 6 | (text.data[at + i] & 0x3fu);
-    }
-    *number_out = number;
-    bool valid = number >= least[size] && number <= 0x10ffff && (number & 0xfffff800) != 0xd800;
-    return valid ? size : 0;
 }
 
 static void
@@ -151,7 +129,7 @@ source_decode(struct bytes file, struct buf *out, struct bytes *text_out, size_t
     *text_out = source_without_mark(file);
     for (size_t at = 0; at < file.size;) {
         uint32_t number;
-        size_t size = read_character(file, at, &number);
+        size_t size = utf8_decode(file, at, &number);
         if (size == 0) {
             size_t before = out->size;
             bool is_clear = decode_code_page(file, out);
@@ -258,7 +236,7 @@ static bool
 read_odd_character(struct bytes text, size_t at, struct source_odd *odd_out)
 {
     uint32_t number = 0;
-    size_t size = text.data[at] < 0x80 ? 0 : read_character(text, at, &number);
+    size_t size = text.data[at] < 0x80 ? 0 : utf8_decode(text, at, &number);
     for (size_t i = 0; size > 0 && i < sizeof odd_characters / sizeof odd_characters[0]; i++) {
         if (odd_characters[i].number == number) {
             *odd_out = (struct source_odd){.at = at,

@@ -114,36 +114,24 @@ engine_set_disk_low(struct engine *engine, bool low)
 void
 engine_begin(struct engine *engine, struct engine_request *request)
 {
-    request->previous = NULL;
-    request->next = engine->requests;
-    if (request->next != NULL) {
-        request->next->previous = request;
-    }
-    engine->requests = request;
+    list_prepend(&engine->requests, &request->link);
 }
 
 void
 engine_end(struct engine *engine, struct engine_request *request)
 {
-    if (request->previous != NULL) {
-        request->previous->next = request->next;
-    } else {
-        QO_ASSERT(engine->requests == request);
-        engine->requests = request->next;
-    }
-    if (request->next != NULL) {
-        request->next->previous = request->previous;
-    }
+    list_remove(&engine->requests, &request->link);
 }
 
 bool
 engine_has_proposed(const struct engine *engine)
 {
-    const struct engine_request *request = engine->requests;
-    while (request != NULL && (request->answered || !request->proposed)) {
-        request = request->next;
+    LIST_EACH (struct engine_request, request, &engine->requests, link) {
+        if (request->proposed && !request->answered) {
+            return true;
+        }
     }
-    return request != NULL;
+    return false;
 }
 
 bool
@@ -177,9 +165,7 @@ static void
 expire_requests(struct engine *engine)
 {
     int64_t now_us = engine_now_us(engine);
-    struct engine_request *next;
-    for (struct engine_request *request = engine->requests; request != NULL; request = next) {
-        next = request->next;
+    LIST_EACH (struct engine_request, request, &engine->requests, link) {
         if (now_us >= request->deadline_us) {
             engine_fail(engine, request, expired_error(request));
         }

@@ -34,7 +34,7 @@ struct engine {
     struct stays *stays;
     struct engine_counts counts;
     /* A linked list of all requests between engine_begin() and engine_end(). */
-    struct engine_request *requests;
+    struct list requests;
     int64_t next_time_report_us; /* For report_time_ahead(). */
     bool disk_low;
     bool watermark_moved; /* New events were executed in this iteration of the loop. */

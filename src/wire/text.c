@@ -5,37 +5,8 @@
 
 #include "common/assert.h"
 #include "common/limits.h"
+#include "common/utf8.h"
 #include "wire/reader.h"
-
-/* The size of the character at `at`, or 0 if it is not valid UTF-8 (RFC 3629, section 4). */
-static size_t
-character_size(const uint8_t *at, const uint8_t *end)
-{
-    size_t left = (size_t)(end - at);
-    uint8_t first = at[0];
-    if (first < 0x80) {
-        return 1;
-    }
-    size_t size = first >= 0xc2 && first <= 0xdf   ? 2
-                  : first >= 0xe0 && first <= 0xef ? 3
-                  : first >= 0xf0 && first <= 0xf4 ? 4
-                                                   : 0;
-    if (size == 0 || size > left) {
-        return 0;
-    }
-    /* The range of the second byte excludes overlong forms, surrogates and values over U+10FFFF. */
-    uint8_t low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-    uint8_t high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-    if (at[1] < low || at[1] > high) {
-        return 0;
-    }
-    for (size_t i = 2; i < size; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return size;
-}
 
 #define EACH_BYTE(byte) (UINT64_C(0x0101010101010101) * (byte))
 
@@ -61,7 +32,8 @@ find_invalid(struct bytes text, uint32_t allowed)
             at += 8;
             continue;
         }
-        size_t size = character_size(at, end);
+        uint32_t character;
+        size_t size = *at < 0x80 ? 1 : utf8_decode(text, (size_t)(at - text.data), &character);
         if (size == 0 || (*at < 0x20 && (allowed >> *at & 1) == 0)) {
             return at;
         }

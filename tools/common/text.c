@@ -9,6 +9,7 @@
 #include <wchar.h>
 
 #include "common/assert.h"
+#include "common/utf8.h"
 
 enum { FORMATTED_MAX = 1024 };
 
@@ -16,22 +17,10 @@ enum { FORMATTED_MAX = 1024 };
 static uint32_t
 decode_utf8(struct bytes text, size_t *at)
 {
-    /* The smallest code point for each length of a UTF-8 sequence. A smaller code point would be an
-     * overlong encoding, which is invalid. */
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    uint8_t head = text.data[*at];
-    size_t size = head < 0x80 ? 1 : head < 0xc0 ? 0 : head < 0xe0 ? 2 : head < 0xf0 ? 3 : 4;
-    uint32_t character = size < 2 ? head : head & (0x7fu >> size);
-    bool valid = size > 0 && head < 0xf8 && size <= text.size - *at;
-    for (size_t i = 1; valid && i < size; i++) {
-        uint8_t byte = text.data[*at + i];
-        valid = (byte & 0xc0) == 0x80;
-        character = character << 6 | (byte & 0x3fu);
-    }
-    valid = valid && character >= least[size] && character <= 0x10ffff &&
-            (character < 0xd800 || character > 0xdfff);
-    *at += valid ? size : 1;
-    return valid ? character : UINT32_MAX;
+    uint32_t character;
+    size_t size = utf8_decode(text, *at, &character);
+    *at += size > 0 ? size : 1;
+    return size > 0 ? character : UINT32_MAX;
 }
 
 struct range {

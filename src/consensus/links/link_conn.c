@@ -333,11 +333,7 @@ new_conn(struct links *links)
 {
     struct conn *conn = mem_zalloc(sizeof *conn);
     conn->links = links;
-    conn->next = links->conns;
-    if (conn->next != NULL) {
-        conn->next->previous = conn;
-    }
-    links->conns = conn;
+    list_prepend(&links->conns, &conn->in_links);
     links->references++;
     conn->references = 1;
     (void)uv_timer_init(links->loop, &conn->deadline);
@@ -438,14 +434,7 @@ conn_close(struct conn *conn)
         peer->link = peer->link == conn ? NULL : peer->link;
         peer->dial = peer->dial == conn ? NULL : peer->dial;
     }
-    if (conn->previous != NULL) {
-        conn->previous->next = conn->next;
-    } else {
-        links->conns = conn->next;
-    }
-    if (conn->next != NULL) {
-        conn->next->previous = conn->previous;
-    }
+    list_remove(&links->conns, &conn->in_links);
     if (conn->state == CONN_LOOKUP) {
         (void)uv_cancel((uv_req_t *)&conn->lookup);
     }

@@ -14,11 +14,12 @@ waits_for_place(const struct conn *conn, const struct peer *peer)
 static bool
 has_waiting(const struct peer *peer)
 {
-    const struct conn *conn = peer->links->conns;
-    while (conn != NULL && !waits_for_place(conn, peer)) {
-        conn = conn->next;
+    LIST_EACH (struct conn, conn, &peer->links->conns, in_links) {
+        if (waits_for_place(conn, peer)) {
+            return true;
+        }
     }
-    return conn != NULL;
+    return false;
 }
 
 static bool
@@ -83,9 +84,7 @@ refuse_displaced(struct conn *conn)
 static void
 refuse_waiting(const struct peer *peer, uint64_t dial_number, void (*refuse)(struct conn *conn))
 {
-    struct conn *next;
-    for (struct conn *conn = peer->links->conns; conn != NULL; conn = next) {
-        next = conn->next;
+    LIST_EACH (struct conn, conn, &peer->links->conns, in_links) {
         if (!waits_for_place(conn, peer) || conn->number > dial_number) {
             continue;
         }
@@ -110,12 +109,13 @@ place_refuse_copies(const struct conn *dial)
 static struct conn *
 find_answering(const struct peer *peer)
 {
-    struct conn *conn = peer->links->conns;
-    while (conn != NULL && !(waits_for_place(conn, peer) && !conn->ended &&
-                             conn->theirs.process == peer->answering)) {
-        conn = conn->next;
+    LIST_EACH (struct conn, conn, &peer->links->conns, in_links) {
+        if (waits_for_place(conn, peer) && !conn->ended &&
+            conn->theirs.process == peer->answering) {
+            return conn;
+        }
     }
-    return conn;
+    return NULL;
 }
 
 bool

@@ -9,6 +9,7 @@
 
 #include "common/bytes.h"
 #include "common/limits.h"
+#include "common/list.h"
 #include "common/log.h"
 #include "link_hello.h"
 #include "link_queue.h"
@@ -54,8 +55,8 @@ struct link_parts {
 
 struct conn {
     struct links *links;
-    struct peer *peer;            /* NULL until the other side is known, and after closing. */
-    struct conn *next, *previous; /* All connections that are not closed, newest first. */
+    struct peer *peer; /* NULL until the other side is known, and after closing. */
+    struct list_link in_links;
     enum conn_state state;
     bool dialled;
     bool plain;      /* The other side has answered that it has no TLS. */
@@ -138,8 +139,8 @@ struct links {
     bool verdict_reported; /* The callback `copied` or `removed` of `client` was called. */
     struct transport_client client;
     struct peer peers[QO_MEMBERS_MAX];
-    struct peer own; /* This member, for link_own.c. */
-    struct conn *conns;
+    struct peer own;   /* This member, for link_own.c. */
+    struct list conns; /* All connections that are not closed, newest first. */
     uint32_t openings; /* Accepted connections that are not links yet. */
     /* Counts handles and connections. links_close() is done when it reaches 0. */
     uint32_t references;

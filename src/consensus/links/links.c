@@ -228,8 +228,10 @@ links_accept(struct links *links, int fd, struct tls_stream *tls, struct bytes a
         return;
     }
     struct conn *oldest = NULL;
-    for (struct conn *conn = links->conns; conn != NULL && links->openings >= QO_LINK_OPENINGS_MAX;
-         conn = conn->next) {
+    LIST_EACH (struct conn, conn, &links->conns, in_links) {
+        if (links->openings < QO_LINK_OPENINGS_MAX) {
+            break;
+        }
         oldest = !conn->dialled && conn->state != CONN_LINK ? conn : oldest;
     }
     if (oldest != NULL) {
@@ -255,14 +257,12 @@ start_links(void *context, const struct transport_client *client)
 static void
 remove_peer(struct peer *peer)
 {
-    struct conn *next;
     if (peer->link != NULL) {
         peer->link->former_member = peer->id; /* conn_unref() reports the lost link. */
     }
     peer->id = 0;
     (void)uv_timer_stop(&peer->retry);
-    for (struct conn *conn = peer->links->conns; conn != NULL; conn = next) {
-        next = conn->next;
+    LIST_EACH (struct conn, conn, &peer->links->conns, in_links) {
         if (conn->peer == peer) {
             conn_close(conn);
         }
@@ -504,8 +504,8 @@ links_close(struct links *links, void (*closed)(void *context), void *context)
     links->closing = true;
     links->closed = closed;
     links->closed_context = context;
-    while (links->conns != NULL) {
-        conn_close(links->conns);
+    while (links->conns.first != NULL) {
+        conn_close(LIST_ITEM(links->conns.first, struct conn, in_links));
     }
     for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
         uv_close((uv_handle_t *)&links->peers[i].retry, retry_closed);

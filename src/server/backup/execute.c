@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "apply/apply.h"
-#include "backup/moment.h"
 #include "common/arena.h"
 #include "common/assert.h"
+#include "common/moment.h"
 
 /* A restore with --until may have to stop in the middle of an entry, at the requested event. So
  * once that event is fewer than NEAR_EVENTS events ahead, entries are executed one command at a

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 
 #include "backup/archive.h"
-#include "backup/moment.h"
 #include "common/assert.h"
+#include "common/moment.h"
 #include "store/files.h"
 #include "store/principals.h"
 #include "store/store.h"

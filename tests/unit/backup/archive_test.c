@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "backup/archive.h"
-#include "backup/moment.h"
+#include "common/moment.h"
 
 static const struct {
     const char *name;

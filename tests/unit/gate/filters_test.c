@@ -32,8 +32,10 @@ join(struct filters *filters, uint32_t first, uint32_t count)
 static void
 leave_all(struct filters *filters)
 {
-    while (filters->named != NULL || filters->general != NULL) {
-        filter_leave(filters, filters->named != NULL ? filters->named : filters->general);
+    while (filters->named.count + filters->general.count > 0) {
+        filter_leave(filters, LIST_ITEM(filters->named.count > 0 ? filters->named.first
+                                                                 : filters->general.first,
+                                        struct filter, link));
     }
     assert_int_equal(filters->by_key.count, 0);
     assert_int_equal(filters->by_id.count, 0);

@@ -86,7 +86,7 @@ orders_start_and_stop_matching(void **state)
     assert_int_equal(filters->by_id.count, 0);
     assert_int_equal(filters->by_value.count, 0);
     assert_int_equal(filters->by_key.count, 0);
-    assert_null(filters->named);
+    assert_null(filters->named.first);
     json_decref(ids);
     json_decref(query);
     mem_free(filters);

@@ -89,7 +89,7 @@ has_ids_or_match(const struct filter *filter)
     return ids_of(filter) != NULL || filter->match != NULL;
 }
 
-static struct filter **
+static struct list *
 list_of(struct filters *filters, const struct filter *filter)
 {
     return has_ids_or_match(filter) ? &filters->named : &filters->general;
@@ -98,14 +98,9 @@ list_of(struct filters *filters, const struct filter *filter)
 static void
 add_filter(struct filters *filters, struct filter *filter)
 {
-    struct filter **list = list_of(filters, filter);
     const char *id = NULL;
     json_t *value = NULL;
-    filter->next = *list;
-    if (*list != NULL) {
-        (*list)->previous = filter;
-    }
-    *list = filter;
+    list_prepend(list_of(filters, filter), &filter->link);
     if (filter->is_private) {
         return;
     }
@@ -126,15 +121,10 @@ add_filter(struct filters *filters, struct filter *filter)
 static void
 remove_filter(struct filters *filters, struct filter *filter)
 {
-    struct filter **place =
-        filter->previous != NULL ? &filter->previous->next : list_of(filters, filter);
     const char *id = NULL;
     json_t *value = NULL;
-    QO_ASSERT(*place == filter && filter->found_seq == 0);
-    *place = filter->next;
-    if (filter->next != NULL) {
-        filter->next->previous = filter->previous;
-    }
+    QO_ASSERT(filter->found_seq == 0);
+    list_remove(list_of(filters, filter), &filter->link);
     if (filter->is_private) {
         match_free(filter->match, &filters->by_id, filter);
         return;
@@ -334,7 +324,7 @@ filters_find(struct filters *filters, const struct frame *frame, uint64_t epoch)
     for (; entry != NULL; entry = index_next(entry)) {
         compare_event(filters, entry->filter, frame);
     }
-    for (struct filter *filter = filters->general; filter != NULL; filter = filter->next) {
+    LIST_EACH (struct filter, filter, &filters->general, link) {
         compare_event(filters, filter, frame);
     }
 }

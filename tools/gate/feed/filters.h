@@ -16,6 +16,7 @@
 
 #include <jansson.h>
 
+#include "common/list.h"
 #include "index.h"
 #include "match.h"
 #include "window.h"
@@ -23,7 +24,7 @@
 struct stream;
 
 struct filter {
-    struct filter *next, *previous; /* In `named` or `general` of `struct filters`. */
+    struct list_link link; /* In `named` or `general` of `struct filters`. */
     struct filter *next_found;
     json_t *wanted;      /* See filter_read_query(). */
     char *key;           /* `wanted` and `epoch` as a string, by which filters are compared. */
@@ -39,8 +40,8 @@ struct filter {
 
 /* All filters in use. A zeroed struct is empty. */
 struct filters {
-    struct filter *named;   /* Filters with `id` or `match`. `by_id` finds them. */
-    struct filter *general; /* All other filters. */
+    struct list named;   /* Filters with `id` or `match`. `by_id` finds them. */
+    struct list general; /* All other filters. */
     uint32_t general_count;
     struct filter *found; /* Filters whose `found_seq` is not 0. */
     struct index by_key, by_id, by_value;

@@ -26,9 +26,9 @@ resume_filter(struct filter *filter)
 }
 
 static void
-resume_filters(struct filter *first)
+resume_filters(const struct list *list)
 {
-    for (struct filter *filter = first; filter != NULL; filter = filter->next) {
+    LIST_EACH (struct filter, filter, list, link) {
         resume_filter(filter);
     }
 }
@@ -39,8 +39,8 @@ resume_all(struct streams *streams)
 {
     while (filters_next_found(&streams->filters) != NULL) {
     }
-    resume_filters(streams->filters.named);
-    resume_filters(streams->filters.general);
+    resume_filters(&streams->filters.named);
+    resume_filters(&streams->filters.general);
 }
 
 void
@@ -169,9 +169,9 @@ streams_tick(struct streams *streams)
     int64_t now_us = clock_monotonic_us();
     struct qo_feed *unused = NULL;
     pthread_mutex_lock(&streams->mutex);
-    struct filter *const lists[] = {streams->filters.named, streams->filters.general};
+    const struct list *lists[] = {&streams->filters.named, &streams->filters.general};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        for (struct filter *filter = lists[i]; filter != NULL; filter = filter->next) {
+        LIST_EACH (struct filter, filter, lists[i], link) {
             resume_idle(filter, streams->window.next_seq, now_us);
         }
     }

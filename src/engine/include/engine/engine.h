@@ -28,6 +28,7 @@
 
 #include "apply/apply.h"
 #include "common/histogram.h"
+#include "common/list.h"
 #include "consensus/consensus.h"
 #include "engine/tally.h"
 
@@ -48,7 +49,7 @@ struct engine_request {
     bool forwarded; /* Sent to the leader. */
     bool answered;
     int64_t deadline_us; /* On the clock of engine_now_us(). */
-    struct engine_request *next, *previous;
+    struct list_link link;
 };
 
 /* A read. The client embeds it in its own read struct. */

@@ -172,7 +172,7 @@ static uint32_t
 conns_of(const struct member *member)
 {
     uint32_t count = 0;
-    for (const struct conn *conn = member->links->conns; conn != NULL; conn = conn->next) {
+    LIST_EACH (struct conn, conn, &member->links->conns, in_links) {
         count++;
     }
     return count;

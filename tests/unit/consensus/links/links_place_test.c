@@ -255,7 +255,10 @@ refuses_with_frames_that_every_build_knows(void **state)
     start_pair(&one, &two);
     assert_true(world_run(&loop, pair_is_up, pair));
     raw_dial(&raw, one.port);
-    raw.own = two.links->conns->own;
+    LIST_EACH (struct conn, conn, &two.links->conns, in_links) {
+        raw.own = conn->own;
+        break;
+    }
     raw.own.to = 1;
     raw.own.process++;
     assert_true(raw_greet(&raw, &loop));

@@ -4,7 +4,9 @@
  * principals as they are at the command's position in the log. So once a change of a principal is
  * acknowledged, it applies to all later commands, even if the member that proposed such a command
  * did not know of the change yet. */
+#include "apply/refusals.h"
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/right.h"
 #include "state.h"
 
@@ -41,6 +43,28 @@ change_principal(const struct access *access, struct principal *principal)
             memcpy(principal->tokens[i].bytes, tokens[i].data, sizeof principal->tokens[i].bytes);
         }
     }
+}
+
+/* Returns `newest_token` for a principal whose tokens may have changed. `before` is NULL if the
+ * principal is new. If several tokens are added at once, none of them is the newest. */
+static uint8_t
+find_newest_token(const struct principal *before, const struct principal *principal)
+{
+    if (before == NULL || principal->tokens_count < 2) {
+        return 0;
+    }
+    uint8_t added_count = 0, added = 0, kept = 0;
+    for (uint32_t i = 0; i < principal->tokens_count; i++) {
+        const struct sha256 *token = &principal->tokens[i];
+        if (!principal_has_token(before, token)) {
+            added_count++;
+            added = (uint8_t)(i + 1);
+        } else if (before->newest_token != 0 &&
+                   hash_equal_secret(token, &before->tokens[before->newest_token - 1])) {
+            kept = (uint8_t)(i + 1);
+        }
+    }
+    return added_count == 0 ? kept : added_count == 1 ? added : 0;
 }
 
 /* Reports whether one of the tokens belongs to another principal. */
@@ -98,6 +122,9 @@ put_principal(struct apply *apply, const struct access *access, struct outcome *
         principal = *before;
     }
     change_principal(access, &principal);
+    if (apply->applied.level >= LEVEL_6) {
+        principal.newest_token = find_newest_token(before, &principal);
+    }
     if (principal.machines_count > 0 && (principal.rights & (RIGHT_OPERATE | RIGHT_ADMIN)) != 0) {
         return refuse_field(outcome, "machines", 0);
     }
@@ -261,6 +288,10 @@ caller_admitted(struct apply *apply, uint32_t number, const struct command *comm
     if (writes && (principal->rights & RIGHT_WRITE) == 0) {
         return refuse_caller(apply, number, QO_FORBIDDEN, RIGHT_WRITE, result);
     }
+    if (command->dry_run && apply->applied.level >= LEVEL_6 &&
+        (principal->rights & RIGHT_READ) == 0) {
+        return refuse_caller(apply, number, QO_FORBIDDEN, RIGHT_READ, result);
+    }
     if ((principal->rights & RIGHT_AMEND) == 0 && places_order(command)) {
         return refuse_caller(apply, number, QO_FORBIDDEN, RIGHT_AMEND, result);
     }
@@ -295,4 +326,50 @@ machine_is_covered_by(const struct apply *apply, const struct cause *cause,
     outcome->error = QO_FORBIDDEN;
     outcome->what = "machine";
     return false;
+}
+
+/* -- Orders of other machines -------------------------------------------------------------- */
+
+/* Returns the definition of the order whose state, version, history or unique value the outcome
+ * shows, or NULL if it shows none. */
+static const struct definition *
+shown_definition(const struct outcome *outcome)
+{
+    if (outcome->error == QO_OK || outcome->error == QO_REQUEST_ID_REUSED) {
+        return outcome->receipt.definition;
+    }
+    return outcome->state.data != NULL || outcome->error == QO_NOT_UNIQUE ? outcome->of : NULL;
+}
+
+bool
+outcome_conceal(const struct principal *principal, struct outcome *outcome)
+{
+    if (principal == NULL || principal->machines_count == 0) {
+        return false;
+    }
+    const struct definition *shown = shown_definition(outcome);
+    if (shown == NULL || principal_covers(principal, machine_name(shown->machine))) {
+        return false;
+    }
+    *outcome = (struct outcome){.error = QO_FORBIDDEN,
+                                .what = "machine",
+                                .of = shown,
+                                .of_event = shown == outcome->of ? outcome->of_event : RECORD_NONE,
+                                .order = outcome->order,
+                                .origin = outcome->origin};
+    return true;
+}
+
+void
+result_conceal(const struct principal *principal, struct command_result *result)
+{
+    for (uint32_t i = 0; i < result->outcomes_count; i++) {
+        if (outcome_conceal(principal, &result->outcomes[i])) {
+            result->index = result->failed ? result->index : i;
+            result->failed = true;
+            result->outcomes += i;
+            result->outcomes_count = 1;
+            return;
+        }
+    }
 }

@@ -2,7 +2,9 @@
  * together. Thread: state. */
 #include "state.h"
 
+#include "apply/refusals.h"
 #include "common/assert.h"
+#include "common/level.h"
 
 /* Whether the request id of a group is new, repeats the same command, or belongs to another
  * command. */
@@ -129,6 +131,12 @@ group_refused(struct apply *apply, const struct group *group, uint32_t index,
     result->index = index;
     result->outcomes_count = 1;
     group->outcomes[0] = group->outcomes[index];
+    /* From level 6 on, the stored refusal matches the client's answer. The refusal of an effect is
+     * stored as it is, because operators need its cause; order.refusals conceals it if necessary.
+     */
+    if (apply->applied.level >= LEVEL_6 && group->outcomes[0].order.data == NULL) {
+        (void)outcome_conceal(apply->principal, &group->outcomes[0]);
+    }
     trail_refusal(apply, group->number, index, &group->outcomes[0]);
     if (!group->command->dry_run) {
         struct operation operation = group->command->operations[index];
@@ -280,6 +288,9 @@ group_run(struct apply *apply, uint32_t number, const struct prepared_command *p
         group_refused(apply, &group, index, result);
     } else {
         group_decide_all(apply, &group, result);
+    }
+    if (apply->principal != NULL) {
+        result_conceal(apply->principal, result);
     }
     return true;
 }

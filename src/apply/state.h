@@ -481,6 +481,9 @@ bool caller_admitted(struct apply *apply, uint32_t number, const struct command 
 /* Records the caller in the events of its command: as the actor, or as the principal if the command
  * names another actor. */
 void cause_set_caller(const struct caller *caller, struct cause *cause);
+/* Fails the result of a group if outcome_conceal() hides one of its outcomes. A repeated request
+ * then fails too. Changes neither the store nor the digest, so it applies at every level. */
+void result_conceal(const struct principal *principal, struct command_result *result);
 /* The slow path of machine_is_covered(), for commands that have a principal. */
 bool machine_is_covered_by(const struct apply *apply, const struct cause *cause,
                            const struct definition *definition, struct outcome *outcome);

@@ -188,6 +188,29 @@ limit_sentence(const char *field)
                : BYTES_NONE;
 }
 
+/* Returns the error message for a `name` that was rejected because the cluster has no room for
+ * another object of its kind, or for a principal that was rejected. Otherwise returns BYTES_NONE.
+ */
+static struct bytes
+object_sentence(enum command_kind kind, const char *field)
+{
+    bool is_full = strcmp(field, "name") == 0;
+    if (kind == COMMAND_CONSUMER && is_full) {
+        return bytes_text("A cluster can have at most 256 consumers: remove one first.");
+    }
+    if (kind == COMMAND_KEEP && is_full) {
+        return bytes_text("A cluster can have at most 16 holds: release one first.");
+    }
+    if (kind != COMMAND_ACCESS) {
+        return BYTES_NONE;
+    }
+    return bytes_text(
+        is_full ? "A cluster can have at most 1000 principals: remove one first."
+        : strcmp(field, "tokens") == 0
+            ? "One of the `tokens` belongs to another principal."
+            : "A principal with `machines` cannot have the right `operate` or `admin`.");
+}
+
 struct wire_failure
 render_failure(const struct command_result *result, int operation, struct arena *arena)
 {
@@ -242,9 +265,14 @@ render_failure(const struct command_result *result, int operation, struct arena 
         failure.field = field_path(outcome->field, atomic ? (int)result->index : operation, arena);
         failure.has_limit = outcome->limit > 0;
         failure.limit = (int64_t)outcome->limit;
-        failure.message = limit_sentence(outcome->field);
+        failure.message = object_sentence(result->kind, outcome->field);
+        if (failure.message.data == NULL) {
+            failure.message = limit_sentence(outcome->field);
+        }
     }
     return failure;
 }
 
 static_assert(QO_ATTRIBUTES_MAX == 16384, "the limit is in a message above");
+static_assert(QO_CONSUMERS_MAX == 256 && QO_HOLDS_MAX == 16 && QO_PRINCIPALS_MAX == 1000,
+              "the limits are in messages above");

@@ -7,7 +7,7 @@
  * has a row of the second form.
  *
  *   index 'S'        on:u8
- *   index 'S' name   rights:le32 roles machines tokens
+ *   index 'S' name   rights:le32 roles machines tokens [newest_token:u8, unless it is 0]
  *   roles, machines  count:u8, then that many name:bytes8
  *   tokens           count:u8, then the SHA-256 of each token
  */
@@ -50,6 +50,9 @@ encode_principal(const struct principal *principal, struct buf *out)
     put_names(out, principal->machines, principal->machines_count);
     buf_put_u8(out, (uint8_t)principal->tokens_count);
     buf_append(out, principal->tokens, principal->tokens_count * sizeof principal->tokens[0]);
+    if (principal->newest_token != 0) {
+        buf_put_u8(out, principal->newest_token);
+    }
 }
 
 static uint32_t
@@ -83,7 +86,8 @@ decode_principal(struct bytes name, struct bytes value)
     }
     size_t size = principal->tokens_count * sizeof principal->tokens[0];
     struct bytes tokens = cursor_bytes(&cursor, size);
-    if (!cursor_done(&cursor)) {
+    principal->newest_token = cursor.at < cursor.end ? cursor_u8(&cursor) : 0;
+    if (!cursor_done(&cursor) || principal->newest_token > principal->tokens_count) {
         qo_fatal(FATAL_CORRUPT, "principal '%.*s' does not decode", BYTES_FORMAT(name));
     }
     memcpy(principal->tokens, tokens.data, size);
@@ -359,6 +363,7 @@ store_drop_tokens(struct store *store)
     for (uint32_t i = 0; i < store->principals.count; i++) {
         struct principal without = store->principals.items[i]->principal;
         without.tokens_count = 0;
+        without.newest_token = 0;
         store_put_principal(store, &without);
     }
 }

@@ -316,14 +316,15 @@
 WIRE_METHOD_MAP(X)
 #undef X
 
-enum { AUDIT_SILENT = false, AUDIT_RECORDED = true };
+/* The lowest cluster level at which a method leaves audit records. */
+enum { AUDIT_SILENT = UINT8_MAX, AUDIT_RECORDED = 5, AUDIT_RECORDED_6 = 6 };
 
 static const struct {
     const char *name;
     uint8_t name_size;
     uint8_t level;
     uint8_t right;
-    bool recorded;
+    uint8_t recorded_from;
     enum wire_class class;
     struct wire_params params;
 } methods[] = {
@@ -332,7 +333,7 @@ static const struct {
                 .name_size = sizeof(text) - 1,                                                     \
                 .level = (from_level),                                                             \
                 .right = RIGHT_##of_right,                                                         \
-                .recorded = AUDIT_##of_audit,                                                      \
+                .recorded_from = AUDIT_##of_audit,                                                 \
                 .class = WIRE_CLASS_##of_class,                                                    \
                 .params = {method##_params, sizeof method##_params / sizeof method##_params[0]}},
     WIRE_METHOD_MAP(X)
@@ -371,7 +372,13 @@ bool
 wire_method_recorded(enum wire_method method)
 {
     QO_PRE((uint32_t)method < WIRE_METHODS_COUNT);
-    return methods[method].recorded;
+    return methods[method].recorded_from != AUDIT_SILENT;
+}
+
+bool
+wire_method_recorded_at(enum wire_method method, uint32_t level)
+{
+    return wire_method_recorded(method) && level >= methods[method].recorded_from;
 }
 
 struct wire_params

@@ -10,6 +10,7 @@ closed or that no answer came in time, so the outcome of the requests on this co
 
 import atexit
 import collections
+import hmac
 import http.client
 import itertools
 import os
@@ -452,7 +453,7 @@ class Cluster:
 
     def members(self, asked=None):
         """Returns the members by id, as the leader or the node `asked` reports them."""
-        status = self.call(asked or self.leader(), "cluster.status")
+        status = self.status(asked or self.leader())
         return {member["id"]: member for member in status["members"]}
 
     def others(self, n):
@@ -483,6 +484,21 @@ class Cluster:
         with self.connect(n) as connection:
             return connection.call(method, **params)
 
+    def status(self, n):
+        """Returns cluster.status of node n. If access control is on, asks as root, for which the cluster's
+        secret must be in the file `secret` of its directory."""
+        with self.connect(n) as connection:
+            try:
+                return connection.call("cluster.status")
+            except Refused as refused:
+                if refused.number != 102:
+                    raise
+            at = int(time.time())
+            secret = (self.directory / "secret").read_bytes().removesuffix(b"\n")
+            proof = hmac.new(secret, f"quorder root {at}".encode(), "sha256").hexdigest()
+            connection.call("hello", token=f"root.{at}.{proof}")
+            return connection.call("cluster.status")
+
     def leader(self, among=None, within=HANG):
         """Waits until all nodes in `among` (default: all nodes) report the same leader. The leader must be
         one of these nodes, and must answer reads. Returns the leader's number."""
@@ -509,7 +525,7 @@ class Cluster:
 
     def term(self):
         """Returns the term of the leader. Each election begins a new one."""
-        return self.call(self.leader(), "cluster.status")["term"]
+        return self.status(self.leader())["term"]
 
     def repeat_after_elections(self, check):
         """Runs `check`, which needs the same leader from start to finish, and returns its result. If
@@ -614,7 +630,7 @@ class Cluster:
 
         def same():
             try:
-                found = [self.call(n, "cluster.status")["digest"] for n in self.all()]
+                found = [self.status(n)["digest"] for n in self.all()]
             except (Gone, Refused):
                 return None
             if len({d["index"] for d in found}) != 1:
@@ -631,7 +647,7 @@ class Cluster:
 
         def indexes():
             try:
-                return [self.call(n, "cluster.status")["digest"]["index"] for n in self.all()]
+                return [self.status(n)["digest"]["index"] for n in self.all()]
             except (Gone, Refused):
                 return None
 

@@ -11,6 +11,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "common/right.h"
 #include "consensus/parcels.h"
 #include "consumers/choose.h"
 #include "engine/engine.h"
@@ -374,6 +375,21 @@ note_event(void *context, const struct event_record *event, const struct definit
     return true;
 }
 
+/* Returns the caller of a consumer's command. As in the real server, the commands of an operator
+ * leave an audit record from level 6 on. */
+static const struct caller *
+consumer_caller(struct server *server, struct bytes encoded)
+{
+    static const struct caller root = {.principal = {(const uint8_t *)ACCESS_ROOT, 4},
+                                       .right = RIGHT_OPERATE,
+                                       .method = {(const uint8_t *)"consumer", 8}};
+    struct consumer_command command;
+    bool decoded = consumer_command_decode(encoded, &command);
+    QO_ASSERT(decoded);
+    bool of_operator = command.action <= CONSUMER_SKIP;
+    return of_operator && engine_view(server->engine)->level >= LEVEL_6 ? &root : NULL;
+}
+
 /* Proposes the consumer command that the request contains. If it contains none, a worker is asking
  * for events, and this function proposes the lease that consumers_choose() has chosen. */
 static void
@@ -399,7 +415,9 @@ write_consumer(struct server *server, struct asked *asked)
         answer(server, asked, &(struct answer){.decided = true});
         end_request(server, &asked->core);
     } else {
-        const struct command command = {.kind = COMMAND_CONSUMER, .consumer = buf_bytes(&encoded)};
+        const struct command command = {.kind = COMMAND_CONSUMER,
+                                        .consumer = buf_bytes(&encoded),
+                                        .caller = consumer_caller(server, buf_bytes(&encoded))};
         bool taken = engine_write(server->engine, &asked->core, &command, 1);
         QO_ASSERT(taken);
     }

@@ -50,6 +50,31 @@ is_checked(struct node *node, enum right right)
            (right == RIGHT_ADMIN || store_access_on(node->store));
 }
 
+/* Returns whether a member is known to run the release of level 5. That release shows its status to
+ * every client, and requests the status of other nodes without a token. */
+static bool
+has_member_with_open_status(struct node *node)
+{
+    struct consensus_status status;
+    bool found = false;
+    consensus_status(node->consensus, &status);
+    for (uint32_t i = 0; i < status.members_count && !found; i++) {
+        found = consensus_level_of(node->consensus, status.members[i].id) == LEVEL_5;
+    }
+    return found;
+}
+
+/* Returns whether the method needs a principal. cluster.status needs one, but no right. */
+static bool
+needs_principal(struct node *node, enum wire_method method)
+{
+    if (method != WIRE_CLUSTER_STATUS) {
+        return is_checked(node, wire_method_right(method));
+    }
+    return is_checked(node, RIGHT_READ) &&
+           (node->view->level >= LEVEL_6 || !has_member_with_open_status(node));
+}
+
 /* The reason for a rejection. */
 struct denial {
     enum qo_error error; /* QO_OK if the request is allowed. */
@@ -66,18 +91,25 @@ uses_all_machines(enum wire_method method)
            method == WIRE_CONSUMER_RENEW || method == WIRE_CONSUMER_DONE;
 }
 
-/* Checks whether the identity may call the method. `impersonates` means that the request names an
- * `actor` other than the principal itself. `principal_out` gets the principal that was checked, or
+/* Returns the lowest of the rights in a mask that is not empty. */
+static enum right
+lowest_right(uint32_t rights)
+{
+    return (enum right)(rights & (~rights + 1));
+}
+
+/* Checks whether the identity may call the method. `more_rights` is a mask of the rights that the
+ * request needs because of its parameters. `principal_out` gets the principal that was checked, or
  * NULL; the caller releases it. The caller must use this principal rather than look it up again,
  * because the state thread may change principals at any time. */
 static struct denial
 check_principal(struct node *node, const struct identity *identity, enum wire_method method,
-                bool impersonates, const struct principal **principal_out)
+                uint32_t more_rights, const struct principal **principal_out)
 {
     const struct denial none = {QO_OK, ""};
     enum right right = wire_method_right(method);
     *principal_out = NULL;
-    if (!is_checked(node, right) || (identity != NULL && identity->is_root)) {
+    if (!needs_principal(node, method) || (identity != NULL && identity->is_root)) {
         return none;
     }
     const struct principal *principal = identity == NULL ? NULL : find_principal(node, identity);
@@ -85,21 +117,20 @@ check_principal(struct node *node, const struct identity *identity, enum wire_me
         return (struct denial){QO_UNAUTHORIZED, ""};
     }
     *principal_out = principal;
-    uint32_t rights = principal->rights;
+    uint32_t missing = more_rights & ~principal->rights;
     bool covers = principal->machines_count == 0 || !uses_all_machines(method);
-    return (rights & right) == 0 ? (struct denial){QO_FORBIDDEN, right_name(right)}
-           : !covers             ? (struct denial){QO_FORBIDDEN, "machine"}
-           : impersonates && (rights & RIGHT_IMPERSONATE) == 0
-               ? (struct denial){QO_FORBIDDEN, right_name(RIGHT_IMPERSONATE)}
-               : none;
+    return (principal->rights & right) != right ? (struct denial){QO_FORBIDDEN, right_name(right)}
+           : !covers                            ? (struct denial){QO_FORBIDDEN, "machine"}
+           : missing != 0 ? (struct denial){QO_FORBIDDEN, right_name(lowest_right(missing))}
+                          : none;
 }
 
 static struct denial
 check_identity(struct node *node, const struct identity *identity, enum wire_method method,
-               bool impersonates)
+               uint32_t more_rights)
 {
     const struct principal *principal;
-    struct denial denial = check_principal(node, identity, method, impersonates, &principal);
+    struct denial denial = check_principal(node, identity, method, more_rights, &principal);
     principal_release(principal);
     return denial;
 }
@@ -111,7 +142,7 @@ check_read(struct node *node, const struct identity *identity, enum wire_method 
            struct read_job *job)
 {
     principal_release(job->principal); /* A feed.read that waits is checked more than once. */
-    return check_principal(node, identity, method, false, &job->principal);
+    return check_principal(node, identity, method, 0, &job->principal);
 }
 
 bool
@@ -123,7 +154,7 @@ guard_admits_events(struct node *node, const struct identity *identity, struct r
 bool
 guard_may_subscribe(struct node *node, const struct identity *identity)
 {
-    return check_identity(node, identity, WIRE_FEED_SUBSCRIBE, false).error == QO_OK;
+    return check_identity(node, identity, WIRE_FEED_SUBSCRIBE, 0).error == QO_OK;
 }
 
 static bool
@@ -149,8 +180,10 @@ reject(struct node *node, struct request *request, const struct denial *denial)
 bool
 guard_admits(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    struct denial denial = check_identity(node, request->identity, wire->method,
-                                          names_other_actor(request->identity, wire));
+    /* A dry run returns the whole order, and leaves no audit record. */
+    uint32_t more_rights = (wire->dry_run ? RIGHT_READ : 0) |
+                           (names_other_actor(request->identity, wire) ? RIGHT_IMPERSONATE : 0);
+    struct denial denial = check_identity(node, request->identity, wire->method, more_rights);
     if (denial.error != QO_OK) {
         reject(node, request, &denial);
         request_release(node, request);
@@ -203,7 +236,8 @@ is_recorded_by_log(const struct command *command)
 {
     return command->kind == COMMAND_DEFINITION || command->kind == COMMAND_GROUP ||
            command->kind == COMMAND_RESOURCE || command->kind == COMMAND_LEVEL ||
-           command->kind == COMMAND_KEEP || command->kind == COMMAND_ACCESS;
+           command->kind == COMMAND_KEEP || command->kind == COMMAND_ACCESS ||
+           command->kind == COMMAND_CONSUMER;
 }
 
 const struct caller *
@@ -211,7 +245,8 @@ guard_caller(struct node *node, struct request *request, const struct command *c
              struct caller *storage)
 {
     const struct identity *identity = request->identity;
-    bool recorded = wire_method_recorded(request->method) && is_recorded_by_log(command);
+    bool recorded =
+        wire_method_recorded_at(request->method, node->view->level) && is_recorded_by_log(command);
     if (node->view->level < LEVEL_5 || (identity == NULL && !recorded)) {
         return NULL;
     }

@@ -80,7 +80,7 @@ identity_take(struct bytes *message)
          * so the caller will fail to decode it and reject it. */
         return NULL;
     }
-    if (has_token) {
+    if (hash.data != NULL) {
         memcpy(token.bytes, hash.data, sizeof token.bytes);
     }
     *message = bytes_make(cursor.at, (size_t)(cursor.end - cursor.at));

@@ -12,7 +12,6 @@
 #include "access/identity.h"
 #include "apply/entry.h"
 #include "common/assert.h"
-#include "common/level.h"
 #include "common/limits.h"
 #include "wire/reader.h"
 #include "wire/response.h"
@@ -98,8 +97,9 @@ principal_of(const struct request *request)
 bool
 records_are_due(const struct node *node, const struct request *request)
 {
-    return !request->core.answered && request->error == QO_OK && node->view->level >= LEVEL_5 &&
-           wire_method_recorded(request->method) && !request->recorded && !request->core.forwarded;
+    return !request->core.answered && request->error == QO_OK &&
+           wire_method_recorded_at(request->method, node->view->level) && !request->recorded &&
+           !request->core.forwarded;
 }
 
 /* -- Writing ----------------------------------------------------------------------------------- */

@@ -12,6 +12,9 @@
 #include "consensus/consensus.h"
 #include "join_role.h"
 #include "process/secret.h"
+#include "wire/reader.h"
+
+#define CLIENT_NAME "quorderd join"
 
 enum { JOIN_DEADLINE_MS = 30000, FIRST_TRY_MS = 2000, CHECK_MS = 1000 };
 
@@ -31,42 +34,87 @@ describe_failure(const struct qo_result *result, const char *from, char *why_out
     return true;
 }
 
-/* Reads the cluster's id, shards and members into `identity`. A `deadline_ms` of 0 selects the
- * client's default. */
+/* Reads the cluster's id and shards into `identity`, with `hello`, which needs no token. A
+ * `deadline_ms` of 0 selects the client's default. */
 static bool
-read_members(struct qo_client *client, const char *from, uint32_t deadline_ms,
+read_cluster(struct qo_client *client, const char *from, uint32_t deadline_ms,
              struct consensus_identity *identity, char *why_out)
 {
-    const struct qo_request request = {.method = QO_METHOD_STATUS, .deadline_ms = deadline_ms};
+    struct qo_request *request = qo_request_new("hello", QO_EFFECT_NONE);
+    request->deadline_ms = deadline_ms;
+    (void)qo_request_set_text(request, "client", CLIENT_NAME);
+    struct qo_result *result = qo_call(client, request);
+    bool failed = describe_failure(result, from, why_out);
+    if (!failed) {
+        struct qo_value cluster_id = {.text = ""}, shards = {0};
+        (void)qo_result_value(result, "cluster_id", &cluster_id);
+        (void)qo_result_value(result, "shards", &shards);
+        (void)snprintf(identity->cluster_id, sizeof identity->cluster_id, "%s", cluster_id.text);
+        identity->shards = (uint32_t)shards.integer;
+    }
+    qo_result_free(result);
+    qo_request_free(request);
+    return !failed;
+}
+
+/* Copies `members` from the result of member.join or cluster.status to `identity`. */
+static void
+copy_members(const struct qo_result *result, struct consensus_identity *identity)
+{
+    struct qo_value members;
+    if (!qo_result_value(result, "members", &members)) {
+        return;
+    }
+    struct wire_reader reader = wire_reader_of(bytes_make(members.raw, members.raw_size));
+    uint32_t count = wire_read_array(&reader);
+    while (identity->members_count < count && identity->members_count < QO_MEMBERS_MAX) {
+        struct consensus_member *member = &identity->members[identity->members_count++];
+        for (uint32_t pairs = wire_read_map(&reader); pairs > 0 && !reader.failed; pairs--) {
+            struct bytes key = wire_read_text(&reader);
+            if (bytes_equal(key, bytes_text("id"))) {
+                member->id = (uint32_t)wire_read_natural(&reader);
+            } else if (bytes_equal(key, bytes_text("address"))) {
+                struct bytes address = wire_read_text(&reader);
+                (void)snprintf(member->address, sizeof member->address, "%.*s",
+                               BYTES_FORMAT(address));
+            } else {
+                (void)wire_skip(&reader, NULL);
+            }
+        }
+    }
+}
+
+/* Reads the members from cluster.status, if the leader's release does not return them from
+ * member.join. A cluster with such a leader requires no token for cluster.status. */
+static bool
+complete_members(struct qo_client *client, const char *from, struct consensus_identity *identity,
+                 char *why_out)
+{
+    if (identity->members_count > 0) {
+        return true;
+    }
+    const struct qo_request request = {.method = QO_METHOD_STATUS};
     struct qo_result *result = qo_call(client, &request);
     bool failed = describe_failure(result, from, why_out);
     if (!failed) {
-        const struct qo_status *status = qo_result_status(result);
-        (void)snprintf(identity->cluster_id, sizeof identity->cluster_id, "%s", status->cluster_id);
-        identity->shards = status->shards;
-        for (size_t i = 0; i < status->members_count && i < QO_MEMBERS_MAX; i++) {
-            struct consensus_member *member = &identity->members[identity->members_count++];
-            member->id = (uint32_t)status->members[i].id;
-            (void)snprintf(member->address, sizeof member->address, "%s",
-                           status->members[i].address);
-        }
+        copy_members(result, identity);
     }
     qo_result_free(result);
     return !failed;
 }
 
-/* Reads the cluster's members. If a short first attempt fails, prints the reason before it tries
+/* Reads the cluster's id. If a short first attempt fails, prints the reason before it tries
  * again for longer, so that the operator soon notices a wrong address. */
 static bool
 find_cluster(struct qo_client *client, const char *from, struct consensus_identity *identity,
              char *why_out)
 {
-    if (read_members(client, from, FIRST_TRY_MS, identity, why_out)) {
+    if (read_cluster(client, from, FIRST_TRY_MS, identity, why_out)) {
         return true;
     }
     (void)fprintf(stderr, "quorderd: %s Trying again for %d seconds.\n", why_out,
                   JOIN_DEADLINE_MS / 1000);
-    return read_members(client, from, 0, identity, why_out);
+    return read_cluster(client, from, 0, identity, why_out);
 }
 
 static uint64_t
@@ -105,6 +153,7 @@ request_join(struct qo_client *client, const struct join_options *options,
         identity->node_id = (uint32_t)id.integer;
         identity->joined_index = (uint64_t)index.integer;
         identity->joined_origin = parse_origin(birth.text);
+        copy_members(result, identity);
     }
     qo_result_free(result);
     qo_request_free(request);
@@ -154,15 +203,24 @@ add_own_member(struct consensus_identity *identity, const char *address)
                    address);
 }
 
+static bool
+create_directory(const struct join_options *options, struct consensus_identity *identity,
+                 char *why_out)
+{
+    add_own_member(identity, options->address);
+    return consensus_init_with_role(options->directory, identity,
+                                    options->standby ? write_standby : write_voter, why_out);
+}
+
 bool
 join_finds_cluster(const char *from, const char *cluster_id, char *other_out)
 {
     struct consensus_identity found = {0};
     char why[CONSENSUS_TEXT_MAX];
     const struct qo_options options = {
-        .endpoints = from, .name = "quorderd join", .deadline_ms = CHECK_MS};
+        .endpoints = from, .name = CLIENT_NAME, .deadline_ms = CHECK_MS};
     struct qo_client *client = qo_client_open(&options);
-    bool other = client != NULL && read_members(client, from, 0, &found, why) &&
+    bool other = client != NULL && read_cluster(client, from, 0, &found, why) &&
                  strcmp(found.cluster_id, cluster_id) != 0;
     (void)snprintf(other_out, sizeof found.cluster_id, "%s", found.cluster_id);
     qo_client_close(client);
@@ -174,7 +232,7 @@ join_cluster(const struct join_options *options, char *why_out)
 {
     struct consensus_identity identity = {0};
     const struct qo_options client_options = {
-        .endpoints = options->from, .name = "quorderd join", .deadline_ms = JOIN_DEADLINE_MS};
+        .endpoints = options->from, .name = CLIENT_NAME, .deadline_ms = JOIN_DEADLINE_MS};
     if (!consensus_directory_is_free(options->directory)) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX,
                        "%.300s is not empty: a new member needs a new or empty directory",
@@ -190,9 +248,8 @@ join_cluster(const struct join_options *options, char *why_out)
     bool joined = find_cluster(client, options->from, &identity, why_out) &&
                   request_join(client, options, &identity, why_out);
     if (joined) {
-        add_own_member(&identity, options->address);
-        joined = consensus_init_with_role(options->directory, &identity,
-                                          options->standby ? write_standby : write_voter, why_out);
+        joined = complete_members(client, options->from, &identity, why_out) &&
+                 create_directory(options, &identity, why_out);
         if (!joined) {
             remove_new_member(client, identity.node_id);
         }

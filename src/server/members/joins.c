@@ -11,6 +11,7 @@
 #include "members.h"
 #include "process/secret.h"
 #include "wire/response.h"
+#include "wire/writer.h"
 
 struct joins {
     struct node *node;
@@ -72,6 +73,31 @@ ignore_change_result(void *context, enum qo_error status)
     (void)status;
 }
 
+/* Appends the result of member.join. `birth` identifies the cluster, and only its members share it.
+ * The state that the new member fetches must include the log entry `index`. The result lists the
+ * members because the new node has no token for cluster.status. */
+static void
+append_joined(struct buf *out, uint32_t id, const char *birth,
+              const struct consensus_status *status)
+{
+    wire_put_map(out, 4);
+    wire_put_key(out, "id");
+    wire_put_natural(out, id);
+    wire_put_key(out, "birth");
+    wire_put_text(out, bytes_text(birth));
+    wire_put_key(out, "index");
+    wire_put_natural(out, status->committed_index);
+    wire_put_key(out, "members");
+    wire_put_array(out, status->members_count);
+    for (uint32_t i = 0; i < status->members_count; i++) {
+        wire_put_map(out, 2);
+        wire_put_key(out, "id");
+        wire_put_natural(out, status->members[i].id);
+        wire_put_key(out, "address");
+        wire_put_text(out, bytes_text(status->members[i].address));
+    }
+}
+
 static void
 answer_join(struct joins *joins, uint32_t id)
 {
@@ -84,7 +110,7 @@ answer_join(struct joins *joins, uint32_t id)
     put_le64(origin, consensus_origin(node->identity));
     hash_hex(bytes_make(origin, sizeof origin), text);
     struct buf *out = request_result_begin(node, joins->request);
-    wire_put_joined(out, id, bytes_text(text), status.committed_index);
+    append_joined(out, id, text, &status);
     request_answer_end(node, joins->request);
     request_release(node, joins->request);
     joins->request = NULL;

@@ -14,20 +14,24 @@ ask_node(uv_work_t *work)
     struct occupant *occupant = work->data;
     const struct qo_options options = {
         .endpoints = occupant->address, .name = "quorderd", .deadline_ms = QO_OCCUPANT_MS};
-    const struct qo_request request = {.method = QO_METHOD_STATUS, .node = occupant->address};
     struct qo_client *client = qo_client_open(&options);
     if (client == NULL) {
         /* No thread or file descriptor is available. `node_id` stays 0, as if no node listened at
          * the address, so that this failure does not prevent the member's change of address. */
         return;
     }
-    struct qo_result *result = qo_call(client, &request);
+    struct qo_request *request = qo_request_new("hello", QO_EFFECT_NONE);
+    request->node = occupant->address;
+    struct qo_result *result = qo_call(client, request);
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {
-        const struct qo_status *status = qo_result_status(result);
-        occupant->node_id = (uint32_t)status->node_id;
-        (void)snprintf(occupant->cluster_id, sizeof occupant->cluster_id, "%s", status->cluster_id);
+        struct qo_value node_id = {0}, cluster_id = {.text = ""};
+        (void)qo_result_value(result, "node_id", &node_id);
+        (void)qo_result_value(result, "cluster_id", &cluster_id);
+        occupant->node_id = (uint32_t)node_id.integer;
+        (void)snprintf(occupant->cluster_id, sizeof occupant->cluster_id, "%s", cluster_id.text);
     }
     qo_result_free(result);
+    qo_request_free(request);
     qo_client_close(client);
 }
 

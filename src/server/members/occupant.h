@@ -4,7 +4,8 @@
  *
  * The list of members stores one address for each node, as a string, but a node can have several
  * addresses: 127.0.0.1:7401 and localhost:7401 may lead to the same node. So comparing strings is
- * not enough: this file asks the node at the address for its id, with a status request.
+ * not enough: this file asks the node at the address for its id, with `hello`, which needs no
+ * token.
  *
  * Thread: loop. A thread of libuv's pool sends the request, and waits at most QO_OCCUPANT_MS for
  * the answer.
@@ -30,7 +31,7 @@ struct occupant {
 };
 
 /* Returns true if it is known which node listens at the address. Otherwise returns false, and the
- * caller must call again later. In that case, sends a status request to the address unless a
+ * caller must call again later. In that case, sends a request to the address unless a
  * request is already pending. */
 bool occupant_find(struct occupant *occupant, uv_loop_t *loop, const char *address);
 

@@ -11,6 +11,7 @@
 
 #include "common/assert.h"
 #include "common/hash.h"
+#include "common/log.h"
 
 enum { GROUPS_MAX = 65536 }; /* A process has at most this many groups (NGROUPS_MAX of Linux). */
 
@@ -76,6 +77,19 @@ read_file(int file, uint8_t *data, size_t size)
     return (ssize_t)done;
 }
 
+/* A carriage return at the end counts as part of the secret, because clusters that have such a file
+ * on every member depend on it. It is invisible, so the operator gets a warning. */
+static void
+warn_of_carriage_return(const char *setting, const char *path, const struct secret *secret)
+{
+    if (secret->size > 0 && secret->data[secret->size - 1] == '\r') {
+        log_line(LOG_WARN, "secret_has_crlf", "setting=%s file=%s why=%s", setting,
+                 log_quote(bytes_text(path)).text,
+                 "\"the file has a Windows line end (CRLF), whose carriage return is part of the "
+                 "secret: it matches only files with the same line end\"");
+    }
+}
+
 /* `setting` is the configuration key that names the file; it is used in error messages. With
  * `may_be_empty`, an empty file is accepted. */
 static bool
@@ -106,7 +120,10 @@ read_secret(const char *setting, const char *path, bool may_be_empty, struct sec
         size -= size > 0 && data[size - 1] == '\n' ? 1 : 0;
         bool is_allowed = (size == 0 && may_be_empty) || (size >= (ssize_t)QO_SECRET_BYTES_MIN &&
                                                           size <= (ssize_t)QO_SECRET_BYTES_MAX);
-        if (!is_allowed) {
+        if (!is_allowed && size > 0 && data[size - 1] == '\r' &&
+            (size == QO_SECRET_BYTES_MAX + 1 || (size == 1 && may_be_empty))) {
+            fault = "has a Windows line end (CRLF): remove the carriage return";
+        } else if (!is_allowed) {
             (void)snprintf(text, sizeof text,
                            "is too %s: a secret has %u to %u bytes, without a newline at the end. "
                            "Create one with `openssl rand -hex 32`",
@@ -119,6 +136,7 @@ read_secret(const char *setting, const char *path, bool may_be_empty, struct sec
         QO_ASSERT(size >= 0 && (size_t)size <= sizeof secret_out->data);
         memcpy(secret_out->data, data, (size_t)size);
         secret_out->size = (uint32_t)size;
+        warn_of_carriage_return(setting, path, secret_out);
     } else {
         (void)snprintf(why_out, SECRET_WHY_MAX, "%s: %.200s: %s", setting, path, fault);
     }

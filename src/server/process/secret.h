@@ -5,7 +5,7 @@
  * exception, for Kubernetes and systemd: if root owns the file and the node runs as another user,
  * the file may also be readable by its group. This group must be root's group or one of the groups
  * of the node's process. The secret is the content of the file, without the newline that editors
- * add at the end.
+ * add at the end. A carriage return before that newline belongs to the secret.
  *
  * Thread: main, before the node starts; reading the file blocks on disk. secret_prove_join() and
  * secret_check_join() may run on any thread.

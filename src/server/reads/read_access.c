@@ -15,7 +15,8 @@ static void
 put_principal(struct buf *out, const struct principal *principal)
 {
     char hex[2 * sizeof principal->tokens[0].bytes + 1];
-    wire_put_map(out, 5);
+    uint32_t newest = principal->tokens_count == 1 ? 1 : principal->newest_token;
+    wire_put_map(out, 6);
     wire_put_key(out, "name");
     wire_put_text(out, principal->name);
     wire_put_grants(out, &(struct wire_grants){
@@ -29,6 +30,14 @@ put_principal(struct buf *out, const struct principal *principal)
     wire_put_array(out, principal->tokens_count);
     for (uint32_t i = 0; i < principal->tokens_count; i++) {
         hash_hex(bytes_make(principal->tokens[i].bytes, sizeof principal->tokens[i].bytes), hex);
+        wire_put_text(out, bytes_text(hex));
+    }
+    wire_put_key(out, "newest_token");
+    if (newest == 0) {
+        wire_put_nil(out);
+    } else {
+        const struct sha256 *token = &principal->tokens[newest - 1];
+        hash_hex(bytes_make(token->bytes, sizeof token->bytes), hex);
         wire_put_text(out, bytes_text(hex));
     }
 }

@@ -113,6 +113,8 @@ append_page(struct reading *reading, struct wire_list *list, int32_t machine, ui
                             &refusal)) {
             qo_fatal(FATAL_CORRUPT, "refusal %llu is corrupt", (unsigned long long)number);
         }
+        /* Before the filter for codes, which would reveal the concealed code. */
+        (void)outcome_conceal(reading->job->principal, &refusal.outcome);
         if (refusal_passes(reading->wire, machine, &refusal) && is_covered(reading, &refusal) &&
             !is_erased(reading, &refusal, number) &&
             !refusal_is_of_removed(reading->view, &refusal)) {

@@ -54,6 +54,26 @@ states: {ASKED: {}, PAID: {final: true}}
 initial: ASKED
 events: {approve: {from: ASKED, to: PAID, when: actor = approver}}
 """
+# Each event of a courier has an effect on a vault.
+VAULT = """
+machine: vault
+version: 1
+attributes: {code: {type: string, unique: true}}
+states: {SEALED: {}, OPENED: {final: true}}
+initial: SEALED
+events: {open: {from: SEALED, to: OPENED}, tap: {from: SEALED}}
+"""
+COURIER = """
+machine: courier
+version: 1
+attributes: {vault: {type: string}, code: {type: string}}
+states: {OUT: {}, BACK: {final: true}}
+initial: OUT
+events:
+  open: {from: OUT, requires: [vault], then: [{order: vault, event: open}]}
+  build: {from: OUT, requires: [vault, code], then: [{create: vault, id: vault, with: {code: code}}]}
+  return: {from: OUT, to: BACK}
+"""
 QUORDERCTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
 QUORDERD = quorder.BUILD / "src" / "server" / "quorderd"
 EVERYTHING = ["read", "write", "amend", "operate", "admin"]
@@ -82,7 +102,7 @@ class Connection(quorder.Connection):
 
 
 class Access(quorder.Test):
-    machines = (quorder.TOGGLE, TICKET, VISIT, LETTER, EXPENSE)
+    machines = (quorder.TOGGLE, TICKET, VISIT, LETTER, EXPENSE, VAULT, COURIER)
 
     @classmethod
     def setUpClass(cls):
@@ -206,13 +226,14 @@ class Access(quorder.Test):
         for n in self.cluster.all():
             with self.cluster.connect(n) as stranger:
                 stranger.call("ping")
-                stranger.call("cluster.status")
+                self.refused(102, stranger.call, "cluster.status")
                 for method, params in calls.values():
                     self.refused(102, stranger.call, method, **params)
             for held, token in tokens.items():
                 with self.shown(token, n) as client:
                     self.assertEqual((client.hello["principal"], client.hello["may"]),
                                      (f"only-{held}", [held]))
+                    client.call("cluster.status")
                     for right, (method, params) in calls.items():
                         if right == held:
                             try:
@@ -304,6 +325,84 @@ class Access(quorder.Test):
             self.assertNotIn("principal", event)
             machines = {event["machine"] for event in client.call("feed.read", from_seq=1)["events"]}
             self.assertEqual(machines, {"ticket"})
+
+    def test_errors_show_nothing_of_other_machines(self):
+        token = self.put("courier", may=["read", "write", "amend"], machines=["courier"])
+        tap = {"id": "v-1", "event": "tap", "request_id": "tap"}
+        batch = {"atomic": True, "request_id": "both", "operations": [
+            {"op": "create", "id": "c-1", "machine": "courier"},
+            {"op": "transition", "id": "v-1", "event": "tap"}]}
+        with self.root() as root:
+            root.call("order.create", id="v-1", machine="vault", attributes={"code": "7"})
+            root.call("order.create", id="v-2", machine="vault")
+            root.call("order.transition", id="v-2", event="open")
+            root.call("order.transition", **tap)
+            root.call("order.batch", **batch)
+        self.turn_on()
+        operations = [("create", {"id": "v-1", "machine": "courier"}),
+                      ("transition", {"id": "v-1", "event": "unknown"}),
+                      ("transition", {"id": "v-1", "event": "tap", "expect_version": 99})]
+        operations += [("transition", {"id": "c-1", "event": event, "attributes": attributes})
+                       for event, attributes in (("open", {"vault": "v-2"}),
+                                                 ("build", {"vault": "v-1", "code": "8"}),
+                                                 ("build", {"vault": "v-3", "code": "7"}))]
+        calls = [(f"order.{op}", params) for op, params in operations]
+        calls += [("order.batch", {"atomic": True, "operations": [{"op": op, **params}]})
+                  for op, params in operations]
+        calls += [("order.transition", tap), ("order.transition", {**tap, "event": "open"}),
+                  ("order.batch", batch), ("order.forget", {"id": "v-2", "reason": "r"}),
+                  ("order.amend", {"id": "v-1", "reason": "r", "expect_version": 99}),
+                  ("order.amend", {"id": "v-1", "reason": "r", "request_id": "tap"}),
+                  ("order.amend", {"id": "v-1", "reason": "r", "dry_run": True})]
+        with self.shown(token) as client:
+            for method, params in calls:
+                details = self.refused(103, client.call, method, **params)
+                self.assertEqual(details["needs"], "machine")
+                self.assertLessEqual(set(details), {"code", "applied", "needs", "index", "order"})
+            each = client.call("order.batch", atomic=False,
+                               operations=[{"op": op, **params} for op, params in operations])
+            self.assertEqual(repr(each).count("'needs': 'machine'"), len(operations))
+            listed = client.call("order.refusals", id="c-1")["refusals"]
+            self.assertEqual(repr(listed).count("'needs': 'machine'"), 9)
+            self.assertNotRegex(repr([each, listed]), "SEALED|OPENED|version")
+            self.assertEqual(client.call("order.refusals", codes=["invalid_transition"])["refusals"], [])
+            own = self.refused(202, client.call, "order.transition", id="c-1", event="unknown")
+            self.assertEqual(own["from"], "OUT")
+        with self.root() as root:  # An operator still sees why the effect has failed.
+            self.assertIn("OPENED", repr(root.call("order.refusals", id="c-1")))
+
+    def test_a_dry_run_needs_the_right_to_read(self):
+        blind, seeing = self.put("blind", may=["amend"]), self.put("seeing", may=["amend", "read"])
+        amend = {"id": "tried", "reason": "r"}
+        with self.root() as root:
+            root.call("order.create", id="tried", machine="ticket")
+        self.turn_on()
+        with self.shown(blind) as client:
+            details = self.refused(103, client.call, "order.amend", dry_run=True, **amend)
+            self.assertEqual(details["needs"], "read")
+            client.call("order.amend", **amend)
+        with self.shown(seeing) as client:
+            self.assertEqual(client.call("order.amend", dry_run=True, **amend)["state"], "OPEN")
+
+    def test_the_list_names_the_newest_token(self):
+        steps = (("5", "5"), ("51", "1"), ("519", "9"), ("19", "9"), ("1923", None), ("23", None),
+                 ("234", "4"), (None, "4"), ("", None))
+        with self.root() as root:
+            for tokens, newest in steps:
+                keys = {"may": ["read"]} if tokens is None else {"tokens": [digest(one) for one in tokens]}
+                root.call("access.put", name="rotated", **keys)
+                [listed] = [one for one in root.call("access.list")["principals"] if one["name"] == "rotated"]
+                self.assertEqual(listed["newest_token"], newest and digest(newest), tokens)
+
+    def test_a_full_list_of_consumers_is_named_as_the_cause(self):
+        with self.root() as root:
+            names = [f"many-{n}" for n in range(256 - len(root.call("consumer.list")["consumers"]))]
+            for sent in [root.send("consumer.put", {"name": name}) for name in names]:
+                root.wait(sent)
+            with self.assertRaisesRegex(quorder.Refused, "at most 256 consumers"):
+                root.call("consumer.put", name="one-more")
+            for sent in [root.send("consumer.remove", {"name": name}) for name in names]:
+                root.wait(sent)
 
     def test_a_revoked_token_ends_everywhere(self):
         token = self.put("leaver", may=["read", "write"])
@@ -481,7 +580,34 @@ class Access(quorder.Test):
                          list(range(start, start + len(records))))
         self.assertEqual({record["principal"] for record in records}, {"root"})
 
+    def test_audit_records_of_consumers(self):
+        start = self.next_record()
+        follower = self.cluster.others(self.cluster.leader())[0]
+        commands = {"stop": {}, "start": {}, "retry": {}, "skip": {"seqs": [1]}, "reset": {"from_seq": 1},
+                    "remove": {}}
+        with self.shown(self.root_token(), follower) as root:
+            root.call("consumer.put", name="audited", machines=["ticket"])
+            root.call("order.create", id="consumed", machine="ticket")
+            lease = root.call("consumer.take", name="audited", wait_ms=10000)["lease"]
+            for method in "consumer.renew", "consumer.done":
+                root.call(method, name="audited", lease=lease)
+            for command, params in commands.items():
+                root.call(f"consumer.{command}", name="audited", **params)
+            self.refused(200, root.call, "consumer.stop", name="audited")
+            records = root.call("audit.read", **{"from": start})["records"]
+        self.assertEqual([(record["method"], record["principal"], record["target"]) for record in records],
+                         [(f"consumer.{command}", "root", "audited") for command in ("put", *commands)])
+
+    def test_an_address_of_another_member_is_recognised(self):
+        """The leader asks the node at the address for its id, and has no token."""
+        self.turn_on()
+        moved, other = self.cluster.others(self.cluster.leader())
+        address = self.cluster.address(other).replace("127.0.0.1", "localhost")
+        with self.root() as root, self.assertRaisesRegex(quorder.Refused, f"[Mm]ember {other}"):
+            root.call("member.change", action="move", id=moved, address=address, timeout_ms=30000)
+
     def test_audit_records_of_members(self):
+        self.turn_on()  # A node joins without a token.
         start = self.next_record()
         self.cluster.join(4, "--secret-file", self.secret_file)
         with self.root() as root:

@@ -10,6 +10,7 @@
 
 #include "apply/apply.h"
 
+struct principal;
 struct store_view;
 
 struct refusal {
@@ -33,5 +34,10 @@ bool refusal_decode(struct bytes encoded, const struct registry *registry, struc
  * for a limited time (`keep`). A refused creation has an order only if its own id
  * caused `already_exists`; with any other error, the result is false. */
 bool refusal_is_of_removed(struct store_view *view, const struct refusal *refusal);
+
+/* Replaces an outcome by `forbidden` if it shows the state, the version, the history or a unique
+ * value of an order whose machine the principal may not use. Returns whether it has done so.
+ * `principal` is NULL if no limits apply. */
+bool outcome_conceal(const struct principal *principal, struct outcome *outcome);
 
 #endif

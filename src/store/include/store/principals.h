@@ -30,6 +30,9 @@ struct principal {
     struct bytes roles[QO_PRINCIPAL_NAMES_MAX];    /* Sorted, without duplicates. */
     struct bytes machines[QO_PRINCIPAL_NAMES_MAX]; /* Sorted, too. If empty: all machines. */
     struct sha256 tokens[QO_PRINCIPAL_TOKENS_MAX]; /* The hashes of the tokens. */
+    /* The position in `tokens`, counted from 1, of the token that was added last. It is 0 if there
+     * are fewer than two tokens, or if the newest is unknown, as it always is below LEVEL_6. */
+    uint8_t newest_token;
 };
 
 /* The principal of clients that know the cluster's secret. It has every right and no role, and is

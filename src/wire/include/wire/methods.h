@@ -52,7 +52,8 @@ enum wire_class {
  *   level       The lowest cluster level at which the method exists.
  *   right       The right that the client's principal (its identity) needs: a value of enum right
  *               (common/right.h), or NONE.
- *   audit       RECORDED: each success leaves an audit record. SILENT: it leaves none.
+ *   audit       RECORDED: each success leaves an audit record, from cluster level 5 on.
+ *               RECORDED_6: the same from level 6 on. SILENT: it leaves none.
  *   parameters  PARAMS({KEY}, {KEY, REQUIRED}, ...) or NO_PARAMS, in the order in which clients
  *               send them. The keys are defined in src/wire/methods.c, each with its type, its
  *               limits, and its field in struct wire_request. Every method also takes `trace` and
@@ -125,7 +126,7 @@ enum wire_class {
       PARAMS({HOLD, REQUIRED}, {HOLD_SEQ}, {MACHINE}))                                             \
     X(WIRE_KEEP_RELEASE, "keep.release", WRITE, 5, OPERATE, RECORDED, PARAMS({HOLD, REQUIRED}))    \
     X(WIRE_KEEP_CLEAN, "keep.clean", LOCAL, 5, OPERATE, RECORDED, NO_PARAMS)                       \
-    X(WIRE_CONSUMER_PUT, "consumer.put", WRITE, 5, OPERATE, SILENT,                                \
+    X(WIRE_CONSUMER_PUT, "consumer.put", WRITE, 5, OPERATE, RECORDED_6,                            \
       PARAMS({CONSUMER, REQUIRED}, {MACHINES}, {ENTERED_STATES}, {EVENTS}, {FROM_SEQ}, {LEASE_MS}, \
              {RETRY_MS}, {MAX_LEASES}, {MAX_FAILURES}, {SKIP_DEAD}, {URL}, {SECRET_VERSION}))      \
     X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, 5, READ, SILENT,                          \
@@ -138,17 +139,17 @@ enum wire_class {
       PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {COUNT}, {FAILED}, {DONE_OPERATIONS}))       \
     X(WIRE_CONSUMER_PARKED, "consumer.parked", LINEARIZABLE, 5, READ, SILENT,                      \
       PARAMS({CONSUMER, REQUIRED}, {DEAD}, {LIMIT}, {CURSOR}, READ))                               \
-    X(WIRE_CONSUMER_RETRY, "consumer.retry", WRITE, 5, OPERATE, SILENT,                            \
+    X(WIRE_CONSUMER_RETRY, "consumer.retry", WRITE, 5, OPERATE, RECORDED_6,                        \
       PARAMS({CONSUMER, REQUIRED}, {SEQS}))                                                        \
-    X(WIRE_CONSUMER_SKIP, "consumer.skip", WRITE, 5, OPERATE, SILENT,                              \
+    X(WIRE_CONSUMER_SKIP, "consumer.skip", WRITE, 5, OPERATE, RECORDED_6,                          \
       PARAMS({CONSUMER, REQUIRED}, {SEQS, REQUIRED}))                                              \
-    X(WIRE_CONSUMER_RESET, "consumer.reset", WRITE, 5, OPERATE, SILENT,                            \
+    X(WIRE_CONSUMER_RESET, "consumer.reset", WRITE, 5, OPERATE, RECORDED_6,                        \
       PARAMS({CONSUMER, REQUIRED}, {FROM_SEQ, REQUIRED}))                                          \
-    X(WIRE_CONSUMER_STOP, "consumer.stop", WRITE, 5, OPERATE, SILENT,                              \
+    X(WIRE_CONSUMER_STOP, "consumer.stop", WRITE, 5, OPERATE, RECORDED_6,                          \
       PARAMS({CONSUMER, REQUIRED}, {STOP_REASON}))                                                 \
-    X(WIRE_CONSUMER_START, "consumer.start", WRITE, 5, OPERATE, SILENT,                            \
+    X(WIRE_CONSUMER_START, "consumer.start", WRITE, 5, OPERATE, RECORDED_6,                        \
       PARAMS({CONSUMER, REQUIRED}))                                                                \
-    X(WIRE_CONSUMER_REMOVE, "consumer.remove", WRITE, 5, OPERATE, SILENT,                          \
+    X(WIRE_CONSUMER_REMOVE, "consumer.remove", WRITE, 5, OPERATE, RECORDED_6,                      \
       PARAMS({CONSUMER, REQUIRED}))                                                                \
     X(WIRE_CLUSTER_STATUS, "cluster.status", LOCAL, 1, NONE, SILENT, NO_PARAMS)                    \
     X(WIRE_CLUSTER_UPGRADE, "cluster.upgrade", WRITE, 1, OPERATE, RECORDED, NO_PARAMS)             \
@@ -250,8 +251,10 @@ enum wire_class wire_method_class(enum wire_method method);
 uint32_t wire_method_level(enum wire_method method);
 /* The right that a principal needs for the method, or RIGHT_NONE. */
 enum right wire_method_right(enum wire_method method);
-/* Whether each success of the method leaves an audit record. */
+/* Whether each success of the method leaves an audit record at the newest cluster level. */
 bool wire_method_recorded(enum wire_method method);
+/* Like wire_method_recorded(), for a cluster that has the given level. */
+bool wire_method_recorded_at(enum wire_method method, uint32_t level);
 struct wire_params wire_method_params(enum wire_method method);
 /* Returns false if no method has that name. */
 bool wire_find_method(struct bytes name, enum wire_method *method_out);

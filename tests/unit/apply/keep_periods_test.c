@@ -66,6 +66,32 @@ holds_delay_removal(void **state)
 }
 
 static void
+a_hold_begins_where_its_machines_are_complete(void **state)
+{
+    struct world world;
+    (void)state;
+    open_world(&world);
+    assert_true(world_define(&world, "machine: task\nversion: 1\nkeep: 10s\n" JOB_BODY)->changed);
+    assert_applied(world_create(&world, "t", "task", "who=1", NULL));
+    assert_applied(world_send(&world, "t", "lose", "", NULL));
+    world.time += 11 * SECOND;
+    assert_true(remove_old(&world, "task"));
+    assert_int_equal(hold(&world, "h", "job", 0).error, QO_OK);
+    assert_int_equal(hold(&world, "h", NULL, -1).seq, 2);
+    assert_int_equal(release(&world, "h").error, QO_OK);
+
+    assert_applied(world_create(&world, "j", "job", "who=1", NULL));
+    assert_applied(world_send(&world, "j", "lose", "", NULL));
+    remove_all_events(&world);
+    assert_int_equal(hold(&world, "h", "task", -1).seq, 2);
+    assert_int_equal(hold(&world, "h", "job", -1).seq, 4);
+    assert_int_equal(hold(&world, "h", NULL, -1).seq, 4);
+    assert_int_equal(hold(&world, "h", "task", 2).error, QO_OK);
+    assert_int_equal(hold(&world, "h", NULL, 2).error, QO_POSITION_LOST);
+    world_close(&world);
+}
+
+static void
 limits_the_number_of_holds(void **state)
 {
     struct world world;
@@ -140,6 +166,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(holds_delay_removal),
+        cmocka_unit_test(a_hold_begins_where_its_machines_are_complete),
         cmocka_unit_test(limits_the_number_of_holds),
         cmocka_unit_test(changes_periods_after_a_day),
     };

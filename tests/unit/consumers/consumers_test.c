@@ -103,6 +103,78 @@ a_lease_based_on_an_outdated_state_is_refused(void **state)
     world_close(&world);
 }
 
+/* A worker repeats its request while the first copy is in the log, so the leader proposes a second
+ * lease, of another shard. The worker would never learn of one of the two leases. */
+static void
+a_request_gets_only_one_lease(void **state)
+{
+    struct world world = world_with_consumer();
+    struct arena arena = {0};
+    struct taken taken = {0};
+    struct choice choice;
+    (void)state;
+    assert_applied(world_create(&world, "a", "loop", "", NULL));
+    assert_applied(world_create(&world, "c", "loop", "", NULL));
+    ASSERT_TAKEN(world_take_as(&world, "mail", 10, "r1"), "a/1*1");
+    const struct choice_request request = {
+        .name = bytes_text("mail"), .request_id = bytes_text("r2"), .limit = 10, .now = world.time};
+    struct store_view *view = store_view_begin(world.store);
+    consumers_choose(view, &request, &arena, note_taken_event, &taken, &choice);
+    store_view_end(view);
+    assert_taken(&taken, "c/1*1");
+    struct consumer_command repeat = choice.commands[0];
+    repeat.request_id = bytes_text("r1");
+    assert_true(world_consume(&world, &repeat, NULL, 0).consumer->again);
+    ASSERT_TAKEN(world_take_as(&world, "mail", 10, "r1"), "a/1*1");
+    assert_false(world_consume(&world, &choice.commands[0], NULL, 0).consumer->again);
+    arena_free(&arena);
+    world_close(&world);
+}
+
+/* Reports the first event of the lease as done, and the events `first` to `last` as failed. */
+static struct command_result
+fail_after_count(struct world *world, const struct taken *taken, uint32_t first, uint32_t last)
+{
+    struct buf failed = {0};
+    for (uint32_t i = first; i <= last; i++) {
+        const struct consumer_failure failure = {.seq = taken->events[i].seq,
+                                                 .error = bytes_text("no route")};
+        consumer_failure_put(&failed, &failure);
+    }
+    const struct consumer_command command = {.action = CONSUMER_DONE,
+                                             .name = bytes_text("mail"),
+                                             .lease = bytes_text(taken->lease),
+                                             .has_count = true,
+                                             .count = 1,
+                                             .failed = buf_bytes(&failed)};
+    struct command_result result = world_consume(world, &command, NULL, 0);
+    buf_free(&failed);
+    return result;
+}
+
+static void
+failures_directly_after_the_count_are_counted(void **state)
+{
+    struct world world = world_with_consumer();
+    char ids[4][8], expected[64];
+    (void)state;
+    for (unsigned found = 0, n = 0; found < 4; n++) {
+        (void)snprintf(ids[found], sizeof ids[found], "o%u", n % 1000);
+        if (hash_shard(bytes_text(ids[found]), 4) == 0) {
+            assert_applied(world_create(&world, ids[found++], "loop", "", NULL));
+        }
+    }
+    struct taken taken = world_take(&world, "mail", 10);
+    assert_int_equal(taken.count, 4);
+    /* The second event would be neither done nor failed. */
+    assert_string_equal(fail_after_count(&world, &taken, 2, 2).outcomes[0].field, "failed");
+    assert_false(fail_after_count(&world, &taken, 1, 2).failed);
+    assert_int_equal(world_consumer(&world, "mail").orders, 2);
+    (void)snprintf(expected, sizeof expected, "%s/1*1", ids[3]);
+    ASSERT_TAKEN(world_take(&world, "mail", 10), expected);
+    world_close(&world);
+}
+
 static struct command_result
 done_with(struct world *world, const char *lease, struct operation *operations, uint32_t count)
 {
@@ -259,6 +331,8 @@ main(void)
         cmocka_unit_test(returns_events_that_the_worker_has_not_reached),
         cmocka_unit_test(a_repeated_take_returns_the_same_lease),
         cmocka_unit_test(a_lease_based_on_an_outdated_state_is_refused),
+        cmocka_unit_test(a_request_gets_only_one_lease),
+        cmocka_unit_test(failures_directly_after_the_count_are_counted),
         cmocka_unit_test(operations_and_position_are_decided_together),
         cmocka_unit_test(stopping_ends_leases_and_keeps_positions),
         cmocka_unit_test(reset_and_remove_leave_no_rows),

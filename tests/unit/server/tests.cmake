@@ -28,3 +28,5 @@ foreach(function consensus_host node_is_lost session_exists request_awaited requ
     target_link_options(server_backups_test PRIVATE "-Wl,--wrap=${function}")
 endforeach()
 qo_unit_test(server/memory LINKS PkgConfig::UV)
+target_link_options(server_memory_test PRIVATE
+    -Wl,--wrap=uv_get_total_memory,--wrap=uv_get_constrained_memory,--wrap=fopen)

@@ -76,6 +76,8 @@ foreach(part service/quorder library/libquorder${QUORDER_SOVERSION} development/
         DESTINATION share/doc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
 endforeach()
 
+add_subdirectory(archive)
+
 # -- Packages --------------------------------------------------------------------------------------
 
 set(CPACK_GENERATOR DEB)

@@ -41,6 +41,7 @@ enum {
     KEY_TLS_LAST = KEY_TLS + OPTIONS_TLS_COUNT - 1,
     KEY_OUTPUT,
     KEY_QUIET,
+    KEY_VERSION,
     KEY_HELP,
 };
 
@@ -75,6 +76,7 @@ static const struct option_spec specs[] = {
     OPTIONS_TLS(KEY_TLS),
     {KEY_OUTPUT, 'o', "output", "WORD", "table (default) or json"},
     {KEY_QUIET, 'q', "quiet", NULL, "suppress progress messages"},
+    {KEY_VERSION, 0, "version", NULL, "print the version"},
     {KEY_HELP, 'h', "help", NULL, "print this help"},
 };
 enum { SPECS_COUNT = sizeof specs / sizeof specs[0], RUNS_MAX = 100, PREPARE_MS = 60000 };
@@ -200,6 +202,9 @@ set_option(struct settings *settings, int key, const char *value)
     bool is_local = false;
     bool is_valid = true;
     switch (key) {
+    case KEY_VERSION:
+        printf("quorder-bench " QO_TOOLS_VERSION "\n");
+        exit(EXIT_OK);
     case KEY_HELP:
         print_bench_help();
         exit(EXIT_OK);

@@ -9,5 +9,6 @@ target_link_libraries(qo_replay
 
 add_executable(quorder-replay main.c)
 target_include_directories(quorder-replay PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
+target_compile_definitions(quorder-replay PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorder-replay PRIVATE qo_replay qo_flags)
 install(TARGETS quorder-replay)

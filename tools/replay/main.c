@@ -37,6 +37,7 @@ enum {
     KEY_TLS_LAST = KEY_TLS + OPTIONS_TLS_COUNT - 1,
     KEY_OUTPUT,
     KEY_QUIET,
+    KEY_VERSION,
     KEY_HELP,
 };
 
@@ -62,6 +63,7 @@ static const struct option_spec specs[] = {
     OPTIONS_TLS(KEY_TLS),
     {KEY_OUTPUT, 'o', "output", "FORMAT", "table (default) or json"},
     {KEY_QUIET, 'q', "quiet", NULL, "print no progress"},
+    {KEY_VERSION, 0, "version", NULL, "print the version"},
     {KEY_HELP, 'h', "help", NULL, "print this help"},
 };
 enum { SPECS_COUNT = sizeof specs / sizeof specs[0], SOURCE_SIZE = 512 };
@@ -103,6 +105,9 @@ set_option(struct settings *settings, int key, const char *value)
     uint64_t natural = 0;
     bool well = true;
     switch (key) {
+    case KEY_VERSION:
+        printf("quorder-replay " QO_TOOLS_VERSION "\n");
+        exit(EXIT_OK);
     case KEY_HELP:
         print_replay_help();
         exit(EXIT_OK);

@@ -1,3 +1,4 @@
+qo_unit_test(common/archive_crc LINKS PkgConfig::ISAL)
 qo_unit_test(common/arena)
 qo_unit_test(common/dial)
 qo_unit_test(common/directory)

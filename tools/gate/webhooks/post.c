@@ -113,6 +113,11 @@ set_options(struct post *post, const char *url)
         curl_easy_setopt(curl, CURLOPT_USERAGENT, "quorder-gate/" QO_TOOLS_VERSION) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_HTTPHEADER, post->headers) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body) == CURLE_OK;
+    /* libcurl ignores this variable, unlike OpenSSL and the program curl. */
+    const char *authorities = getenv("SSL_CERT_FILE");
+    if (authorities != NULL && authorities[0] != '\0') {
+        valid = valid && curl_easy_setopt(curl, CURLOPT_CAINFO, authorities) == CURLE_OK;
+    }
     QO_ASSERT(valid); /* Fails only if memory or a feature of libcurl is missing. */
 }
 

@@ -1,0 +1,64 @@
+# The programs of the archive that cluster/archive builds. They are linked from the objects of the
+# usual programs, and only the target archive_programs builds them.
+#
+# quorderd and quorderctl start themselves again through /proc/self/exe, which would name the loader
+# if a bundled loader had started them. So all programs are static, except for the gateway: Debian
+# has no static versions of some libraries that libcurl needs.
+add_custom_target(archive_programs)
+
+# RocksDB's pkg-config file does not list the libraries that it needs.
+list(APPEND ROCKSDB_STATIC_LIBRARIES bz2 gflags lz4 snappy z zstd stdc++ m)
+# Older versions of libuv give their static library another name.
+find_library(UV_ARCHIVE NAMES libuv.a libuv_a.a)
+if(UV_ARCHIVE)
+    list(TRANSFORM UV_STATIC_LIBRARIES REPLACE "^uv$" "${UV_ARCHIVE}")
+endif()
+
+# Adds everything that `target` links, directly or not, to the list `libraries`. The libraries of the
+# system are added by name, so that the linker chooses their static versions.
+function(collect_static_libraries target)
+    get_target_property(linked ${target} LINK_LIBRARIES)
+    if(NOT linked)
+        return()
+    endif()
+    foreach(item IN LISTS linked)
+        set(type "")
+        if(TARGET ${item})
+            get_target_property(type ${item} TYPE)
+        endif()
+        if(type STREQUAL STATIC_LIBRARY AND NOT "$<TARGET_FILE:${item}>" IN_LIST libraries)
+            list(APPEND libraries "$<TARGET_FILE:${item}>")
+            collect_static_libraries(${item})
+        elseif(type STREQUAL INTERFACE_LIBRARY AND item MATCHES "^PkgConfig::(.*)")
+            list(APPEND libraries ${${CMAKE_MATCH_1}_STATIC_LIBRARIES})
+        elseif(NOT type AND item MATCHES "^(.*/lib)?([a-z0-9_]+)(\\.so)?$")
+            list(APPEND libraries ${CMAKE_MATCH_2})
+        endif()
+    endforeach()
+    return(PROPAGATE libraries)
+endfunction()
+
+function(add_archive_program program)
+    add_executable(archive_${program} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}> resolver.c ${ARGN})
+    set_target_properties(archive_${program} PROPERTIES OUTPUT_NAME ${program})
+    target_link_libraries(archive_${program} PRIVATE qo_flags)
+    target_link_options(archive_${program} PRIVATE -fuse-ld=bfd -s LINKER:-z,relro,-z,now)
+    add_dependencies(archive_programs archive_${program})
+endfunction()
+
+foreach(program quorderd quorderctl quorder-bench quorder-replay)
+    set(libraries "")
+    collect_static_libraries(${program})
+    list(REMOVE_DUPLICATES libraries)
+    list(REMOVE_ITEM libraries isal)
+    add_archive_program(${program} crc32c.c encodings.c)
+    target_include_directories(archive_${program} SYSTEM PRIVATE ${ISAL_INCLUDE_DIRS})
+    target_link_libraries(archive_${program} PRIVATE -Wl,--start-group ${libraries} -Wl,--end-group)
+    # The map lists the static libraries, whose licence notices cluster/archive collects.
+    target_link_options(archive_${program} PRIVATE -static-pie LINKER:--wrap=iconv_open
+        "LINKER:-Map=${CMAKE_CURRENT_BINARY_DIR}/${program}.map")
+endforeach()
+
+add_archive_program(quorder-gate)
+get_target_property(libraries quorder-gate LINK_LIBRARIES)
+target_link_libraries(archive_quorder-gate PRIVATE ${libraries})

@@ -17,8 +17,9 @@ event_next_place(struct apply *apply)
     return &apply->places[place];
 }
 
-void
-event_read(struct apply *apply, uint64_t seq, struct event_record *event_out)
+/* Returns false if the store does not have the event. */
+static bool
+try_read_event(struct apply *apply, uint64_t seq, struct event_record *event_out)
 {
     struct bytes encoded;
     if (seq >= apply->first_seq) {
@@ -28,26 +29,37 @@ event_read(struct apply *apply, uint64_t seq, struct event_record *event_out)
     } else {
         buf_clear(&apply->read_event);
         if (!store_get_event(apply->store, seq, &apply->read_event)) {
-            qo_fatal(FATAL_CORRUPT, "event %llu is missing", (unsigned long long)seq);
+            return false;
         }
         encoded = buf_bytes(&apply->read_event);
     }
     if (!event_record_decode(seq, encoded, event_out)) {
         qo_fatal(FATAL_CORRUPT, "event %llu does not decode", (unsigned long long)seq);
     }
+    return true;
+}
+
+void
+event_read(struct apply *apply, uint64_t seq, struct event_record *event_out)
+{
+    if (!try_read_event(apply, seq, event_out)) {
+        qo_fatal(FATAL_CORRUPT, "event %llu is missing", (unsigned long long)seq);
+    }
 }
 
 bool
 event_find(struct apply *apply, uint64_t seq, struct event_record *event)
 {
-    /* A missing event that no removal covers is corruption, which event_read() reports. */
-    if (seq < store_first_kept(apply->store, UINT16_MAX)) {
-        buf_clear(&apply->read_event);
-        if (!store_get_event(apply->store, seq, &apply->read_event)) {
-            return false;
-        }
+    /* A compaction can drop a removed event at any moment, so the event is read only once. A
+     * missing event that no removal covers is corruption, which event_read() reports. */
+    if (seq >= store_first_kept(apply->store, UINT16_MAX)) {
+        event_read(apply, seq, event);
+    } else if (!try_read_event(apply, seq, event)) {
+        return false;
     }
+#if defined(QO_MUTANT_EVENT_READ_TWICE)
     event_read(apply, seq, event);
+#endif
     const struct definition *definition =
         registry_get(apply->registry, REGISTRY_STATE, event->definition);
     QO_ASSERT(definition != NULL);

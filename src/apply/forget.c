@@ -188,7 +188,7 @@ erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t 
             if (has_value(kept, &attribute)) {
                 store_write_indexed(apply->store, &row);
             } else {
-                store_erase_indexed(apply->store, &row);
+                store_delete_indexed(apply->store, &row);
             }
         }
     }

@@ -305,7 +305,8 @@ cleans_tick(struct node *node, int64_t now_us)
         ask_leader(cleans, now_us);
     }
     bool wanted = review_waiters(cleans);
-    bool due = cleans_unclean_us(node) > (int64_t)QO_CLEAN_AFTER_MS * 1000;
+    bool due = cleans_unclean_us(node) > (int64_t)QO_CLEAN_AFTER_MS * 1000 ||
+               store_needs_repair(node->store);
     if (cleans->step == STEP_IDLE && (wanted || due) && !node->disk_low) {
         cleans->run++;
         cleans->step = STEP_STORE;

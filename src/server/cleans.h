@@ -1,7 +1,7 @@
 /*
  * cleans: rewrites the files of this node until they no longer contain data that was erased or
  * removed (store/clean.h). One such cleaning is called a run. A run starts when a client calls
- * keep.clean, or QO_CLEAN_AFTER_MS after an erasure.
+ * keep.clean, QO_CLEAN_AFTER_MS after an erasure, or at once if the store needs a repair.
  *
  * A run first rewrites the files of the store. Then the Raft log, whose commands also contain the
  * data, deletes all segments that exist at that time. The log can do this only after new entries

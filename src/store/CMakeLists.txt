@@ -1,7 +1,7 @@
 qo_module(store
     SOURCES
         audit.c batch.c checkpoint.c consumer.c consumer_rows.c fetchers.c forget.c keep.c keys.c members.c order_record.c principals.c record.c refusals.c registry.c removal.c
-        resource.c rows.c
+        repair.c resource.c rows.c
         store.c view.c
         lists/census.c lists/deadlines.c lists/index.c lists/late.c lists/left.c lists/list.c lists/runs.c
         lists/sweep.c

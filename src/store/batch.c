@@ -47,6 +47,14 @@ batch_put(struct batch *batch, enum family family, const struct key *key, struct
 }
 
 void
+batch_put_number(struct batch *batch, const struct key *key, uint64_t number)
+{
+    uint8_t value[1 + 8] = {KEY_FORMAT};
+    put_le64(value + 1, number);
+    batch_put(batch, FAMILY_META, key, bytes_make(value, sizeof value));
+}
+
+void
 batch_delete(struct batch *batch, enum family family, const struct key *key)
 {
     add_batch_row(batch, BATCH_DELETE, family, key, BYTES_NONE);
@@ -126,22 +134,6 @@ batch_row(const struct batch *batch, uint32_t number)
         .key = bytes_make(key, row.key_size),
         .value = bytes_make(key + row.key_size, row.value_size),
     };
-}
-
-void
-batch_move(struct batch *to, struct batch *from)
-{
-    uint32_t count = batch_count(from), before = batch_count(to), at = (uint32_t)to->bytes.size;
-    QO_PRE(!from->has_range && to->bytes.size + from->bytes.size <= UINT32_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        struct row row;
-        memcpy(&row, from->rows.data + i * sizeof row, sizeof row);
-        row.place += before;
-        row.key_at += at;
-        buf_append(&to->rows, &row, sizeof row);
-    }
-    buf_append(&to->bytes, from->bytes.data, from->bytes.size);
-    batch_clear(from);
 }
 
 void

@@ -35,6 +35,8 @@ struct batch {
 };
 
 void batch_put(struct batch *batch, enum family family, const struct key *key, struct bytes value);
+/* Puts a row of the family `meta` for row_get_number() (rows.h). */
+void batch_put_number(struct batch *batch, const struct key *key, uint64_t number);
 void batch_delete(struct batch *batch, enum family family, const struct key *key);
 void batch_delete_range(struct batch *batch, enum family family, const struct key *from,
                         const struct key *end);
@@ -51,9 +53,6 @@ struct batch_row {
 };
 uint32_t batch_count(const struct batch *batch);
 struct batch_row batch_row(const struct batch *batch, uint32_t number);
-
-/* Appends the rows of `from` to `to` and empties `from`. */
-void batch_move(struct batch *to, struct batch *from);
 
 void batch_clear(struct batch *batch); /* Keeps the memory. */
 void batch_free(struct batch *batch);

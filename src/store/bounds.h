@@ -8,6 +8,9 @@
 
 #include "common/limits.h"
 
+/* An upper bound for the number of events in a run (lists/runs.h). */
+enum { RUN_EVENTS_MAX = 256 };
+
 #ifndef QO_SMALL_BOUNDS
 enum {
     /* A run is several events or list rows in one row of RocksDB (lists/runs.h). A run is closed

@@ -192,6 +192,7 @@ store_checkpoint_for(struct store *store, enum store_receiver receiver,
 {
     char path[CHECKPOINT_PATH_MAX];
     remove_checkpoint_for(store->directory, receiver);
+    atomic_store(&store->rewrites_of_copy[receiver], atomic_load(&store->rewrites));
     checkpoint_path(path, store->directory, given[receiver][0]);
     uint64_t index_before = committed_index(store);
     rocks_checkpoint(store->rocks, path);

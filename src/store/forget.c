@@ -82,6 +82,9 @@ rewrite_run(struct store *store, struct rocks_walk *events, struct replacing *re
         qo_fatal(FATAL_CORRUPT, "event %llu is missing", (unsigned long long)replacing->next->seq);
     }
     first = key_event(seq);
+    /* A cleaning that covers a later event than the newest committed one covers this commit. */
+    struct key block = key_rewritten(seq / REWRITTEN_BLOCK_EVENTS);
+    batch_put_number(&store->batch, &block, store->applied.seq + 1);
     struct cursor run = run_open(rocks_row(events).value);
     run_begin(&store->event_run);
     while (run_next_event(&run, &event)) {
@@ -121,15 +124,6 @@ store_write_indexed(struct store *store, const struct store_indexed *row)
     static const uint8_t format = KEY_FORMAT;
     struct key key = key_indexed(row);
     row_put(store, FAMILY_INDEX, &key, bytes_make(&format, 1));
-}
-
-void
-store_erase_indexed(struct store *store, const struct store_indexed *row)
-{
-    struct key key = key_indexed(row);
-    row_delete(store, &key);
-    /* Also cancels an earlier put of the row, if the store has delayed it (lists/late.h). */
-    store_delete_indexed(store, row);
 }
 
 /* -- Rows ---------------------------------------------------------------------------------- */

@@ -274,6 +274,23 @@ key_cleaned(uint16_t machine)
 }
 
 struct key
+key_rewritten(uint64_t block)
+{
+    struct key key = key_meta(META_CLEAN);
+    key_add_64(&key, block);
+    return key;
+}
+
+struct key
+key_copy(struct bytes key)
+{
+    struct key copy = {.size = (uint32_t)key.size};
+    QO_PRE(key.size <= sizeof copy.bytes);
+    memcpy(copy.bytes, key.data, key.size);
+    return copy;
+}
+
+struct key
 key_definition(uint32_t number)
 {
     QO_PRE(number < QO_DEFINITIONS_MAX);
@@ -353,6 +370,59 @@ key_event_decode(struct bytes key, uint64_t *seq_out)
         return false;
     }
     *seq_out = get_be64(key.data);
+    return true;
+}
+
+/* Skips one MessagePack value of an attribute (common/attributes.h). The value is short enough to
+ * be in a key, so no length has more than 16 bits. */
+static void
+skip_short_value(struct cursor *cursor)
+{
+    for (size_t left = 1; left > 0 && !cursor->failed; left--) {
+        uint8_t tag = cursor_u8(cursor);
+        size_t size = 0;
+        if (tag >= 0x80 && tag <= 0x9f) { /* A short map or list. */
+            left += (size_t)(tag & 0x0f) * (tag <= 0x8f ? 2 : 1);
+        } else if (tag >= 0xa0 && tag <= 0xbf) { /* A short string. */
+            size = tag & 0x1fu;
+        } else if (tag == 0xcb) { /* A number. */
+            size = 8;
+        } else if (tag >= 0xcc && tag <= 0xd3) { /* An integer. */
+            size = (size_t)1 << (tag & 3);
+        } else if (tag == 0xd9) { /* A string. */
+            size = cursor_u8(cursor);
+        } else if (tag == 0xdc || tag == 0xde) { /* A list or a map. */
+            size_t count = (size_t)cursor_u8(cursor) << 8;
+            count |= cursor_u8(cursor);
+            left += count * (tag == 0xde ? 2 : 1);
+        }
+        (void)cursor_bytes(cursor, size);
+    }
+}
+
+bool
+key_indexed_decode(struct bytes key, struct store_indexed *row)
+{
+    enum { VALUE_AT = 1 + 2 + 2 + 1 };
+    if (key.size <= VALUE_AT || key.data[0] != 'V') {
+        return false;
+    }
+    struct cursor cursor = cursor_of(bytes_make(key.data + VALUE_AT, key.size - VALUE_AT));
+    if (key.data[VALUE_AT - 1] != 0) {
+        (void)cursor_bytes(&cursor, sizeof(struct sha256));
+    } else {
+        skip_short_value(&cursor);
+    }
+    size_t rest = (size_t)(cursor.end - cursor.at);
+    if (cursor.failed || rest <= 8 || rest - 8 > QO_ID_MAX) {
+        return false;
+    }
+    *row =
+        (struct store_indexed){.machine = get_be16(key.data + 1),
+                               .attribute = get_be16(key.data + 3),
+                               .value = bytes_make(key.data + VALUE_AT, key.size - VALUE_AT - rest),
+                               .created_at = (int64_t)get_be64(cursor.at),
+                               .id = bytes_make(cursor.at + 8, rest - 8)};
     return true;
 }
 

@@ -21,11 +21,13 @@
  *           'W' key                                                 a consumer (store/consumer.h)
  *   meta    'A'                                                     the applied point (store.c)
  *           'E'                                                     seq:le64 (rocks/clean.c)
+ *           'E' block:be64                                          seq:le64 (rocks/clean.c)
  *           'I'                                                     shards:le32 cluster_id
  *           'K'                                                     removed data, holds (keep.c)
  *           'K' machine:be16                                        cleaned events (removal.h)
  *           'M' number:be16                                         a definition (store.c)
  *           'N', 'N' machine:be16                                   numbers of orders (census.h)
+ *           'P', 'Q'                                                the repair (repair.c)
  *           'R'                                                     members (members.c)
  *           'T'                                                     seq:le64 (list.c)
  *           'U'                                                     at:le64 (removal.c)
@@ -33,7 +35,7 @@
  *
  * A run is a row that contains several small items, such as neighbouring events. A fingerprint is
  * the hash of a request id. A row 'R' of `index` lists those old versions of an order that were
- * written by requests with this fingerprint (apply/request_ids.c). Before a checkpoint, rocks.c
+ * written by requests with this fingerprint (apply/request_ids.c). Before each flush, rocks.c
  * deletes a reserved key in every family, so that each family has something to flush. Reserved are
  * the key of eight zero bytes, and in `events` all keys of nine bytes.
  *
@@ -112,6 +114,12 @@ struct key key_consumer(const struct consumer_key *part);
 struct key key_definition(uint32_t number);
 struct key key_census(uint16_t machine);
 struct key key_cleaned(uint16_t machine);
+/* Returns the key of the row that records when order.forget last rewrote a run of events whose
+ * first seq is in this block of REWRITTEN_BLOCK_EVENTS seqs. A file has about 300,000 events. */
+enum { REWRITTEN_BLOCK_EVENTS = 65536 };
+struct key key_rewritten(uint64_t block);
+/* Returns a copy of the key of a row. */
+struct key key_copy(struct bytes key);
 /* Single rows of `meta`. */
 enum meta_key {
     META_APPLIED = 'A',
@@ -119,6 +127,8 @@ enum meta_key {
     META_IDENTITY = 'I',
     META_KEEP = 'K',
     META_CENSUS = 'N', /* The seq up to which orders are counted by state (census.h). */
+    META_REPAIR_DUE = 'P',
+    META_TRUSTED = 'Q', /* The last log entry that a release with the repair has executed. */
     META_MEMBERS = 'R',
     META_LAST_IMPORTED = 'T', /* The seq of the last imported order. */
     META_REMOVED = 'U',       /* The time of the oldest removal whose data may still be in files. */
@@ -133,6 +143,8 @@ struct list_key {
 bool key_list_decode(struct bytes key, struct list_key *out);
 bool key_deadline_decode(struct bytes key, int64_t *deadline_out, uint64_t *index_out);
 bool key_event_decode(struct bytes key, uint64_t *seq_out);
+/* Decodes a key of key_indexed(). `row_out->value` is the value or its hash. */
+bool key_indexed_decode(struct bytes key, struct store_indexed *row_out);
 bool key_resource_decode(struct bytes key, struct bytes *name_out);
 
 #endif

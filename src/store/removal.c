@@ -39,9 +39,7 @@ removal_put_time(struct store *store, int64_t at)
 {
     struct key key = key_meta(META_REMOVED);
     struct batch batch = {.has_range = false};
-    uint8_t value[9] = {KEY_FORMAT};
-    put_le64(value + 1, (uint64_t)at);
-    batch_put(&batch, FAMILY_META, &key, bytes_make(value, sizeof value));
+    batch_put_number(&batch, &key, (uint64_t)at);
     rocks_write(store->rocks, &batch);
     batch_free(&batch);
 }
@@ -195,10 +193,8 @@ note_cleaned(struct store *store, uint64_t from, uint64_t end, const uint64_t *d
         uint64_t to = droppable[i] < end ? droppable[i] : end;
         if (removal->cleaned[i] >= from && removal->cleaned[i] < to) {
             struct key key = key_cleaned((uint16_t)i);
-            uint8_t value[9] = {KEY_FORMAT};
             removal->cleaned[i] = to;
-            put_le64(value + 1, to);
-            batch_put(&batch, FAMILY_META, &key, bytes_make(value, sizeof value));
+            batch_put_number(&batch, &key, to);
         }
     }
     if (batch_count(&batch) > 0) {
@@ -207,15 +203,17 @@ note_cleaned(struct store *store, uint64_t from, uint64_t end, const uint64_t *d
     batch_free(&batch);
 }
 
+enum progress { PROGRESS_DONE, PROGRESS_MADE, PROGRESS_FAILED };
+
 /* Each machine has a range of seqs whose events are droppable but not compacted yet. This function
  * picks the longest range, and compacts up to CLEAN_EVENTS seqs at its start. It skips a range with
- * fewer than CLEAN_EVENTS seqs, unless `all` is set. Returns whether nothing is left to do. */
-static bool
+ * fewer than CLEAN_EVENTS seqs, unless `all` is set. */
+static enum progress
 clean_some(struct store *store, bool all)
 {
     struct removal *removal = &store->removal;
     if (atomic_load(&removal->highest) == 0) {
-        return true;
+        return PROGRESS_DONE;
     }
     uint64_t *droppable = mem_alloc(QO_DEFINITIONS_MAX * sizeof droppable[0]);
     uint64_t from = UINT64_MAX, end = 0, most = 0;
@@ -228,14 +226,19 @@ clean_some(struct store *store, bool all)
             end = waiting < CLEAN_EVENTS ? droppable[i] : from + CLEAN_EVENTS;
         }
     }
-    bool due = most >= CLEAN_EVENTS || (all && most > 0);
-    if (due) {
-        struct key first = key_event(from), behind = key_event(end);
-        rocks_compact(store->rocks, FAMILY_EVENTS, &first, &behind);
-        note_cleaned(store, from, end, droppable);
+    enum progress progress = PROGRESS_DONE;
+    if (most >= CLEAN_EVENTS || (all && most > 0)) {
+        /* The run with event `from` may begin earlier. */
+        struct key first = key_event(from > RUN_EVENTS_MAX ? from - RUN_EVENTS_MAX : 0);
+        struct key behind = key_event(end);
+        progress = PROGRESS_FAILED;
+        if (rocks_compact(store->rocks, FAMILY_EVENTS, &first, &behind)) {
+            note_cleaned(store, from, end, droppable);
+            progress = PROGRESS_MADE;
+        }
     }
     mem_free(droppable);
-    return !due;
+    return progress;
 }
 
 bool
@@ -245,7 +248,7 @@ store_clean_events(struct store *store, bool all)
     if (pthread_mutex_trylock(&store->removal.cleaning) != 0) {
         return false;
     }
-    bool done = clean_some(store, all);
+    bool done = clean_some(store, all) == PROGRESS_DONE;
     pthread_mutex_unlock(&store->removal.cleaning);
     return done;
 }
@@ -262,11 +265,14 @@ removal_may_drop(struct store *store, const struct store_keep *keep)
     return may;
 }
 
-void
+bool
 removal_clean(struct store *store)
 {
+    enum progress progress = PROGRESS_MADE;
     pthread_mutex_lock(&store->removal.cleaning);
-    while (!clean_some(store, true)) {
+    while (progress == PROGRESS_MADE) {
+        progress = clean_some(store, true);
     }
     pthread_mutex_unlock(&store->removal.cleaning);
+    return progress == PROGRESS_DONE;
 }

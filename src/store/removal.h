@@ -62,8 +62,8 @@ void removal_put_time(struct store *store, int64_t at);
  * removal is not durable yet, or if an older view is still open. */
 bool removal_may_drop(struct store *store, const struct store_keep *keep);
 /* Deletes the droppable events from the files. If store_clean_events() is running, waits until it
- * has finished. */
-void removal_clean(struct store *store);
+ * has finished. Returns false if a compaction has failed. */
+bool removal_clean(struct store *store);
 
 /* Counts a new view, and returns its generation for removal_view_ends(). Must be called before the
  * snapshot of the view is created. */

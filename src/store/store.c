@@ -128,6 +128,7 @@ store_open(const struct store_options *options)
     principals_open(store);
     row_get_applied(store->rocks, NULL, store->shards, &store->applied);
     removal_open(store);
+    repair_open(store);
     sweep_open(store);
     deadlines_open(store);
     late_open(store);
@@ -164,6 +165,7 @@ store_close(struct store *store)
     rocks_close(store->rocks);
     principals_close(store);
     removal_close(store);
+    repair_close(store);
     keep_free(&store->clean_keep);
     registry_close(store->registry);
     buf_free(&store->scratch);
@@ -420,6 +422,17 @@ store_stalls(struct store *store)
     return late_due(store) || rocks_write_waits(store->rocks);
 }
 
+/* Puts the time of a removal into its own write, so that no crash keeps the removal and loses the
+ * need for a cleaning. note_erasures() writes the time again, in case a cleaning ends meanwhile. */
+static void
+put_removal_time(struct store *store, int64_t at)
+{
+    if (store->removes_more && atomic_load(&store->removed.since) == 0) {
+        struct key key = key_meta(META_REMOVED);
+        batch_put_number(&store->batch, &key, (uint64_t)at);
+    }
+}
+
 static void
 note_erasures(struct store *store, int64_t at)
 {
@@ -456,8 +469,12 @@ store_commit(struct store *store, const struct applied_point *applied)
         registry_publish(store->registry);
         store->definitions_put = false;
     }
+    put_removal_time(store, applied->time);
+    repair_commit(store, applied);
     batch_sort(&store->batch);
+    pthread_mutex_lock(&store->repair.writing);
     rocks_write(store->rocks, &store->batch);
+    pthread_mutex_unlock(&store->repair.writing);
     store->counters.commits++;
     note_erasures(store, applied->time);
     copy_applied(&store->applied, applied, store->shards);

@@ -21,6 +21,7 @@
 #include "lists/sweep.h"
 #include "principals.h"
 #include "removal.h"
+#include "repair.h"
 #include "rocks/rocks.h"
 #include "store/keep.h"
 #include "store/store.h"
@@ -67,13 +68,17 @@ struct store {
     struct erasures erased, removed;
     struct principals principals;
     struct removal removal;
+    struct repair repair;
+    /* The number of times that store_clean() has succeeded, and for each enum store_receiver, that
+     * number at the start of its last checkpoint. */
+    _Atomic uint64_t rewrites, rewrites_of_copy[2];
 
     /* Used only by the thread that deletes outdated list rows (lists/sweep.h). */
     struct sweeper sweeper;
 
-    /* Used only by the thread that deletes erased data from the files (store/clean.h). The times
-     * are in seconds since 1970. `clean_begun_s` is 0 while no cleaning is in progress. */
-    int64_t clean_begun_s, clean_ended_s;
+    /* Used only by the thread that deletes erased data from the files (store/clean.h).
+     * `clean_begun_s` is in seconds since 1970, or 0 while no cleaning is in progress. */
+    int64_t clean_begun_s;
     struct store_keep clean_keep; /* The removals that the cleaning covers. */
     uint64_t clean_seq; /* After the cleaning, no file has data that was erased up to this seq. */
 };
@@ -112,6 +117,8 @@ bool view_next_event(struct store_events *events, struct event_record *event_out
  * the seq of the last event that is included in the numbers saved in this view. */
 uint64_t census_seq(const struct store_view *view);
 
+/* Returns the name of an indexed attribute by its number in the registry. Thread: any. */
+struct bytes index_name(const struct store *store, uint16_t machine, uint16_t attribute);
 /* Records which indexes are new with this definition, so that store_fill_indexes() fills them.
  * Thread: state. */
 void index_defined(struct store *store, const struct definition *definition);

@@ -3,8 +3,8 @@
  *
  * Thread: the header names it for each function.
  *
- * Index rows may be stale: after a restart, late.c derives the unwritten late rows from recent
- * events, but not the unwritten deletions. So readers check the order's record.
+ * Index rows may be stale: while an index is filled, and until the rows of an earlier release are
+ * repaired (repair.h). So readers check the order's record.
  *
  * The thread that fills a new index reads an order's record and then writes its row. In between,
  * the state thread may change, forget or remove the order. Nothing would delete that row later, and
@@ -40,12 +40,11 @@ struct store_matches {
     struct arena arena; /* Memory of `late`. */
 };
 
-/* The name of an indexed attribute by its number in the registry. */
-static struct bytes
-index_name(const struct store_view *view, uint16_t machine, uint16_t attribute)
+struct bytes
+index_name(const struct store *store, uint16_t machine, uint16_t attribute)
 {
     const struct machine_indexes *indexes =
-        registry_indexes(view->store->registry, REGISTRY_PUBLISHED, machine);
+        registry_indexes(store->registry, REGISTRY_PUBLISHED, machine);
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     for (uint32_t i = 0; i < count; i++) {
         if (indexes->items[i].number == attribute) {
@@ -95,7 +94,7 @@ store_matches_begin(struct store_view *view, const struct store_indexed *from, b
     first.id = BYTES_NONE;
     matches->view = view;
     matches->of = *from;
-    matches->name = index_name(view, from->machine, from->attribute);
+    matches->name = index_name(view->store, from->machine, from->attribute);
     matches->descending = descending;
     matches->first = key_indexed(&first);
     matches->end = key_behind_prefix(&matches->first, matches->first.size - 8);
@@ -277,7 +276,7 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
                  struct store_indexed *row, uint64_t next, uint64_t last, uint32_t events_max)
 {
     struct store_events *events = store_events_begin(view, next, true);
-    struct bytes name = index_name(view, row->machine, row->attribute);
+    struct bytes name = index_name(view->store, row->machine, row->attribute);
     struct buf encoded = {0};
     struct event_record event;
     for (uint32_t i = 0; i < events_max && next <= last && view_next_event(events, &event);
@@ -307,7 +306,7 @@ fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled
                 struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t orders_max)
 {
     struct store_list *list = store_list_begin(view, row->machine, RECORD_NONE, next - 1);
-    struct bytes name = index_name(view, row->machine, row->attribute), id, encoded;
+    struct bytes name = index_name(view->store, row->machine, row->attribute), id, encoded;
     struct order_record record;
     bool end;
     for (uint32_t i = 0; i < orders_max && store_list_next(list, &id, &encoded); i++) {
@@ -332,7 +331,7 @@ is_current(struct store_view *view, struct store_indexed row, const struct fille
     buf_clear(encoded);
     if (!store_view_get_order(view, row.id, encoded) ||
         !order_record_decode(buf_bytes(encoded), &record) ||
-        !attributes_find(record.attributes, index_name(view, row.machine, row.attribute),
+        !attributes_find(record.attributes, index_name(view->store, row.machine, row.attribute),
                          &attribute)) {
         return false;
     }

@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "machine/machine.h"
+#include "rows.h"
 #include "store_state.h"
 
 void
@@ -23,9 +24,10 @@ void
 store_delete_indexed(struct store *store, const struct store_indexed *row)
 {
     struct key key = key_indexed(row);
-    batch_delete(&store->late, FAMILY_INDEX, &key);
-    store->counters.deletes++;
-    store->counters.bytes += key.size;
+#if !defined(QO_MUTANT_DELETION_DELAYED)
+    row_delete(store, &key);
+#endif
+    batch_delete(&store->late, FAMILY_INDEX, &key); /* Only cancels a delayed put. */
 }
 
 /* Calls `change` with the row of each indexed attribute that the order has. */
@@ -65,9 +67,30 @@ late_due(const struct store *store)
 void
 late_commit(struct store *store, bool counted)
 {
-    if (counted) {
-        batch_move(&store->batch, &store->late);
+#if defined(QO_MUTANT_DELETION_DELAYED)
+    counted = counted || store->erases;
+#endif
+    if (!counted) {
+        return;
     }
+    struct batch *late = &store->late;
+    uint32_t count = batch_count(late);
+#if defined(QO_MUTANT_DELETION_DELAYED) || defined(QO_MUTANT_DELETION_REPEATED)
+    for (uint32_t i = 0; i < count; i++) {
+        struct key key = key_copy(batch_row(late, i).key);
+        batch_delete(&store->batch, FAMILY_INDEX, &key);
+    }
+#endif
+    batch_sort(late);
+    for (uint32_t i = 0; i < count; i++) {
+        struct batch_row row = batch_row(late, i);
+        bool is_last = i + 1 == count || !bytes_equal(row.key, batch_row(late, i + 1).key);
+        if (is_last && row.kind == BATCH_PUT) {
+            struct key key = key_copy(row.key);
+            batch_put(&store->batch, FAMILY_INDEX, &key, row.value);
+        }
+    }
+    batch_clear(late);
 }
 
 /* -- After a restart ----------------------------------------------------------------------- */
@@ -118,8 +141,6 @@ late_open(struct store *store)
         const struct definition *definition = definition_of(view, &event);
         if (atomic_load_explicit(&definition->indexes->count, memory_order_acquire) > 0) {
             view_read_order(view, event.id, "has an event", &encoded, &record);
-            /* If the order had another value before, the row with that value may remain, and is
-             * stale: see index.c. */
             change_rows(store, definition, event.id, &record, store_put_indexed);
         }
     }

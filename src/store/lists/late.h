@@ -8,6 +8,10 @@
  * written once every CENSUS_EVERY events (census.h). Until then, readers derive the missing index
  * rows from the events since the last census. After a restart, the rows are collected again from
  * these events.
+ *
+ * Deletions are not delayed, because the key of an index row may contain personal data. A delayed
+ * deletion would be lost in a restart, and its row would stay forever. Or it would write an erased
+ * value into a file again, after the files were cleaned (store/clean.h).
  */
 #ifndef STORE_LISTS_LATE_H
 #define STORE_LISTS_LATE_H

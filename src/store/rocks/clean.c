@@ -2,27 +2,17 @@
  * does not use this file. Thread: each function of the header names its own. */
 #include "store/clean.h"
 
-#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "checkpoint.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "machine/machine.h"
 #include "rocks_private.h"
 #include "rows.h"
+#include "store/files.h"
 #include "store/forget.h"
 #include "store_state.h"
-
-enum {
-    /* If the seqs of two events differ by at most this, one compaction covers both. A file has
-     * about 300,000 events. */
-    EVENTS_APART = 65536,
-    /* An upper bound for the number of events in a run. A run is one row that stores several events
-     * (lists/runs.h). */
-    RUN_EVENTS_MAX = 256,
-};
 
 /* -- What is unclean ----------------------------------------------------------------------- */
 
@@ -40,6 +30,12 @@ store_erased_since_clean(const struct store *store)
     return atomic_load(&store->erased.later) != 0 || atomic_load(&store->removed.later) != 0;
 }
 
+bool
+store_needs_repair(const struct store *store)
+{
+    return atomic_load(&store->repair.cleans);
+}
+
 /* Returns the seq up to which the files are clean (row 'E' of the family `meta`). Each order.forget
  * adds an event `@forget`. If the seq of that event is not above the result, the erased data is no
  * longer in any file. */
@@ -47,145 +43,112 @@ static uint64_t
 read_clean_seq(const struct store_view *view)
 {
     struct key key = key_meta(META_CLEAN);
-    return row_get_number(view->store->rocks, view->snapshot, &key);
+    return store_needs_repair(view->store)
+               ? 0
+               : row_get_number(view->store->rocks, view->snapshot, &key);
 }
 
-/* Calls `each` for all orders that were forgotten since the last cleaning. */
-static void
-walk_unclean(struct store_view *view,
-             void (*each)(void *context, struct store_view *view, struct bytes id,
-                          const struct store_forgotten *forgotten),
-             void *context)
+/* The orders that were forgotten since the last cleaning. */
+struct unclean {
+    uint64_t orders;
+    int64_t oldest; /* The time of the first of these erasures, or 0. */
+};
+
+static struct unclean
+count_unclean(struct store *store)
 {
+    struct store_view *view = store_view_begin(store);
     uint64_t clean_seq = read_clean_seq(view);
     struct store_forgets *rows = store_forgets_begin(view, STORE_FORGOTTEN, BYTES_NONE);
     struct store_forgotten forgotten;
+    struct unclean unclean = {0};
     struct bytes id;
     while (store_forgets_next(rows, &id)) {
         if (store_view_get_forgotten(view, id, &forgotten) && forgotten.seq > clean_seq) {
-            each(context, view, id, &forgotten);
+            bool is_oldest = unclean.orders++ == 0 || forgotten.at < unclean.oldest;
+            unclean.oldest = is_oldest ? forgotten.at : unclean.oldest;
         }
     }
     store_forgets_end(rows);
-}
-
-static void
-keep_oldest(void *context, struct store_view *view, struct bytes id,
-            const struct store_forgotten *forgotten)
-{
-    int64_t *oldest = context;
-    (void)view;
-    (void)id;
-    *oldest = *oldest == 0 || forgotten->at < *oldest ? forgotten->at : *oldest;
+    store_view_end(view);
+    return unclean;
 }
 
 void
 store_find_unclean(struct store *store)
 {
-    struct store_view *view = store_view_begin(store);
-    int64_t oldest = 0;
-    walk_unclean(view, keep_oldest, &oldest);
-    store_view_end(view);
+    int64_t oldest = count_unclean(store).oldest;
     if (oldest != 0) {
         atomic_store(&store->erased.since, oldest);
     }
+    repair_indexes(store);
 }
 
 /* -- Rewriting files ----------------------------------------------------------------------- */
 
-/* Rows whose old versions may still be in files. */
-struct unclean {
-    struct buf seqs;                   /* uint64_t: the seqs of events. */
-    bool machines[QO_DEFINITIONS_MAX]; /* Set for each machine that has one of the events. */
-    uint64_t orders;                   /* The number of forgotten orders. */
-};
-
+/* Appends to `blocks_out` the numbers (uint64_t) of the blocks of events in which order.forget has
+ * rewritten a run since the last cleaning, in ascending order. See key_rewritten(). */
 static void
-add_unclean(void *context, struct store_view *view, struct bytes id,
-            const struct store_forgotten *forgotten)
+find_rewritten_blocks(struct store *store, struct buf *blocks_out)
 {
-    struct unclean *unclean = context;
-    struct buf bytes = {0};
-    struct event_record event = {.prev = forgotten->seq};
-    (void)id;
-    unclean->orders++;
-    /* Visits the events of the order, from the last to the first. If the order was removed after it
-     * was forgotten, its events are missing, and the loop ends. If its id was then reused for a new
-     * order that was forgotten too, the loop visits the events of the new order. */
-    for (uint64_t seq = event.prev; seq != 0; seq = event.prev) {
-        buf_clear(&bytes);
-        if (!store_view_get_event(view, seq, &bytes) || bytes.size == 0 ||
-            !event_record_decode(seq, buf_bytes(&bytes), &event)) {
-            break;
-        }
-        buf_append(&unclean->seqs, &seq, sizeof seq);
-        unclean->machines[registry_get(view->store->registry, REGISTRY_PUBLISHED, event.definition)
-                              ->machine_number] = true;
-    }
-    buf_free(&bytes);
-}
-
-static int
-compare_seqs(const void *left, const void *right)
-{
-    uint64_t a, b;
-    memcpy(&a, left, sizeof a);
-    memcpy(&b, right, sizeof b);
-    return (a > b) - (a < b);
-}
-
-static void
-compact_events(struct store *store, struct unclean *unclean)
-{
-    size_t count = unclean->seqs.size / sizeof(uint64_t);
-    uint64_t first = 0, last = 0;
-    qsort(unclean->seqs.data, count, sizeof(uint64_t), compare_seqs);
-    for (size_t i = 0; i <= count; i++) {
-        uint64_t seq = UINT64_MAX;
-        if (i < count) {
-            memcpy(&seq, unclean->seqs.data + i * sizeof seq, sizeof seq);
-        }
-        if (first != 0 && seq - last > EVENTS_APART) {
-            struct key from = key_event(first > RUN_EVENTS_MAX ? first - RUN_EVENTS_MAX : 0);
-            struct key end = key_event(last + 1);
-            rocks_compact(store->rocks, FAMILY_EVENTS, &from, &end);
-            first = 0;
-        }
-        first = first == 0 ? seq : first;
-        last = seq;
-    }
-}
-
-static void
-compact_prefix(struct store *store, const struct key *prefix)
-{
-    struct key end = key_behind_prefix(prefix, prefix->size);
-    rocks_compact(store->rocks, FAMILY_INDEX, prefix, &end);
-}
-
-/* Compacts the rows that contained erased values: indexes, unique values and refusals, which are
- * the rejected operations that order.refusals returns. */
-static void
-compact_indexes(struct store *store, const struct unclean *unclean)
-{
-    uint32_t definitions = registry_count(store->registry, REGISTRY_PUBLISHED);
-    struct key refusals = key_refusal(0);
-    refusals.size = 1;
-    compact_prefix(store, &refusals);
-    for (uint32_t i = 0; i < definitions; i++) {
-        const struct definition *definition = registry_get(store->registry, REGISTRY_PUBLISHED, i);
-        uint16_t attributes = machine_attribute_count(definition->machine);
-        for (uint16_t n = 0; n < attributes; n++) {
-            uint16_t number = definition->attribute_numbers[n];
-            if (unclean->machines[definition->machine_number] && number != RECORD_NONE &&
-                machine_attribute_personal(definition->machine, n)) {
-                struct key indexed = key_values('V', definition->machine_number, number);
-                struct key unique = key_values('U', definition->machine_number, number);
-                compact_prefix(store, &indexed);
-                compact_prefix(store, &unique);
-            }
+    struct store_view *view = store_view_begin(store);
+    uint64_t clean_seq = read_clean_seq(view);
+    struct key first = key_rewritten(0), end = key_behind_prefix(&first, 1);
+    const struct rocks_range range = {
+        .family = FAMILY_META, .snapshot = view->snapshot, .end = &end};
+    struct rocks_walk *rows = rocks_walk(store->rocks, &range);
+    for (bool more = rocks_seek(rows, &first); more; more = rocks_next(rows)) {
+        struct key key = key_copy(rocks_row(rows).key);
+        if (row_get_number(store->rocks, view->snapshot, &key) > clean_seq) {
+            uint64_t block = get_be64(key.bytes + 1);
+            buf_append(blocks_out, &block, sizeof block);
         }
     }
+    rocks_walk_end(rows);
+    store_view_end(view);
+}
+
+/* Compacts the events that order.forget has rewritten. Adjacent blocks share a compaction. */
+static bool
+compact_rewritten_events(struct store *store)
+{
+    struct buf blocks = {0};
+    struct key from = {.size = 0};
+    bool succeeded = true;
+    find_rewritten_blocks(store, &blocks);
+    for (size_t at = 0; succeeded && at < blocks.size; at += sizeof(uint64_t)) {
+        uint64_t block, next = 0;
+        memcpy(&block, blocks.data + at, sizeof block);
+        if (at + sizeof next < blocks.size) {
+            memcpy(&next, blocks.data + at + sizeof next, sizeof next);
+        }
+        if (from.size == 0) {
+            from = key_event(block * REWRITTEN_BLOCK_EVENTS);
+        }
+        if (next != block + 1) {
+            struct key end = key_event((block + 1) * REWRITTEN_BLOCK_EVENTS);
+            succeeded = rocks_compact(store->rocks, FAMILY_EVENTS, &from, &end);
+            from.size = 0;
+        }
+    }
+    buf_free(&blocks);
+    return succeeded;
+}
+
+/* Erased values are in many kinds of rows of the family `index`: in indexes, unique values,
+ * resources, refusals and the errors of consumers. So the whole family is compacted. */
+static bool
+compact_index(struct store *store)
+{
+#if defined(QO_MUTANT_MARKER_ABOVE_LAST_LEVEL)
+    bool succeeded = true;
+    for (const char *kind = "CFUVW"; *kind != '\0'; kind++) {
+        const struct key from = {{(uint8_t)*kind}, 1}, end = key_behind_prefix(&from, 1);
+        succeeded = succeeded && rocks_compact(store->rocks, FAMILY_INDEX, &from, &end);
+    }
+    return succeeded;
+#endif
+    return rocks_compact_family(store->rocks, FAMILY_INDEX);
 }
 
 /* Erases the refusals of forgotten and removed orders. The value of a refusal begins with at:le64
@@ -246,21 +209,18 @@ may_drop_removed(struct store *store)
     return removal_may_drop(store, &store->clean_keep);
 }
 
-/* Rewrites the files that may contain forgotten orders and, if `removes` is set, removed ones. */
-static void
-compact_unclean(struct store *store, struct unclean *unclean, bool removes)
+/* Rewrites the files that may contain forgotten orders and, if `removes` is set, removed ones.
+ * Returns false if a compaction has failed. */
+static bool
+compact_unclean(struct store *store, bool removes)
 {
-    if (unclean->orders > 0) {
-        compact_events(store, unclean);
-        compact_indexes(store, unclean);
-    }
-    if (removes) {
-        removal_clean(store);
-        /* Every file of this family may have rows of removed orders. */
-        rocks_compact_family(store->rocks, FAMILY_INDEX);
-    }
-    /* RocksDB can only compact all orders together, even if only one was erased. */
-    rocks_compact_family(store->rocks, FAMILY_ORDERS);
+    bool has_events = store_needs_repair(store) ? rocks_compact_family(store->rocks, FAMILY_EVENTS)
+                                                : compact_rewritten_events(store);
+    /* RocksDB can only compact all orders together, even if only one was erased. They come last,
+     * because a manifest still has the first and last keys of the files that its last change has
+     * deleted, and keys of orders contain no values. */
+    return has_events && (!removes || removal_clean(store)) && compact_index(store) &&
+           rocks_compact_family(store->rocks, FAMILY_ORDERS);
 }
 
 /* Determines which erasures this cleaning covers. Later erasures need another cleaning. */
@@ -290,20 +250,19 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed)
         has_snapshot_from(store, store->clean_begun_s) || (removes && !may_drop_removed(store))) {
         return false;
     }
-    struct unclean *unclean = mem_zalloc(sizeof *unclean);
-    struct store_view *view = store_view_begin(store);
-    walk_unclean(view, add_unclean, unclean);
-    store_view_end(view);
-    if (removes || unclean->orders > 0) {
-        compact_unclean(store, unclean, removes);
+    uint64_t forgotten = count_unclean(store).orders;
+    if (forgotten > 0 || store_unclean_since(store) != 0) {
+        if (!compact_unclean(store, removes)) {
+            log_line(LOG_WARN, "cleaning_failed", "log=%s/%s/LOG", store->directory,
+                     STORE_DATABASE);
+            return false;
+        }
         log_line(LOG_INFO, "store_cleaned", "forgotten=%llu removed=%s took_ms=%lld",
-                 (unsigned long long)unclean->orders, removes ? "yes" : "no",
+                 (unsigned long long)forgotten, removes ? "yes" : "no",
                  (long long)(clock_wall_us() - begun_us) / 1000);
     }
     store->clean_begun_s = 0;
-    store->clean_ended_s = clock_wall_us() / 1000000;
-    buf_free(&unclean->seqs);
-    mem_free(unclean);
+    atomic_fetch_add(&store->rewrites, 1);
     return true;
 }
 
@@ -315,18 +274,26 @@ store_replace_checkpoints(struct store *store, bool on)
     atomic_store(&store->replaces_checkpoints, on);
 }
 
-/* Returns whether a member or a backup reads a checkpoint that was created before the cleaning
- * ended. */
+/* Returns whether a member or a backup has a checkpoint, complete or not, that was begun before
+ * store_clean() ended. */
 static bool
 has_older_copy(const struct store *store)
 {
-    static const char *const names[] = {CHECKPOINT_FOR_MEMBER, CHECKPOINT_FOR_BACKUP};
+    /* In the order in which a checkpoint has these names, so that no renaming hides it. */
+    static const struct {
+        enum store_receiver receiver;
+        const char *name;
+    } copies[] = {{STORE_FOR_MEMBER, CHECKPOINT_FOR_MEMBER ".tmp"},
+                  {STORE_FOR_MEMBER, CHECKPOINT_FOR_MEMBER},
+                  {STORE_FOR_BACKUP, CHECKPOINT_FOR_BACKUP ".tmp"},
+                  {STORE_FOR_BACKUP, CHECKPOINT_FOR_BACKUP}};
     char path[CHECKPOINT_PATH_MAX];
     struct stat status;
     bool older = false;
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        checkpoint_path(path, store->directory, names[i]);
-        older = older || (stat(path, &status) == 0 && status.st_ctime <= store->clean_ended_s);
+    for (size_t i = 0; i < sizeof copies / sizeof copies[0]; i++) {
+        uint64_t rewrites = atomic_load(&store->rewrites_of_copy[copies[i].receiver]);
+        checkpoint_path(path, store->directory, copies[i].name);
+        older = older || (rewrites < atomic_load(&store->rewrites) && stat(path, &status) == 0);
     }
     return older;
 }
@@ -339,11 +306,10 @@ store_cleaned(struct store *store)
     }
     struct batch batch = {0};
     struct key key = key_meta(META_CLEAN);
-    uint8_t value[1 + 8] = {KEY_FORMAT};
-    put_le64(value + 1, store->clean_seq);
-    batch_put(&batch, FAMILY_META, &key, bytes_make(value, sizeof value));
+    batch_put_number(&batch, &key, store->clean_seq);
     rocks_write(store->rocks, &batch);
     batch_free(&batch);
+    repair_cleaned(store);
     (void)erasures_cleaned(&store->erased);
     if (atomic_load(&store->removed.since) != 0) {
         removal_put_time(store, atomic_load(&store->removed.later));

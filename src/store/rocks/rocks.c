@@ -428,7 +428,8 @@ key_near_last_event(struct rocks *rocks)
  * rows. If a write is in progress at this moment, it may have reached only the first of its
  * families. The other families would be skipped, and their rows of this write would be neither in
  * the checkpoint nor on disk (RocksDB's pull request 11148). After touch_families(), every family
- * has a new row, unless a complete flush happens before the checkpoint begins. */
+ * has a new row, unless another flush begins and ends before RocksDB chooses the families. Every
+ * call that makes RocksDB flush needs this: checkpoints and manual compactions. */
 static void
 touch_families(struct rocks *rocks)
 {
@@ -455,37 +456,108 @@ rocks_checkpoint(struct rocks *rocks, const char *directory)
 
 /* -- Compacting ---------------------------------------------------------------------------- */
 
-static void
-compact_keys(struct rocks *rocks, enum family family, struct bytes from, struct bytes end)
+static uint64_t
+background_errors(struct rocks *rocks)
 {
-    enum { FORCE_OPTIMIZED = 3 }; /* Compacts the last level, too, but no file twice. */
+    uint64_t errors = 0;
+    int failed = rocksdb_property_int(rocks->db, "rocksdb.background-errors", &errors);
+    QO_ASSERT(failed == 0);
+    return errors;
+}
+
+/* Compacts level by level, down to the deepest level that has a key of the range at the start.
+ *
+ * The C interface discards the status of a compaction, and a full disk does not stop later writes.
+ * So only RocksDB's count of errors shows a failure. It also counts those of other compactions. */
+static bool
+compact_once(struct rocks *rocks, enum family family, struct bytes from, struct bytes end)
+{
+    /* Also rewrites the files that reach the last level meanwhile. An automatic compaction may have
+     * written them, which began earlier, and kept rows for a snapshot that has ended since. */
+    enum { FORCE_LAST_LEVEL = 2 };
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     /* Lets other compactions continue. Otherwise writes would soon have to wait for them. */
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
-    rocksdb_compactoptions_set_bottommost_level_compaction(options, FORCE_OPTIMIZED);
+    rocksdb_compactoptions_set_bottommost_level_compaction(options, FORCE_LAST_LEVEL);
+    uint64_t errors = background_errors(rocks);
+#if !defined(QO_MUTANT_FLUSH_OF_SOME_FAMILIES)
+    touch_families(rocks);
+#endif
     rocksdb_compact_range_cf_opt(rocks->db, rocks->families[family], options,
                                  (const char *)from.data, from.size, (const char *)end.data,
                                  end.size);
     rocksdb_compactoptions_destroy(options);
+#if defined(QO_MUTANT_FAILED_COMPACTION_COUNTS)
+    errors = background_errors(rocks);
+#endif
+    return background_errors(rocks) == errors;
 }
 
-/* RocksDB compacts a range only down to the deepest level that has one of its keys at the start.
- * Meanwhile, an automatic compaction can move an old row to the next level, where it would survive.
- * The second pass includes that level. */
-void
+/* Returns the deepest level with a file that overlaps the range, or -1 if there is no such file.
+ * `first_out` gets the first key of this file, or `from` if that is lower. An empty `end` means no
+ * limit. */
+static int
+find_deepest_level(struct rocks *rocks, enum family family, struct bytes from, struct bytes end,
+                   struct buf *first_out)
+{
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(rocks->db);
+    struct bytes lowest = from;
+    int deepest = -1;
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        struct bytes first = BYTES_NONE, last = BYTES_NONE;
+        first.data = (const uint8_t *)rocksdb_livefiles_smallestkey(files, i, &first.size);
+        last.data = (const uint8_t *)rocksdb_livefiles_largestkey(files, i, &last.size);
+        int level = rocksdb_livefiles_level(files, i);
+        if (level < deepest ||
+            strcmp(rocksdb_livefiles_column_family_name(files, i), family_names[family]) != 0 ||
+            bytes_compare(last, from) < 0 || (end.size > 0 && bytes_compare(first, end) >= 0)) {
+            continue;
+        }
+        lowest = level > deepest ? from : lowest;
+        lowest = bytes_compare(first, lowest) < 0 ? first : lowest;
+        deepest = level;
+    }
+#if defined(QO_MUTANT_MARKER_ABOVE_LAST_LEVEL)
+    lowest = from;
+#endif
+    buf_clear(first_out);
+    buf_append(first_out, lowest.data, lowest.size);
+    rocksdb_livefiles_destroy(files);
+    return deepest;
+}
+
+/* RocksDB stops at the deepest level that has a key of the range, but keeps a deletion marker as
+ * long as any deeper file spans its key. So the range is extended to a key of the deepest such
+ * file. Meanwhile, an automatic compaction can move an old row to a level that had no such file,
+ * where the row would survive. Then the compaction is repeated, at most once for each level. */
+static bool
+compact_all_levels(struct rocks *rocks, enum family family, struct bytes from, struct bytes end)
+{
+    struct buf first = {0};
+    int compacted, deepest = find_deepest_level(rocks, family, from, end, &first);
+    bool succeeded;
+    do {
+        compacted = deepest;
+        succeeded = compact_once(rocks, family, first.size > 0 ? buf_bytes(&first) : from, end);
+        deepest = find_deepest_level(rocks, family, from, end, &first);
+    } while (succeeded && deepest > compacted);
+    buf_free(&first);
+    return succeeded;
+}
+
+bool
 rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
               const struct key *end)
 {
-    enum { PASSES = 2 };
     QO_PRE(family != FAMILY_ORDERS);
-    for (uint32_t pass = 0; pass < PASSES; pass++) {
-        compact_keys(rocks, family, bytes_make(from->bytes, from->size),
-                     bytes_make(end->bytes, end->size));
-    }
+    return compact_all_levels(rocks, family, bytes_make(from->bytes, from->size),
+                              bytes_make(end->bytes, end->size));
 }
 
-void
+bool
 rocks_compact_family(struct rocks *rocks, enum family family)
 {
-    compact_keys(rocks, family, BYTES_NONE, BYTES_NONE);
+    /* RocksDB merges all tiers of `orders` in a single compaction. */
+    return family == FAMILY_ORDERS ? compact_once(rocks, family, BYTES_NONE, BYTES_NONE)
+                                   : compact_all_levels(rocks, family, BYTES_NONE, BYTES_NONE);
 }

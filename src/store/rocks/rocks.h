@@ -120,8 +120,9 @@ void rocks_checkpoint(struct rocks *rocks, const char *directory);
 /* Compacts the files with keys from `from` up to `end`, exclusive. In the family `events`, the
  * filter sees all their rows. Afterwards the files contain no deleted or overwritten rows, except
  * those that an open snapshot shows. Not for `orders`, of which RocksDB can only compact all files
- * together. Blocks; writes continue meanwhile. */
-void rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
+ * together. Returns false if a compaction has failed, for example on a full disk: the old rows may
+ * then remain. Blocks; writes continue meanwhile. */
+bool rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
                    const struct key *end);
 
 /* Calls `each` with the name and value of each statistic. The statistics are sizes in bytes (of

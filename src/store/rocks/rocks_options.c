@@ -17,11 +17,6 @@ enum {
     BUCKETS_MIN = 1024,
     BLOOM_BITS = 10,
     BLOCK_BYTES = 8 * 1024,
-    /* The number of tiers of `orders` at which RocksDB merges some, slows writes, and stops them.
-     */
-    ORDERS_TIERS_MERGED = 12,
-    ORDERS_TIERS_SLOWED = 48,
-    ORDERS_TIERS_STOPPED = 64,
     ORDERS_TIERS_MERGED_MIN = 4, /* In one compaction. */
     /* All tiers are merged when the newer ones together reach this share of the oldest. */
     ORDERS_NEWER_PERCENT = 100,

@@ -12,6 +12,9 @@
 /* Orders are compacted only with ROOM_ENOUGH (store/room.h). */
 enum room { ROOM_ENOUGH, ROOM_LACKING, ROOM_NOT_CHECKED };
 
+/* The number of tiers of `orders` at which RocksDB merges some, slows writes, and stops them. */
+enum { ORDERS_TIERS_MERGED = 12, ORDERS_TIERS_SLOWED = 48, ORDERS_TIERS_STOPPED = 64 };
+
 struct rocks {
     rocksdb_t *db;
     rocksdb_column_family_handle_t *families[FAMILIES];
@@ -25,11 +28,13 @@ struct rocks {
     rocks_filter_fn judge;
     void *judge_context;
     _Atomic(enum room) room;
+    /* Added to the limits of tiers while RocksDB catches up. Only room.c uses it. */
+    uint32_t extra_tiers;
     char *read_only; /* The directory of a read-only database; otherwise NULL. */
 };
 
 /* Like rocks_compact(), for all keys of a family. */
-void rocks_compact_family(struct rocks *rocks, enum family family);
+bool rocks_compact_family(struct rocks *rocks, enum family family);
 
 /* Implemented in rocks_options.c. rocks_cache() creates a block cache of `bytes`, or of the default
  * size if `bytes` is 0. rocks_options_of() creates the options of a family. The options of

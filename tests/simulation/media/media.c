@@ -542,7 +542,7 @@ filter_events(struct rocks *rocks, uint32_t from, uint32_t end)
     }
 }
 
-void
+bool
 rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
               const struct key *end)
 {
@@ -551,6 +551,7 @@ rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
         filter_events(rocks, lower_bound(rows, bytes_make(from->bytes, from->size)),
                       lower_bound(rows, bytes_make(end->bytes, end->size)));
     }
+    return true;
 }
 
 void

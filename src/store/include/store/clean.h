@@ -31,16 +31,22 @@ int64_t store_unclean_since(const struct store *store);
 /* Returns whether data was erased since the last cleaning began. Thread: any. */
 bool store_erased_since_clean(const struct store *store);
 
+/* Reports whether an earlier release has erased data in this store, and may have left some of it in
+ * the files (src/store/repair.h). A cleaning should then start at once. Thread: any. */
+bool store_needs_repair(const struct store *store);
+
 /* Finds the erasures by order.forget that were not cleaned before the last restart, so that
- * store_unclean_since() includes them. Called once at startup. Thread: background. */
+ * store_unclean_since() includes them. Also deletes stale index rows if there may be any, which
+ * reads all indexed orders. Called once at startup, before store_clean(). Thread: background. */
 void store_find_unclean(struct store *store);
 /* Reports whether a refusal, the encoded record of a refused operation (apply/refusals.h), belongs
  * to a removed order. */
 typedef bool store_judge_refusal(struct store_view *view, struct bytes refusal);
 /* Rewrites all files that may contain data that was erased before the call. Takes as long as it
  * takes to read and write these files. Returns false if the disk has too little room
- * (store/room.h), or if an older view (a snapshot, see store/store.h), which shows the old data, is
- * still open: call the function again later. Thread: background, one at a time. */
+ * (store/room.h), if a compaction has failed, or if an older view (a snapshot, see store/store.h),
+ * which shows the old data, is still open: call the function again later. Thread: background, one
+ * at a time. */
 bool store_clean(struct store *store, store_judge_refusal *is_of_removed);
 /* Normally, the store keeps several checkpoints, and a new one replaces only the oldest. While `on`
  * is set, a new checkpoint replaces all earlier ones. Thread: any. */

@@ -40,11 +40,9 @@ struct store_forgotten {
 uint32_t store_replaced_max(void);
 /* Replaces a stored event with the next store_commit(). Until then, reads return the old event. */
 void store_replace_event(struct store *store, uint64_t seq, struct bytes event);
-/* These two functions write or delete a row of an attribute index with the next store_commit(). In
- * contrast, store_put_indexed() and store_delete_indexed() may delay the write until a later commit
- * (src/store/lists/late.h). */
+/* Writes a row of an attribute index with the next store_commit(). In contrast, store_put_indexed()
+ * may delay the write until a later commit (src/store/lists/late.h). */
 void store_write_indexed(struct store *store, const struct store_indexed *row);
-void store_erase_indexed(struct store *store, const struct store_indexed *row);
 
 void store_put_waiting(struct store *store, struct bytes id, const struct store_waiting *waiting);
 void store_delete_waiting(struct store *store, struct bytes id);

@@ -25,7 +25,7 @@ struct store_indexed {
     struct bytes id;
 };
 
-/* Put or delete a row. Readers see the change after the next commit, even if the row itself is
+/* Put or delete a row. Readers see the change after the next commit, even if a new row is
  * written later (src/store/lists/late.h). Thread: state. */
 void store_put_indexed(struct store *store, const struct store_indexed *row);
 void store_delete_indexed(struct store *store, const struct store_indexed *row);

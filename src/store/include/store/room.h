@@ -4,7 +4,8 @@
  * This compaction writes a new copy of all orders. Their old files are deleted only afterwards,
  * when no checkpoint has them any more. If the disk has no room for such a copy, the files of
  * orders are not compacted, and no cleaning starts (store/clean.h). Reads and writes continue, but
- * reads become slower with each flush. A compaction that has already started continues.
+ * reads become slower with each flush. A compaction that has already started continues. When the
+ * disk has room again, writes continue while RocksDB merges the files that have piled up.
  *
  * This applies only to a store that was opened with `checks_room`. Such a store does not compact
  * orders before the first check.

@@ -89,9 +89,10 @@ expire_call(struct call *call)
         call->result = result_of_failure(&call->request, NULL, QO_CODE_TIMEOUT,
                                          "The call's time ran out before a node answered.");
     } else if (call->result == NULL) {
+        enum qo_code code = cluster->trouble_code;
+        bool is_denied = code == QO_CODE_FORBIDDEN || code == QO_CODE_UNAUTHORIZED;
         call->result = result_of_failure(
-            &call->request, NULL,
-            cluster->trouble_code == QO_CODE_FORBIDDEN ? QO_CODE_FORBIDDEN : QO_CODE_UNREACHABLE,
+            &call->request, NULL, is_denied ? code : QO_CODE_UNREACHABLE,
             cluster->trouble[0] == '\0' ? "The call's time ran out before a node was reached."
                                         : cluster->trouble);
     }

@@ -8,6 +8,7 @@
 #include "hints.h"
 #include "output.h"
 #include "repeat.h"
+#include "root.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"
@@ -94,6 +95,9 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
                      "--server-name "
                      "to a name in them."
                    : ctl_unreachable_advice(ctl);
+    }
+    if (failure->code == QO_CODE_UNAUTHORIZED && ctl->root != NULL) {
+        return root_advice(ctl->root);
     }
     if (failure->code == QO_CODE_FORBIDDEN && failure->needs == NULL) {
         return "Set --ca-file or QUORDER_CA_FILE to the authorities of the nodes' certificates.";

@@ -52,3 +52,16 @@ ctl_print_object(const struct ctl *ctl, json_t *object, const struct table_colum
         ctl_print_json(ctl, object);
     }
 }
+
+void
+ctl_print_document(const struct ctl *ctl, const char *key, struct bytes document)
+{
+    if (ctl->format != FORMAT_JSON && ctl->format != FORMAT_JSONL) {
+        (void)fwrite(document.data, 1, document.size, stdout);
+        return;
+    }
+    json_t *object = json_object();
+    json_set(object, key, json_stringn_nocheck((const char *)document.data, document.size));
+    ctl_print_json(ctl, object);
+    json_decref(object);
+}

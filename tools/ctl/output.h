@@ -15,6 +15,9 @@ void ctl_print_rows(const struct ctl *ctl, json_t *rows, const struct table_colu
 /* Prints one object: as lines of title and value, or as JSON or YAML. */
 void ctl_print_object(const struct ctl *ctl, json_t *object, const struct table_column *columns,
                       uint32_t count);
+/* Prints a document, such as a diagram. With json or jsonl, prints an object that has the document
+ * as the string `key`. */
+void ctl_print_document(const struct ctl *ctl, const char *key, struct bytes document);
 /* Prints any value as JSON or YAML. */
 void ctl_print_json(const struct ctl *ctl, json_t *value);
 

@@ -44,7 +44,9 @@ read_secret(struct root *root, const char *path)
     (void)fclose(file);
     size -= size > 0 && root->secret[size - 1] == '\n' ? 1 : 0;
     if (size < QO_SECRET_BYTES_MIN || size > QO_SECRET_BYTES_MAX) {
-        fprintf(stderr, "--secret-file: '%s' is not the secret of a cluster.\n", path);
+        fprintf(stderr,
+                "--secret-file: '%s' is not the secret of a cluster, which has %u to %u bytes.\n",
+                path, QO_SECRET_BYTES_MIN, QO_SECRET_BYTES_MAX);
         return false;
     }
     root->secret_size = size;
@@ -148,6 +150,16 @@ root_open(const char *path)
     }
     export_token(root);
     return root;
+}
+
+const char *
+root_advice(const struct root *root)
+{
+    return root->secret[root->secret_size - 1] == '\r'
+               ? "The file of --secret-file has a Windows line end (CRLF), whose carriage return "
+                 "is part of the secret. Remove it, unless the nodes' files have it too."
+               : "The file of --secret-file must equal the nodes' secret_file, including a Windows "
+                 "line end (CRLF) there, and the clocks may differ by at most 5 minutes.";
 }
 
 void

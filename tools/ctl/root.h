@@ -17,6 +17,9 @@ struct root;
  * secret in the file `path`. On failure, prints a message and returns NULL. */
 struct root *root_open(const char *path);
 
+/* Returns the likely cause if a node does not accept root's token, and the remedy. */
+const char *root_advice(const struct root *root);
+
 /* Stops the thread and removes the token. `root` may be NULL. */
 void root_close(struct root *root);
 

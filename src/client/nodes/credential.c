@@ -59,5 +59,5 @@ credential_read(const struct credential *source, char out[QO_TOKEN_MAX + 1])
         return "cannot read the token file";
     }
     bool is_read = source_read_word(bytes_make(text, size), out, QO_TOKEN_MAX + 1) > 0;
-    return is_read ? NULL : "the token file has no valid token";
+    return is_read ? NULL : "the token file is empty or has no valid token";
 }

@@ -263,9 +263,10 @@ begin_greeting(struct node *node)
     node->heard_us = node->cluster->now_us;
     char token[QO_TOKEN_MAX + 1];
     const char *why = credential_read(&node->cluster->token, token);
+    enum qo_code code = why != NULL ? QO_CODE_UNAUTHORIZED : QO_CODE_UNREACHABLE;
     why = why == NULL ? secure_begin(node) : why;
     if (why != NULL) {
-        node_lose(node, why, QO_CODE_UNREACHABLE);
+        node_lose(node, why, code);
         return;
     }
     send_hello(node, token);

@@ -6,6 +6,8 @@
 #include "support/test.h"
 
 #include "apply/audit.h"
+#include "apply/refusals.h"
+#include "common/level.h"
 #include "common/right.h"
 #include "store/principals.h"
 #include "unit/apply/support.h"
@@ -332,6 +334,79 @@ successes_leave_an_audit_record(void **state)
     world_close(&world);
 }
 
+static void
+open_at_level(struct world *world, uint8_t level)
+{
+    const struct command command = {.kind = COMMAND_LEVEL, .level = level};
+    world_open(world, 0);
+    assert_int_equal(world_outcome(world, &command)->error, QO_OK);
+    world_define(world, source);
+}
+
+static enum qo_error
+last_stored_error(struct world *world)
+{
+    struct store_view *view = store_view_begin(world->store);
+    struct buf encoded = {0};
+    struct arena arena = {0};
+    struct refusal refusal;
+    uint64_t number;
+    assert_true(store_view_get_refusal(view, UINT64_MAX, &number, &encoded));
+    assert_true(
+        refusal_decode(buf_bytes(&encoded), store_registry(world->store), &arena, &refusal));
+    store_view_end(view);
+    arena_free(&arena);
+    buf_free(&encoded);
+    return refusal.outcome.error;
+}
+
+/* Below level 6, the store must get the same refusal as in the release of that level. */
+static void
+other_machines_are_concealed_at_every_level(void **state)
+{
+    const struct operation touch = transition_of("t-1", "touch", BYTES_NONE);
+    (void)state;
+    for (uint8_t level = LEVEL_5; level <= LEVEL_6; level++) {
+        struct world world;
+        open_at_level(&world, level);
+        assert_int_equal(create_as(&world, NULL, "t-1")->error, QO_OK);
+        assert_int_equal(send_as(&world, NULL, touch, "first")->error, QO_OK);
+        turn_on(&world);
+        put_principal(&world, "other", RIGHT_WRITE, "", "5order");
+        assert_needs(send_as(&world, "other", touch, "first"), "machine");
+        const struct outcome *outcome = create_as(&world, "other", "t-1");
+        assert_needs(outcome, "machine");
+        assert_true(outcome->version == 0 && outcome->state.data == NULL);
+        assert_int_equal(last_stored_error(&world),
+                         level == LEVEL_5 ? QO_ALREADY_EXISTS : QO_FORBIDDEN);
+        world_close(&world);
+    }
+}
+
+static void
+the_newest_token_is_stored_from_level_6_on(void **state)
+{
+    struct buf both = {0};
+    buf_put_bytes8(&both, bytes_make(first_token.bytes, sizeof first_token.bytes));
+    buf_put_bytes8(&both, bytes_make(second_token.bytes, sizeof second_token.bytes));
+    (void)state;
+    for (uint8_t level = LEVEL_5; level <= LEVEL_6; level++) {
+        struct world world;
+        struct access put = {
+            .change = ACCESS_PUT, .name = bytes_text("till"), .tokens = token_list(&second_token)};
+        open_at_level(&world, level);
+        assert_true(change(&world, &put)->changed);
+        put.tokens = buf_bytes(&both);
+        assert_true(change(&world, &put)->changed);
+        world_reopen(&world);
+        const struct principal *principal = store_find_principal(world.store, put.name);
+        assert_int_equal(principal->newest_token, level == LEVEL_5 ? 0 : 1);
+        principal_release(principal);
+        world_close(&world);
+    }
+    buf_free(&both);
+}
+
 int
 main(void)
 {
@@ -341,6 +416,8 @@ main(void)
         cmocka_unit_test(the_same_limits_hold_for_forgetting),
         cmocka_unit_test(a_revoked_token_ends_at_its_place_in_the_log),
         cmocka_unit_test(principals_have_limits),
+        cmocka_unit_test(other_machines_are_concealed_at_every_level),
+        cmocka_unit_test(the_newest_token_is_stored_from_level_6_on),
         cmocka_unit_test(successes_leave_an_audit_record),
     };
     return cmocka_run_group_tests_name("apply/access", tests, NULL, NULL);

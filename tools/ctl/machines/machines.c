@@ -257,7 +257,7 @@ run_machine_import(struct ctl *ctl)
         status = EXIT_REFUSED;
     }
     if (status == EXIT_OK) {
-        (void)fwrite(definition.data, 1, definition.size, stdout);
+        ctl_print_document(ctl, "source", buf_bytes(&definition));
     }
     buf_free(&diagram);
     buf_free(&definition);
@@ -309,7 +309,7 @@ print_graph(const struct ctl *ctl, const char *path, struct bytes source)
     if (strcmp(format, "svg") == 0) {
         status = draw_svg(buf_bytes(&graph));
     } else {
-        (void)fwrite(graph.data, 1, graph.size, stdout);
+        ctl_print_document(ctl, "graph", buf_bytes(&graph));
     }
     buf_free(&graph);
     machine_close(machine);

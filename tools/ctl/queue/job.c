@@ -25,17 +25,24 @@ job_report_start_error(const struct ctl *ctl, int error)
 
 /* -- Output ---------------------------------------------------------------------------------- */
 
+/* Returns the stream for the program's own output, which must not get mixed into JSON. */
+static FILE *
+program_stream(const struct ctl *ctl)
+{
+    return ctl->format == FORMAT_TABLE ? stdout : stderr;
+}
+
 /* Prints the program's output except for its last `rest` bytes. Leaves the file position at these
  * bytes, so that the caller can read them. */
 static void
-print_output(FILE *output, long rest)
+print_output(const struct ctl *ctl, FILE *output, long rest)
 {
     char part[4096];
     long left = fseek(output, 0, SEEK_END) == 0 ? ftell(output) - rest : 0;
     size_t size = fseek(output, 0, SEEK_SET) == 0 ? sizeof part : 0;
     while (left > 0 && size > 0) {
         size = fread(part, 1, left < (long)sizeof part ? (size_t)left : sizeof part, output);
-        (void)fwrite(part, 1, size, stdout);
+        (void)fwrite(part, 1, size, program_stream(ctl));
         left -= (long)size;
     }
 }
@@ -55,15 +62,15 @@ convert_attributes(json_t *object)
 
 /* Finds the result in the output, and prints the rest. Returns NULL if there is no result. */
 static struct qo_attributes *
-read_result(const struct qo_order *order, FILE *output)
+read_result(const struct ctl *ctl, const struct qo_order *order, FILE *output)
 {
     struct printed printed;
     struct buf text = {0};
-    print_output(output, RESULT_MAX);
+    print_output(ctl, output, RESULT_MAX);
     text.size = fread(buf_reserve(&text, RESULT_MAX), 1, RESULT_MAX, output);
     printed_read(buf_bytes(&text), &printed);
-    (void)fwrite(printed.before.data, 1, printed.before.size, stdout);
-    (void)fwrite(printed.after.data, 1, printed.after.size, stdout);
+    (void)fwrite(printed.before.data, 1, printed.before.size, program_stream(ctl));
+    (void)fwrite(printed.after.data, 1, printed.after.size, program_stream(ctl));
     if (printed.error[0] != '\0') {
         fprintf(stderr,
                 "quorderctl: order '%s': ignoring output that resembles a result but is not a JSON "
@@ -136,12 +143,12 @@ job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
         job_report_start_error(ctl, error);
         (void)snprintf(out->failure, sizeof out->failure, "the program could not be run");
     } else if (status != 0) {
-        print_output(output, 0);
+        print_output(ctl, output, 0);
         set_failure(order, status, output, out);
     } else if (ctl->done != NULL) {
-        out->attributes = read_result(order, output);
+        out->attributes = read_result(ctl, order, output);
     } else {
-        print_output(output, 0);
+        print_output(ctl, output, 0);
     }
     if (input != NULL) {
         (void)fclose(input);

@@ -6,6 +6,7 @@
  * Thread: main.
  */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "attributes.h"
 #include "calls.h"
@@ -19,6 +20,8 @@
 #include "queue/job.h"
 #include "queue/signals.h"
 #include "queue/skipped.h"
+#include "tools/json.h"
+#include "tools/results.h"
 #include "tools/text.h"
 
 enum {
@@ -132,6 +135,25 @@ is_permanently_refused(const struct qo_result *result)
            (qo_result_outcome(result) == QO_OUTCOME_REFUSED && code != QO_CODE_VERSION_CONFLICT);
 }
 
+/* Prints one line for an event that the worker has sent: as text, or else the receipt as JSON. */
+static void
+print_sent_event(const struct ctl *ctl, const char *event, const struct qo_receipt *receipt)
+{
+    if (ctl->format == FORMAT_TABLE) {
+        struct buf id = {0};
+        text_show(&id, bytes_text(receipt->id));
+        printf("%.*s %s %s\n", BYTES_FORMAT(id), event, receipt->to);
+        buf_free(&id);
+    } else {
+        json_t *object = json_of_receipt(receipt);
+        char *line = json_print(object, JSON_COMPACT);
+        puts(line);
+        free(line);
+        json_decref(object);
+    }
+    (void)fflush(stdout);
+}
+
 /* Sends an event to an order, unless another client has changed the order. The caller frees the
  * result. */
 static struct qo_result *
@@ -148,11 +170,7 @@ send_event(struct worker *worker, const struct qo_order *order, const char *even
     struct qo_result *result = ctl_call(worker->ctl, &request);
     int status = ctl_check_result(worker->ctl, result);
     if (status == EXIT_OK) {
-        struct buf id = {0};
-        text_show(&id, bytes_text(order->id));
-        printf("%.*s %s %s\n", BYTES_FORMAT(id), event, qo_result_receipt(result)->to);
-        buf_free(&id);
-        (void)fflush(stdout);
+        print_sent_event(worker->ctl, event, qo_result_receipt(result));
     } else {
         worker->status = status;
     }

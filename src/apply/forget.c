@@ -14,6 +14,7 @@
  */
 #include "store/forget.h"
 
+#include "apply/personal.h"
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "state.h"
@@ -22,9 +23,7 @@ struct forgetting {
     struct bytes id;
     struct prepared_operation prepared;
     const struct definition *definition;
-    /* The personal attributes of all versions of the machine, sorted. */
-    struct bytes *personal;
-    uint32_t personal_count;
+    struct personal *personal; /* In the results of the entry. */
     struct bytes actor, reason;
     bool waits; /* The order has a struct store_waiting, which contains `next_version`. */
     uint64_t next_version;
@@ -41,78 +40,17 @@ is_outdated(const struct forgetting *forgetting)
 
 /* -- Personal attributes ------------------------------------------------------------------- */
 
-/* Returns the index of `name` in the personal attributes, or the index at which to insert it. */
-static uint32_t
-personal_place(const struct forgetting *forgetting, struct bytes name, bool *found_out)
-{
-    uint32_t low = 0, high = forgetting->personal_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = bytes_compare(forgetting->personal[middle], name);
-        if (order == 0) {
-            *found_out = true;
-            return middle;
-        }
-        low = order < 0 ? middle + 1 : low;
-        high = order < 0 ? high : middle;
-    }
-    *found_out = false;
-    return low;
-}
-
-static void
-add_personal(struct forgetting *forgetting, struct bytes name)
-{
-    bool found;
-    uint32_t place = personal_place(forgetting, name, &found);
-    if (!found) {
-        struct bytes *at = forgetting->personal + place;
-        memmove(at + 1, at, (forgetting->personal_count - place) * sizeof *at);
-        *at = name;
-        forgetting->personal_count++;
-    }
-}
-
-/* Lists the personal attributes: those that any version of the machine marks as personal. */
-static void
-find_personal(struct apply *apply, struct forgetting *forgetting)
-{
-    uint32_t definitions = registry_count(apply->registry, REGISTRY_STATE), most = 0;
-    for (int pass = 0; pass < 2; pass++) {
-        for (uint32_t i = 0; i < definitions; i++) {
-            const struct definition *definition = registry_get(apply->registry, REGISTRY_STATE, i);
-            const struct machine *machine = definition->machine;
-            bool same = definition->machine_number == forgetting->definition->machine_number;
-            for (uint16_t n = 0; same && n < machine_attribute_count(machine); n++) {
-                if (!machine_attribute_personal(machine, n)) {
-                    continue;
-                }
-                if (pass == 0) {
-                    most++;
-                } else {
-                    add_personal(forgetting, machine_attribute_name(machine, n));
-                }
-            }
-        }
-        if (pass == 0) {
-            forgetting->personal =
-                arena_alloc(&apply->scratch, (most + 1) * sizeof forgetting->personal[0]);
-        }
-    }
-}
-
 bool
 forget_personal_fits(struct apply *apply, const struct definition *latest,
                      const struct machine *machine)
 {
-    struct forgetting forgetting = {.definition = latest};
     const struct arena_mark mark = arena_mark(&apply->scratch);
-    find_personal(apply, &forgetting);
-    uint32_t count = forgetting.personal_count;
+    const struct personal personal =
+        personal_list(apply->registry, REGISTRY_STATE, latest->machine_number, &apply->scratch);
+    uint32_t count = personal.count;
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        bool known;
-        (void)personal_place(&forgetting, machine_attribute_name(machine, i), &known);
-        if (machine_attribute_personal(machine, i) && !known) {
+        if (machine_attribute_personal(machine, i) &&
+            !personal_has(&personal, machine_attribute_name(machine, i))) {
             count++;
         }
     }
@@ -120,21 +58,21 @@ forget_personal_fits(struct apply *apply, const struct definition *latest,
     return count <= QO_DECLARED_ATTRIBUTES_MAX;
 }
 
-/* Returns a copy of the list without personal attributes, in scratch memory. */
+/* Returns a copy of the list without personal attributes, in scratch memory. Marks the omitted
+ * attributes as found. */
 static struct bytes
 without_personal(struct apply *apply, const struct forgetting *forgetting, struct bytes list)
 {
     struct attributes_iterator iterator = attributes_begin(list);
     struct attribute attribute;
-    bool personal;
     if (list.data == NULL) {
         return BYTES_NONE;
     }
+    personal_find(forgetting->personal, list);
     buf_clear(&apply->machine_out);
     struct attributes_builder builder = attributes_build(&apply->machine_out);
     while (attributes_next(&iterator, &attribute)) {
-        (void)personal_place(forgetting, attribute.name, &personal);
-        if (!personal) {
+        if (!personal_has(forgetting->personal, attribute.name)) {
             attributes_append(&builder, attribute.name, attribute.type, attribute.value);
         }
     }
@@ -148,8 +86,8 @@ personal_nils(struct apply *apply, const struct forgetting *forgetting)
     static const uint8_t nil = 0xc0;
     buf_clear(&apply->machine_out);
     struct attributes_builder builder = attributes_build(&apply->machine_out);
-    for (uint32_t i = 0; i < forgetting->personal_count; i++) {
-        attributes_append(&builder, forgetting->personal[i], VALUE_NIL, bytes_make(&nil, 1));
+    for (uint32_t i = 0; i < forgetting->personal->count; i++) {
+        attributes_append(&builder, forgetting->personal->names[i], VALUE_NIL, bytes_make(&nil, 1));
     }
     return arena_copy(&apply->scratch, attributes_built(&builder));
 }
@@ -176,9 +114,8 @@ erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t 
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
     for (uint32_t i = 0; i < count; i++) {
         struct attribute attribute;
-        bool personal;
-        (void)personal_place(forgetting, indexes->items[i].name, &personal);
-        if (personal && attributes_find(list, indexes->items[i].name, &attribute) &&
+        if (personal_has(forgetting->personal, indexes->items[i].name) &&
+            attributes_find(list, indexes->items[i].name, &attribute) &&
             attribute.type != VALUE_NIL) {
             const struct store_indexed row = {.machine = forgetting->definition->machine_number,
                                               .attribute = indexes->items[i].number,
@@ -254,7 +191,7 @@ is_unchanged(struct apply *apply, const struct forgetting *forgetting,
 {
     struct event_record event;
     return event_find(apply, record->seq, &event) && event.event == RECORD_FORGET &&
-           attributes_count(event.attributes) == forgetting->personal_count;
+           attributes_count(event.attributes) == forgetting->personal->count;
 }
 
 /* Adds the event `@forget` and the order's new record. Returns the seq of the event. */
@@ -341,7 +278,9 @@ static enum forget_progress
 forget_order(struct apply *apply, struct forgetting *forgetting, uint64_t *seq_out)
 {
     struct order_record *record = &apply->record;
-    find_personal(apply, forgetting);
+    forgetting->personal = arena_alloc(apply->results, sizeof *forgetting->personal);
+    *forgetting->personal = personal_list(apply->registry, REGISTRY_STATE,
+                                          forgetting->definition->machine_number, apply->results);
     if (!machine_state_final(forgetting->definition->machine, record->state)) {
         if (!forgetting->waits && !is_outdated(forgetting)) {
             const struct store_waiting waiting = {
@@ -391,7 +330,9 @@ forget_execute(struct apply *apply, uint32_t number, const struct command *comma
         outcome->error = QO_NOT_FOUND;
         outcome->what = "order";
     } else if (may_forget(apply, &forgetting, outcome)) {
+        outcome->state = machine_state_name(forgetting.definition->machine, apply->record.state);
         outcome->forget = (uint8_t)forget_order(apply, &forgetting, &seq);
+        outcome->personal = forgetting.personal;
         trail_add(apply, number, 0, TRAIL_FORGET, seq << 2 | (uint64_t)outcome->forget);
         return;
     }

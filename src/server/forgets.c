@@ -2,6 +2,7 @@
 #include "forgets.h"
 
 #include "answers.h"
+#include "apply/personal.h"
 #include "common/assert.h"
 #include "common/limits.h"
 #include "reads/read_jobs.h"
@@ -17,7 +18,10 @@ struct forgetting {
      * selected orders that no longer exist are skipped. */
     bool several;
     struct bytes actor, reason, cursor;
-    uint32_t forgotten, waiting;
+    /* The results so far. */
+    uint32_t forgotten, waiting_count;
+    struct wire_waiting *waiting;
+    struct personal personal;
 };
 
 void
@@ -40,6 +44,7 @@ new_forgetting(const struct wire_operation *wire, uint32_t orders_max)
     forgetting->actor = copy_text(forgetting, wire->actor);
     forgetting->reason = copy_text(forgetting, wire->reason);
     forgetting->orders = arena_alloc(&forgetting->arena, orders_max * sizeof(struct bytes));
+    forgetting->waiting = arena_alloc(&forgetting->arena, orders_max * sizeof(struct wire_waiting));
     return forgetting;
 }
 
@@ -70,15 +75,24 @@ static void
 answer_result(struct node *node, struct request *request)
 {
     const struct forgetting *forgetting = request->forgetting;
-    struct buf *out = request_result_begin(node, request);
-    wire_put_forgotten(out, forgetting->forgotten, forgetting->waiting, forgetting->cursor);
+    const struct wire_forgotten result = {.forgotten = forgetting->forgotten,
+                                          .waiting_count = forgetting->waiting_count,
+                                          .personal_count = forgetting->personal.count,
+                                          .waiting = forgetting->waiting,
+                                          .personal = forgetting->personal.names,
+                                          .erased = forgetting->personal.found,
+                                          .cursor = forgetting->cursor};
+    wire_put_forgotten(request_result_begin(node, request), &result);
     request_answer_end(node, request);
 }
 
 /* Stores in the request the ids of the orders that a reader thread has found. */
 static void
-take_found_orders(struct request *request, const struct read_job *job)
+take_found_orders(struct node *node, struct request *request, const struct read_job *job)
 {
+    const struct registry *registry = store_registry(node->store);
+    int32_t machine = registry_machine(registry, REGISTRY_PUBLISHED, job->wire.machine);
+    QO_ASSERT(machine >= 0);
     struct cursor ids = cursor_of(buf_bytes(&job->out));
     struct forgetting *forgetting = new_forgetting(job->wire.operations, job->wire.limit);
     while (job->out.size > 0 && !cursor_done(&ids)) {
@@ -86,6 +100,8 @@ take_found_orders(struct request *request, const struct read_job *job)
         forgetting->orders[forgetting->orders_count++] = copy_text(forgetting, cursor_bytes8(&ids));
         QO_ASSERT(!ids.failed);
     }
+    forgetting->personal =
+        personal_list(registry, REGISTRY_PUBLISHED, (uint16_t)machine, &forgetting->arena);
     forgetting->several = true;
     forgetting->cursor = copy_text(forgetting, job->cursor);
     request->forgetting = forgetting;
@@ -96,10 +112,10 @@ orders_found(struct node *node, struct read_job *job)
 {
     struct request *request = job->request;
     QO_PRE(request != NULL && request->method == WIRE_ORDER_FORGET);
-    if (job->failed) {
+    if (job->failed || job->wire.dry_run) {
         request_answer(node, request, buf_bytes(&job->out));
     } else if (!request->core.answered) {
-        take_found_orders(request, job);
+        take_found_orders(node, request, job);
         if (request->forgetting->orders_count == 0) {
             answer_result(node, request);
         }
@@ -131,7 +147,10 @@ forgets_order(struct node *node, struct request *request, struct bytes message,
               const struct wire_request *wire)
 {
     QO_PRE(wire->method == WIRE_ORDER_FORGET && wire->operations_count == 1);
-    if (wire->operations->id.data == NULL) {
+    if (wire->dry_run) {
+        request->recorded = true; /* It changes nothing, so it needs no audit record. */
+    }
+    if (wire->operations->id.data == NULL || wire->dry_run) {
         find_orders(node, request, message);
         return;
     }
@@ -159,14 +178,19 @@ count_results(struct forgetting *forgetting, const struct command_result *result
         if (result != NULL && has_disappeared(forgetting, result)) {
             continue;
         }
+        if (result != NULL && !result->failed) {
+            personal_merge(&forgetting->personal, result->outcomes[0].personal, &forgetting->arena);
+        }
         if (result == NULL || result->failed || result->outcomes[0].forget == FORGET_CONTINUES) {
             /* If the command for an order has failed, it is proposed again. This cannot repeat
              * forever: when the first command of an entry fails, the client receives that error
              * (forgets_decided()). */
             forgetting->orders[kept++] = forgetting->orders[i];
+        } else if (result->outcomes[0].forget == FORGET_WAITS) {
+            forgetting->waiting[forgetting->waiting_count++] = (struct wire_waiting){
+                forgetting->orders[i], copy_text(forgetting, result->outcomes[0].state)};
         } else {
-            forgetting->forgotten += result->outcomes[0].forget == FORGET_DONE;
-            forgetting->waiting += result->outcomes[0].forget == FORGET_WAITS;
+            forgetting->forgotten++;
         }
     }
     forgetting->orders_count = kept;

@@ -76,13 +76,40 @@ wire_put_refused(struct buf *buf, const struct wire_refused *refused)
     put_text(buf, "request_id", refused->request_id);
 }
 
-void
-wire_put_forgotten(struct buf *buf, uint64_t forgotten, uint64_t waiting, struct bytes cursor)
+static void
+put_personal(struct buf *buf, const char *key, const struct wire_forgotten *forgotten,
+             bool only_erased)
 {
-    wire_put_map(buf, 3);
-    put_natural(buf, "forgotten", forgotten);
-    put_natural(buf, "waiting", waiting);
-    put_text(buf, "cursor", cursor);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < forgotten->personal_count; i++) {
+        count += !only_erased || forgotten->erased[i];
+    }
+    wire_put_text(buf, bytes_text(key));
+    wire_put_array(buf, count);
+    for (uint32_t i = 0; i < forgotten->personal_count; i++) {
+        if (!only_erased || forgotten->erased[i]) {
+            wire_put_text(buf, forgotten->personal[i]);
+        }
+    }
+}
+
+void
+wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten)
+{
+    wire_put_map(buf, 7);
+    put_natural(buf, "forgotten", forgotten->forgotten);
+    put_natural(buf, "waiting", forgotten->waiting_count);
+    put_text(buf, "cursor", forgotten->cursor);
+    put_personal(buf, "erased", forgotten, true);
+    put_personal(buf, "personal", forgotten, false);
+    wire_put_key(buf, "waiting_orders");
+    wire_put_array(buf, forgotten->waiting_count);
+    for (uint32_t i = 0; i < forgotten->waiting_count; i++) {
+        wire_put_map(buf, 2);
+        put_text(buf, "id", forgotten->waiting[i].id);
+        put_text(buf, "state", forgotten->waiting[i].state);
+    }
+    put_boolean(buf, "dry_run", forgotten->dry_run);
 }
 
 void

@@ -142,6 +142,8 @@
     KEY("reason", LINES(TEXT(1, QO_REASON_MAX)), OPERATION(reason), "The reason, for the history.")
 #define FORGET_REASON                                                                              \
     KEY("reason", LINES(TEXT(1, QO_REASON_MAX)), OPERATION(reason), "The reason, for the history.")
+#define FORGET_DRY_RUN                                                                             \
+    KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the result, but erase nothing.")
 #define ATOMIC KEY("atomic", TYPE(BOOLEAN), REQUEST(atomic), "Execute all operations or none.")
 #define OPERATIONS                                                                                 \
     KEY("operations", TYPE_TO(OPERATIONS, 1, QO_OPERATIONS_MAX), REQUEST(operations),              \

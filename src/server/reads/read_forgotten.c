@@ -1,8 +1,10 @@
 /* Answers order.forgotten, which lists the forgotten orders. Also finds the orders that an
- * order.forget with `match` (a search by attribute) selects. Thread: reader.
+ * order.forget with `match` (a search by attribute) selects, and answers its dry runs.
+ * Thread: reader.
  *
  * order.forget erases the personal data of an order. The forgotten order itself still exists, until
  * it is removed because of its age. */
+#include "apply/personal.h"
 #include "common/assert.h"
 #include "feed/feed.h"
 #include "read_matching.h"
@@ -81,6 +83,82 @@ read_forgotten(struct reading *reading)
                                             .applied_seq = reading->applied_seq});
 }
 
+/* -- Dry runs of order.forget ------------------------------------------------------------------ */
+
+static bool
+find_in_event(void *context, const struct event_record *event, const struct definition *definition)
+{
+    (void)definition;
+    personal_find(context, event->attributes);
+    personal_find(context, event->held);
+    return true;
+}
+
+/* Marks the personal attributes that have a value in the order or in its history. */
+static void
+find_in_order(struct reading *reading, struct bytes id, const struct order_record *record,
+              struct personal *personal)
+{
+    struct feed_history history = {
+        .id = id, .from_version = record->version, .descending = true, .limit = QO_LIMIT_MAX};
+    struct feed_history_page page = {.more = true};
+    personal_find(personal, record->attributes);
+    while (page.more && memchr(personal->found, false, personal->count) != NULL &&
+           feed_read_history(reading->view, &history, find_in_event, personal, &page)) {
+        history.from_version -= page.given;
+    }
+}
+
+/* Replaces the ids in reading->out by the result that order.forget would have for these orders. */
+static void
+predict_result(struct reading *reading, uint16_t machine)
+{
+    struct read_job *job = reading->job;
+    struct cursor ids = cursor_of(arena_copy(&job->arena, buf_bytes(reading->out)));
+    struct personal personal =
+        personal_list(reading->registry, REGISTRY_PUBLISHED, machine, &job->arena);
+    struct wire_waiting *waiting = arena_alloc(&job->arena, reading->wire->limit * sizeof *waiting);
+    struct wire_forgotten result = {.personal_count = personal.count,
+                                    .waiting = waiting,
+                                    .personal = personal.names,
+                                    .erased = personal.found,
+                                    .cursor = job->cursor,
+                                    .dry_run = true};
+    while (reading->out->size > 0 && !cursor_done(&ids)) {
+        struct order_record record;
+        struct bytes id = cursor_bytes8(&ids);
+        bool found = reading_get_record(reading, id, &record);
+        QO_ASSERT(found);
+        const struct machine *of = reading_definition(reading, record.definition)->machine;
+        if (machine_state_final(of, record.state)) {
+            result.forgotten++;
+            find_in_order(reading, id, &record, &personal);
+        } else {
+            waiting[result.waiting_count++] =
+                (struct wire_waiting){id, machine_state_name(of, record.state)};
+        }
+    }
+    buf_clear(reading->out);
+    wire_put_result(reading->out, reading->wire->msgid);
+    wire_put_forgotten(reading->out, &result);
+}
+
+static void
+predict_for_id(struct reading *reading, struct bytes id)
+{
+    struct order_record record;
+    if (!reading_admits_order(reading, id)) {
+        return;
+    }
+    if (!reading_get_record(reading, id, &record)) {
+        reading_fail_not_found(reading, "order");
+        return;
+    }
+    reading->job->failed = false;
+    buf_put_bytes8(reading->out, id);
+    predict_result(reading, reading_definition(reading, record.definition)->machine_number);
+}
+
 /* -- order.forget with `match` ----------------------------------------------------------------- */
 
 /* Appends one page of ids of matching orders, and writes the position after them to `cursor`.
@@ -115,8 +193,8 @@ fail_incomplete(struct reading *reading)
     reading_fail(reading, &failure);
 }
 
-void
-read_orders_to_forget(struct reading *reading)
+static void
+find_matches(struct reading *reading)
 {
     const struct wire_request *wire = reading->wire;
     int32_t machine = registry_machine(reading->registry, REGISTRY_PUBLISHED, wire->machine);
@@ -124,7 +202,6 @@ read_orders_to_forget(struct reading *reading)
     struct matching matching;
     char cursor[QO_CURSOR_MAX + 1] = "";
     struct read_job *job = reading->job;
-    job->failed = true;
     if (wire->cursor.data != NULL && !matching_cursor_read(wire->cursor, &place)) {
         reading_fail_field(reading, "cursor", "`cursor` must come from an order.forget response.");
     } else if (machine < 0) {
@@ -137,7 +214,24 @@ read_orders_to_forget(struct reading *reading)
         } else {
             bool at_end = append_ids(reading, &matching, cursor);
             job->cursor = at_end ? BYTES_NONE : arena_copy(&job->arena, bytes_text(cursor));
+            if (wire->dry_run) {
+                predict_result(reading, (uint16_t)machine);
+            }
         }
         matching_end(&matching);
+    }
+}
+
+void
+read_orders_to_forget(struct reading *reading)
+{
+    struct bytes id = reading->wire->operations->id;
+    reading->job->failed = true;
+    reading->job->cursor = BYTES_NONE;
+    if (id.data == NULL) {
+        find_matches(reading);
+    } else {
+        QO_ASSERT(reading->wire->dry_run);
+        predict_for_id(reading, id);
     }
 }

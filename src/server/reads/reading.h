@@ -83,8 +83,8 @@ void read_access_list(struct reading *reading); /* access.list */
 void read_audit(struct reading *reading);       /* audit.read */
 void read_forgotten(struct reading *reading);   /* order.forgotten */
 void read_keep_status(struct reading *reading); /* keep.status */
-/* Finds the orders that the parameter `match` of an order.forget selects. Writes their ids, or an
- * error, to job->out, where server/forgets.c reads them. */
+/* Finds the orders that an order.forget selects. Writes their ids, an error, or the result of a dry
+ * run to job->out, where server/forgets.c reads them. */
 void read_orders_to_forget(struct reading *reading);
 /* If order.list has the parameter `match`, its next page begins after the last order that was
  * examined. These two functions convert between this position and a cursor. matching_cursor_read()

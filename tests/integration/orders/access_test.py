@@ -254,6 +254,7 @@ class Access(quorder.Test):
             client.call("order.create", id="person", machine="ticket")
             for event in "take", "close":
                 client.call("order.transition", id="person", event=event)
+            self.assertEqual(client.call("order.forget", dry_run=True, **forget)["forgotten"], 1)
             self.assertEqual(client.call("order.forget", **forget)["forgotten"], 1)
             self.assertEqual(client.call("order.forgotten")["orders"], ["person"])
             last = client.call("order.history", id="person")["events"][-1]
@@ -261,6 +262,8 @@ class Access(quorder.Test):
         for token, needs in (stranger, "machine"), (author, "amend"):
             with self.shown(token) as client:
                 self.assertEqual(self.refused(103, client.call, "order.forget", **forget)["needs"], needs)
+                details = self.refused(103, client.call, "order.forget", dry_run=True, **forget)
+                self.assertEqual(details["needs"], needs)
                 details = self.refused(103, client.call, "order.forget", machine="letter",
                                        match={"to": "unknown"}, reason="a guess")
                 self.assertEqual(details["needs"], needs)
@@ -268,8 +271,8 @@ class Access(quorder.Test):
             self.assertEqual(client.call("order.forgotten")["orders"], [])
         with self.root() as root:
             records = root.call("audit.read", limit=1000)["records"]
-        self.assertIn(("order.forget", "eraser", "person"),
-                      [(record["method"], record["principal"], record["target"]) for record in records])
+        self.assertEqual([(record["principal"], record["target"]) for record in records
+                          if record["method"] == "order.forget"], [("eraser", "person")])
 
     def test_operations_of_a_worker_need_the_right_to_write(self):
         reader = self.put("reader", may=["read"])

@@ -9,6 +9,7 @@ for orders, histories, the feed and refusals. The answers must not contain the c
 """
 
 import contextlib
+import json
 import os
 import subprocess
 import time
@@ -96,7 +97,8 @@ class Forget(quorder.Test):
         self.send("a-1", "deliver")
         self.assertIn("secret actor", self.answers("a-1"))
         answer = self.client.call("order.forget", id="a-1", reason="request of May", actor="eva")
-        self.assertEqual(answer, {"forgotten": 1, "waiting": 0, "cursor": None})
+        self.assertEqual(answer, {"forgotten": 1, "waiting": 0, "cursor": None, "erased": ["name", "phone"],
+                                  "personal": ["name", "phone"], "waiting_orders": [], "dry_run": False})
         self.assert_forgotten("a-1")
 
         order = self.client.call("order.get", id="a-1")
@@ -127,7 +129,7 @@ class Forget(quorder.Test):
             self.create(f"w-{n}", customer="c-2", name="Ada Lovelace")
         answer = self.client.call("order.forget", machine="parcel", match={"customer": "c-2"},
                                   reason="request of May")
-        self.assertEqual(answer, {"forgotten": 0, "waiting": 5, "cursor": None})
+        self.assertEqual((answer["forgotten"], answer["waiting"], answer["erased"]), (0, 5, []))
         self.assertIn("Ada Lovelace", self.answers("w-0"))
         killed = self.cluster.leader()
         self.cluster.kill(killed)
@@ -223,6 +225,79 @@ class Forget(quorder.Test):
                               capture_output=True, text=True, timeout=600, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
+
+
+class Report(quorder.Test):
+    """The result names what was erased and what was not. A dry run predicts it, and changes nothing."""
+    nodes = 1
+    machines = (PARCEL, PARCEL.replace("parcel", "letter").replace(", personal: true", ""))
+
+    def setUp(self):
+        self.client = self.enterContext(self.cluster.client(self.rng))
+
+    def create(self, order, customer, machine="parcel", ends=True, **attributes):
+        self.client.call("order.create", id=order, machine=machine, attributes={"customer": customer, **attributes})
+        if ends:
+            self.client.call("order.transition", id=order, event="deliver")
+
+    def ctl(self, *words, lines="", status=0):
+        done = subprocess.run([CTL, "order", "forget", *words, "-e", self.cluster.address(1)], input=lines,
+                              capture_output=True, text=True, timeout=quorder.HANG, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return [line.split() for line in done.stdout.splitlines()], done.stderr
+
+    def last_seq(self):
+        return self.client.call("feed.read", from_seq=1, limit=1)["high_seq"]
+
+    def test_a_dry_run_predicts_the_result(self):
+        self.create("a-ended", "a", name="Ada")
+        self.create("a-live", "a", ends=False, phone="555-a")
+        request = {"machine": "parcel", "match": {"customer": "a"}, "reason": "request"}
+        before = self.last_seq()
+        predicted = self.client.call("order.forget", dry_run=True, **request)
+        self.assertEqual(predicted, {
+            "forgotten": 1, "waiting": 1, "cursor": None, "erased": ["name"], "personal": ["name", "phone"],
+            "waiting_orders": [{"id": "a-live", "state": "SENT"}], "dry_run": True})
+        self.assertEqual(self.last_seq(), before)
+        self.assertEqual(self.client.call("order.forget", **request), dict(predicted, dry_run=False))
+        for dry_run in (True, False):
+            self.assertEqual(self.client.call("order.forget", dry_run=dry_run, **request)["erased"], [])
+        self.refused(200, self.client.call, "order.forget", id="none", reason="request", dry_run=True)
+
+    def test_a_value_that_only_a_long_history_has(self):
+        self.create("b", "b", ends=False, phone="555-b")
+        self.client.call("order.transition", id="b", event="call", attributes={"phone": None})
+        for _ in range(11):
+            self.client.call("order.batch", atomic=False, operations=[
+                {"op": "transition", "id": "b", "event": "call", "attributes": {"grams": n}} for n in range(100)])
+        self.client.call("order.transition", id="b", event="deliver")
+        for dry_run in (True, False):
+            self.assertEqual(self.client.call("order.forget", id="b", reason="r", dry_run=dry_run)["erased"], ["phone"])
+
+    def test_the_command_names_attributes_and_waiting_orders(self):
+        for n in range(101):  # Two pages.
+            self.create(f"c-{n}", "c", **({"phone": "555-c"} if n == 0 else {"name": "Ada"}))
+        self.create("c-live", "c", ends=False)
+        select = ("--machine", "parcel", "--match", "customer=c")
+        predicted, warnings = self.ctl(*select, "--dry-run")
+        self.assertIn("dry run", warnings)
+        self.assertIn("name", self.client.call("order.get", id="c-1")["attributes"])
+        lines, warnings = self.ctl(*select, "--reason", "request")
+        self.assertEqual(lines, predicted)
+        self.assertEqual(lines[:3], [["forgotten", "101"], ["waiting", "1"], ["erased", "name,", "phone"]])
+        self.assertEqual(lines[-1], ["c-live", "SENT"])
+        self.assertNotIn("Warning", warnings)
+        self.assertIn("no `personal` attribute has a value", self.ctl(*select, "--reason", "again")[1])
+        self.ctl(*select, status=2)
+
+    def test_the_command_warns_if_it_erases_nothing(self):
+        self.create("d-letter", "d", machine="letter", name="Ada")
+        self.create("d-parcel", "d", name="Ada")
+        lines, warnings = self.ctl("-", "--reason", "request", "-o", "json", lines="d-letter\nd-parcel\n")
+        result = json.loads(" ".join(word for line in lines for word in line))
+        self.assertEqual((result["forgotten"], result["erased"]), (2, ["name"]))
+        self.assertIn("no attribute of 1 order is erased, because its machine marks none as `personal`", warnings)
+        self.assertIn("no order matches", self.ctl("--machine", "parcel", "--match", "customer=x", "--dry-run")[1])
 
 
 class Daily(quorder.Test):

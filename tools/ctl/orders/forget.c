@@ -19,14 +19,26 @@
 static const struct table_column sum_columns[] = {
     {"FORGOTTEN", "forgotten", TABLE_PLAIN},
     {"WAITING", "waiting", TABLE_PLAIN},
+    {"ERASED", "erased", TABLE_PLAIN},
 };
 enum { SUM_COLUMNS = sizeof sum_columns / sizeof sum_columns[0] };
+
+static const struct table_column waiting_columns[] = {
+    {"WAITING ORDER", "id", TABLE_PLAIN},
+    {"STATE", "state", TABLE_PLAIN},
+};
+enum { WAITING_COLUMNS = sizeof waiting_columns / sizeof waiting_columns[0] };
 
 /* Totals over several requests. `forgotten` counts the orders that are in a final state and whose
  * data is now erased. `waiting` counts the orders whose data will be erased when they reach a final
  * state. `unknown` counts the ids for which no order exists. */
 struct sum {
     int64_t forgotten, waiting, unknown;
+    int64_t unmarked; /* Orders whose machine has no personal attribute. */
+    /* A leader of an older release has answered, which reports only the numbers. */
+    bool lacks_details;
+    json_t *erased, *personal; /* Sorted names of attributes. */
+    json_t *waiting_orders;
 };
 
 /* -- order forget ---------------------------------------------------------------------------- */
@@ -35,18 +47,54 @@ static struct qo_request *
 make_request(const struct ctl *ctl)
 {
     struct qo_request *request = qo_request_new("order.forget", QO_EFFECT_WRITE);
-    (void)qo_request_set_text(request, "reason", ctl->reason);
+    (void)qo_request_set_text(request, "reason", ctl->reason == NULL ? "dry run" : ctl->reason);
+    if (ctl->dry_run) {
+        (void)qo_request_set_boolean(request, "dry_run", true);
+    }
     if (ctl->actor != NULL) {
         (void)qo_request_set_text(request, "actor", ctl->actor);
     }
     return request;
 }
 
+/* Inserts each of `names` into the sorted list, unless the list has it. */
+static void
+merge_names(json_t *sorted, json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        json_t *name = json_array_get(names, i);
+        size_t at = 0;
+        while (at < json_array_size(sorted) &&
+               strcmp(json_string_value(json_array_get(sorted, at)), json_string_value(name)) < 0) {
+            at++;
+        }
+        if (json_equal(json_array_get(sorted, at), name) == 0) {
+            (void)json_array_insert(sorted, at, name);
+        }
+    }
+}
+
 static void
 add_result(struct sum *sum, const struct qo_result *result)
 {
-    sum->forgotten += integer_of_key(result, "forgotten");
-    sum->waiting += integer_of_key(result, "waiting");
+    int64_t forgotten = integer_of_key(result, "forgotten");
+    int64_t waiting = integer_of_key(result, "waiting");
+    json_t *erased = json_of_key(result, "erased");
+    json_t *personal = json_of_key(result, "personal");
+    json_t *waiting_orders = json_of_key(result, "waiting_orders");
+    sum->forgotten += forgotten;
+    sum->waiting += waiting;
+    if (json_is_array(personal)) {
+        sum->unmarked += json_array_size(personal) == 0 ? forgotten + waiting : 0;
+        merge_names(sum->erased, erased);
+        merge_names(sum->personal, personal);
+        (void)json_array_extend(sum->waiting_orders, waiting_orders);
+    } else {
+        sum->lacks_details = true;
+    }
+    json_decref(erased);
+    json_decref(personal);
+    json_decref(waiting_orders);
 }
 
 static bool
@@ -127,30 +175,77 @@ forget_matches(struct ctl *ctl, struct sum *sum)
     return status;
 }
 
+/* Returns the names as one string for the table. */
+static json_t *
+join_names(json_t *names)
+{
+    struct buf joined = {0};
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        text_format(&joined, "%s%s", i == 0 ? "" : ", ",
+                    json_string_value(json_array_get(names, i)));
+    }
+    json_t *text = joined.size == 0 ? json_text("no attributes") : json_bytes(buf_bytes(&joined));
+    buf_free(&joined);
+    return text;
+}
+
 static void
 print_sum(const struct ctl *ctl, const struct sum *sum)
 {
+    bool is_table = ctl->format == FORMAT_TABLE;
     json_t *object = json_object();
     json_set(object, "forgotten", json_integer(sum->forgotten));
     json_set(object, "waiting", json_integer(sum->waiting));
     json_set(object, "cursor", json_null());
-    ctl_print_object(ctl, object, sum_columns, SUM_COLUMNS);
+    if (!sum->lacks_details) {
+        json_set(object, "erased", is_table ? join_names(sum->erased) : json_incref(sum->erased));
+        json_set(object, "personal", json_incref(sum->personal));
+        json_set(object, "waiting_orders", json_incref(sum->waiting_orders));
+        json_set(object, "dry_run", json_boolean(ctl->dry_run));
+    }
+    ctl_print_object(ctl, object, sum_columns, SUM_COLUMNS - (sum->lacks_details ? 1 : 0));
     json_decref(object);
+    if (is_table && json_array_size(sum->waiting_orders) > 0) {
+        (void)puts("");
+        ctl_print_rows(ctl, sum->waiting_orders, waiting_columns, WAITING_COLUMNS);
+    }
+}
+
+/* Explains on standard error why less was erased than the user may expect. */
+static void
+print_warnings(const struct ctl *ctl, const struct sum *sum)
+{
+    (void)fflush(stdout);
     if (sum->unknown > 0) {
         fprintf(stderr, "%lld orders do not exist.\n", (long long)sum->unknown);
+    } else if (sum->forgotten + sum->waiting == 0 && ctl->machines_count > 0) {
+        fprintf(stderr, "Warning: no order matches, so nothing is erased.\n");
+    }
+    if (sum->unmarked > 0) {
+        fprintf(stderr,
+                "Warning: no attribute of %lld %s is erased, because %s none as `personal`.\n"
+                "Add `personal: true` to these attributes in a new version of the definition, "
+                "run `quorderctl machine put`, and repeat this command.\n",
+                (long long)sum->unmarked, sum->unmarked == 1 ? "order" : "orders",
+                sum->unmarked == 1 ? "its machine marks" : "their machine marks");
+    } else if (sum->forgotten > 0 && json_array_size(sum->erased) == 0 && !sum->lacks_details) {
+        fprintf(stderr, "Warning: no attribute is erased, because no `personal` attribute has a "
+                        "value in the ended orders or in their history.\n");
     }
     if (sum->waiting > 0 && ctl->format == FORMAT_TABLE) {
-        fprintf(stderr, "The orders counted as waiting are still live; each is forgotten when it "
-                        "reaches a final state.\n");
+        fprintf(stderr, "The orders counted as waiting are still live and keep all their data; "
+                        "each is forgotten when it reaches a final state.\n");
+    }
+    if (ctl->dry_run && ctl->format == FORMAT_TABLE) {
+        fprintf(stderr, "This was a dry run: nothing has changed.\n");
     }
 }
 
 int
 run_order_forget(struct ctl *ctl)
 {
-    struct sum sum = {0};
     bool is_one = ctl->arguments_count == 1;
-    const char *error = ctl->reason == NULL
+    const char *error = ctl->reason == NULL && !ctl->dry_run
                             ? "requires a --reason, which the history of the order shows"
                         : is_one == (ctl->machines_count > 0) ? "requires either an ID or --machine"
                         : is_one && ctl->matches_count > 0 ? "accepts --match only with --machine"
@@ -161,13 +256,19 @@ run_order_forget(struct ctl *ctl)
         fprintf(stderr, "quorderctl order forget %s.\n", error);
         return EXIT_USAGE;
     }
+    struct sum sum = {
+        .erased = json_array(), .personal = json_array(), .waiting_orders = json_array()};
     int status = !is_one ? forget_matches(ctl, &sum)
                  : strcmp(ctl->arguments[0], "-") == 0
                      ? forget_lines(ctl, &sum)
                      : forget_id(ctl, ctl->arguments[0], false, &sum);
     if (status == EXIT_OK) {
         print_sum(ctl, &sum);
+        print_warnings(ctl, &sum);
     }
+    json_decref(sum.erased);
+    json_decref(sum.personal);
+    json_decref(sum.waiting_orders);
     return status;
 }
 

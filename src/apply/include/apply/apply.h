@@ -76,6 +76,9 @@ struct outcome {
     bool changed;
     uint8_t level;  /* COMMAND_LEVEL: the cluster's level after the command. */
     uint8_t forget; /* COMMAND_FORGET: enum forget_progress */
+    /* COMMAND_FORGET: the machine's personal attributes (apply/personal.h). Those of which the
+     * command has erased a value are marked as found. `state` is the order's state. */
+    const struct personal *personal;
     /* For not_found, the kind of the missing object, such as `order`. For forbidden, the kind of
      * permission that the client is missing, such as `role` (the error's field `needs`). */
     const char *what;

@@ -95,7 +95,7 @@ enum wire_class {
       PARAMS({MACHINE}, {ID}, {CODES}, {LIMIT}, {CURSOR}, READ))                                   \
     X(WIRE_ORDER_FORGET, "order.forget", WRITE, 5, AMEND, RECORDED,                                \
       PARAMS({OPERATION_ID}, {MACHINE}, {MATCH}, {FORGET_REASON, REQUIRED}, {ACTOR}, {LIMIT},      \
-             {CURSOR}))                                                                            \
+             {CURSOR}, {FORGET_DRY_RUN, FROM_LEVEL(6)}))                                           \
     X(WIRE_ORDER_FORGOTTEN, "order.forgotten", LINEARIZABLE, 5, READ, SILENT,                      \
       PARAMS({LIMIT}, {CURSOR}, READ))                                                             \
     X(WIRE_ORDER_BATCH, "order.batch", WRITE, 1, WRITE, SILENT,                                    \

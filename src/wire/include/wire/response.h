@@ -60,10 +60,20 @@ void wire_put_backup(struct buf *buf, const struct wire_backup *backup);
 void wire_put_piece_head(struct buf *buf, const struct wire_piece *piece);
 void wire_put_log(struct buf *buf, const struct wire_log *log);
 void wire_put_upgrade(struct buf *buf, uint32_t level, bool changed);
-/* The result of order.forget. `forgotten` counts the ended orders, whose data was erased now.
- * `waiting` counts the live orders, whose data will be erased when they end. `cursor` is BYTES_NONE
- * if no more orders match. */
-void wire_put_forgotten(struct buf *buf, uint64_t forgotten, uint64_t waiting, struct bytes cursor);
+/* The result of order.forget. */
+struct wire_waiting {
+    struct bytes id, state;
+};
+struct wire_forgotten {
+    uint64_t forgotten; /* The number of ended orders. */
+    uint32_t waiting_count, personal_count;
+    const struct wire_waiting *waiting; /* Live orders, whose data is erased when they end. */
+    const struct bytes *personal;       /* The names of the machine's personal attributes. */
+    const bool *erased;                 /* For each of these names: a value was erased. */
+    struct bytes cursor;                /* BYTES_NONE if no more orders match. */
+    bool dry_run;
+};
+void wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten);
 void wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id);
 void wire_put_machine(struct buf *buf, const struct wire_machine *machine);
 void wire_put_status(struct buf *buf, const struct wire_status *status);

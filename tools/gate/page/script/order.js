@@ -7,14 +7,18 @@ let order = null;
 const isImported = (event) => /^import-[0-9a-f]{32}$/.test(event.request_id);
 
 /* Labels for the built-in events, which no machine defines. */
-const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'personal data erased' };
+const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'personal attributes erased' };
+
+/* `@forget` lists the machine's personal attributes. If there are none, all attributes have remained. */
+const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.attributes).length
+  ? 'forgotten, but no attribute is marked as personal' : OWN_EVENTS[event.event] || event.event);
 
 function historyItem(event) {
   const facts = Object.entries(event.attributes);
   const freed = Object.entries(event.resources || {}).flatMap(([kind, names]) =>
     Object.entries(names).map(([name, more]) => `${kind}/${name} ${more < 0 ? 'held' : 'released'}${Math.abs(more) === 1 ? '' : `: ${Math.abs(more)}`}`));
   return element('li', {},
-    element('div', { className: 'pair' }, element('b', { className: 'whole' }, OWN_EVENTS[event.event] || event.event),
+    element('div', { className: 'pair' }, element('b', { className: 'whole' }, eventLabel(event)),
       element('span', { className: 'soft small' }, isImported(event) && event.event !== '@import' && 'imported ', timeElement(event.at))),
     element('div', {}, event.from && event.from !== event.to ? `${event.from} → ${event.to}` : event.to),
     event.actor && element('div', { className: 'soft small whole' }, `by ${event.actor}`),

@@ -54,6 +54,7 @@ TRY_AGAIN = {300, 301, 302, 303, 400}
 # Errors that a correct node can return on a slow host, because there was an election or a link between
 # members has not been reconnected yet.
 UNSETTLED = {300, 301, 302, 303}
+REPEATS_MAX = 9  # Of a check that elections have disturbed.
 # Flags of quorderd for tests that are not about elections. The long election timeout prevents unwanted
 # elections on slow hosts.
 CALM = ("--election-ms", "3000")
@@ -108,6 +109,10 @@ class Refused(Exception):
 
 class Gone(Exception):
     """The connection was closed, or no answer came in time."""
+
+
+class Unsettled(AssertionError):
+    """A result that is correct only if there was an election, such as error 301 instead of another."""
 
 
 class Connection:
@@ -528,16 +533,20 @@ class Cluster:
         return self.status(self.leader())["term"]
 
     def repeat_after_elections(self, check):
-        """Runs `check`, which needs the same leader from start to finish, and returns its result. If
-        `check` fails and there was an election meanwhile, runs it again. `check` receives the number of
-        earlier attempts, and must not cause an election itself."""
+        """Runs `check`, which needs the same leader from start to finish, and returns its result. Runs it
+        again if there was an election meanwhile, and `check` has raised Unsettled or one of the errors
+        UNSETTLED. Any other failure is final, because an election must not cause wrong results. `check`
+        receives the number of earlier attempts, and must not cause an election itself."""
         for turn in itertools.count():
             term = self.term()
             try:
                 return check(turn)
-            except (AssertionError, Gone, Refused):
-                if turn == 9 or self.term() == term:
+            except (Refused, Unsettled) as error:
+                if isinstance(error, Refused) and error.number not in UNSETTLED:
                     raise
+                if turn == REPEATS_MAX or self.term() == term:
+                    raise
+                print(f"repeating {check.__name__} after an election in term {term}: {error}", flush=True)
         return None
 
     def kill(self, n):
@@ -736,6 +745,8 @@ class Test(unittest.TestCase):
             raise AssertionError(f"{number} expected, but {arguments} {params} gave {result}")
 
         refused = eventually(outcome, what=f"error {number} for {arguments} {params}")
+        if refused.number != number and refused.number in UNSETTLED:
+            raise Unsettled(f"{number} expected, but {arguments} {params} gave {refused}")
         self.assertEqual(refused.number, number, f"{refused} for {arguments} {params}")
         self.assertLessEqual(len(refused.text.encode()), 200)
         self.assertIn("applied", refused.details)

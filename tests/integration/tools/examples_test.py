@@ -78,7 +78,8 @@ class Examples(quorder.Test):
         order = f"moved-{turn}"
         first = self.program("move_order", "toggle", order, "go")
         again = self.program("move_order", "toggle", order, "go")
-        self.assertNotIn("done before", first)
+        if "done before" in first:  # The client has repeated a request whose outcome was unknown.
+            raise quorder.Unsettled(first)
         self.assertEqual(again.count("done before"), 2, again)
         events = self.cluster.history(1, order)
         self.assertEqual([e["event"] for e in events], ["create", "go"])

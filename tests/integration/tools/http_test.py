@@ -39,6 +39,7 @@ events:
 
 
 class Http(quorder.Test):
+    flags = quorder.CALM  # Only the leader counts, so an election would change the metrics.
     machines = (ORDER, BLINK, LAMP)
 
     def ask(self, n, path, method="GET", body=None):

@@ -39,6 +39,7 @@ HOUR = 3600
 
 
 class Metrics(quorder.Test):
+    flags = quorder.CALM
     machines = (CAFE, TAB)
 
     def stays(self, what):

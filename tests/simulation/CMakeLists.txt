@@ -47,15 +47,17 @@ function(simulation_test name)
     set_tests_properties(simulation/${name} PROPERTIES LABELS simulation TIMEOUT 1800)
 endfunction()
 
-simulation_test(first_seeds quorder_simulation --first 1 --seeds 600)
-simulation_test(new_seeds quorder_simulation --seconds 600)
+# Adds a test that runs seeds, and records those that fail in failed-seeds.txt.
+function(simulation_campaign name)
+    add_dependencies(simulation_tests quorder_simulation)
+    simulation_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/campaign" $<TARGET_FILE:quorder_simulation> ${ARGN})
+endfunction()
+simulation_campaign(first_seeds --first 1 --seeds 600)
+simulation_campaign(commit_seeds --of-commit --seeds 100)
+simulation_campaign(new_seeds --seconds 600)
+set_tests_properties(simulation/first_seeds PROPERTIES COST 100)
 set_tests_properties(simulation/new_seeds PROPERTIES LABELS "simulation;long")
-# Seeds that once found a fault. The code has changed since then, so the same seeds are different runs
-# now. The tests are kept because they take almost no time.
-foreach(seed 357 507 1060 100138 100816 700371 1795182994493869 1795210666036168
-        5900000000000046569)
-    simulation_test(past_find_${seed} quorder_simulation --first ${seed} --seeds 1)
-endforeach()
+simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
 # Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is

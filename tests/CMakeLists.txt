@@ -4,9 +4,13 @@ add_library(qo_test_support STATIC support/seed.c)
 target_include_directories(qo_test_support PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(qo_test_support PUBLIC PkgConfig::CMOCKA qo_common PRIVATE qo_flags)
 
-# Some steps of `tests/run` need only a part of the unit tests.
+# The step `tsan` of .ci/run needs only a part of the unit tests.
 set(QO_UNITS ".*" CACHE STRING "Pattern for the names of the unit tests to build and run")
 add_custom_target(unit_tests)
+
+# The unit tests with many random rounds. They also get the label `random`.
+set(QO_MANY_ROUNDS "machine/(canonical|mutation|random|timeouts)|wire/(cut|mutation)|tools/diagram")
+string(APPEND QO_MANY_ROUNDS "|consensus/(campaign|log/log_model)")
 
 # qo_unit_test(<module>/<file> [LINKS ...]): builds unit/<module>/<file>_test.c as a test with the
 # label `unit`. Unit tests can include the private headers of their module.
@@ -19,9 +23,15 @@ function(qo_unit_test path)
     target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/src/${module}")
     target_link_libraries(${target} PRIVATE qo_test_support qo_${library} ${arg_LINKS} qo_flags)
     target_compile_definitions(${target} PRIVATE QO_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-    # Tests are compiled without optimisation, because compiling with sanitizers is slow. The code
+    # Tests are compiled without optimisation, which would take longer than most of them run. The code
     # that must be fast is in the libraries.
-    target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
+    set(labels unit)
+    if(path MATCHES "^(${QO_MANY_ROUNDS})$")
+        list(APPEND labels random)
+        target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
+    else()
+        target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
+    endif()
     if(NOT path MATCHES "^(${QO_UNITS})$")
         set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL TRUE)
         return()
@@ -29,7 +39,7 @@ function(qo_unit_test path)
     add_dependencies(unit_tests ${target})
     add_test(NAME ${path} COMMAND ${target})
     # Only a test that hangs takes this long.
-    set_tests_properties(${path} PROPERTIES LABELS unit TIMEOUT 1800)
+    set_tests_properties(${path} PROPERTIES LABELS "${labels}" TIMEOUT 1800)
 endfunction()
 
 # Marks long tests to run first, so that none of them runs alone at the end.
@@ -45,7 +55,7 @@ endfunction()
 foreach(module common tls backup wire machine store apply render rehearsal feed consumers consensus/log consensus/links consensus rebuild engine client server tools gate)
     include(unit/${module}/tests.cmake OPTIONAL)
 endforeach()
-foreach(kind simulation integration clients rules gate monitoring compat packages)
+foreach(kind runner simulation integration clients rules gate monitoring compat packages)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt")
         add_subdirectory(${kind})
     endif()

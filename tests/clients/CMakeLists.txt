@@ -68,6 +68,9 @@ endforeach()
 if(SQLITE_FOUND)
     qo_client_test(kills_c "${CMAKE_CURRENT_SOURCE_DIR}/kills_test.py" $<TARGET_FILE:qo_player>
         $<TARGET_FILE:qo_consumer>)
+else()
+    add_test(NAME clients/kills_c COMMAND sh -c "echo 'this test needs SQLite'; exit 77")
+    set_tests_properties(clients/kills_c PROPERTIES LABELS integration SKIP_RETURN_CODE 77)
 endif()
 
 include(node.cmake)

@@ -80,8 +80,6 @@ class Consume(integration.Test):
         player.close()
 
     def test_a_refused_operation_fails_the_event(self):
-        if not self.has_operations:
-            self.skipTest("the handlers of this client return no operations")
         self.put("refusing", retry_ms=[])
         [seq, _] = [self.call("order.create", id=one, machine="toggle")["seq"] for one in ("r-1", "r-2")]
         player, answer, _ = self.start("refusing", wait_ms=0, operate="nowhere")
@@ -162,5 +160,7 @@ class Consume(integration.Test):
 if __name__ == "__main__":
     Consume.has_operations = "--no-operations" not in sys.argv
     Consume.line = [word for word in sys.argv[1:] if word != "--no-operations"]
+    if not Consume.has_operations:  # The handlers of this client cannot return operations.
+        del Consume.test_a_refused_operation_fails_the_event
     del sys.argv[1:]
     integration.main()

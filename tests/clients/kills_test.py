@@ -24,7 +24,6 @@ import sqlite3
 import subprocess
 import sys
 import time
-import unittest
 
 from bed import ROOT, integration
 from integration import scale
@@ -232,7 +231,6 @@ class Kills(integration.Test):
                   f"call ended {workers.latest:.3f} s after its time", flush=True)
         return workers
 
-    @unittest.skipIf(PLAYER, "only for the Python client")
     def test_refusals_create_no_reference_cycles(self):
         """With reference cycles, the garbage collector would pause a program that gets many refusals."""
         with quorder.Client(",".join(self.cluster.addresses())) as client:
@@ -282,4 +280,5 @@ class Kills(integration.Test):
 if __name__ == "__main__":
     if PLAYER:
         del sys.argv[1:]
+        del Kills.test_refusals_create_no_reference_cycles  # It is about the Python client.
     integration.main()

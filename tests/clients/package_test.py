@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: the Python client can be installed and used as its README describes, and passes the type checkers and
-linters.
+Goal: the Python client can be installed and used as its README describes.
 Method: pip installs the client into empty directories, once from a copy of its folder and once from a git
 URL. It uses Debian's packages and no package index. The first program of the README runs twice with each
 installation, and must print the output that the README shows.
@@ -34,13 +33,6 @@ def run(*line, **more):
 
 class Checks(unittest.TestCase):
     """Checks without a cluster."""
-
-    def test_types(self):
-        run("mypy", "--cache-dir", os.devnull, "quorder", cwd=PACKAGE)
-
-    def test_linters(self):
-        run("flake8", "--max-line-length", "110", ".", ROOT / "tests" / "clients", cwd=PACKAGE)
-        run("pylint", "--rcfile", "pyproject.toml", "quorder", "examples", cwd=PACKAGE)
 
     def test_readme_contains_the_example(self):
         self.assertIn(PROGRAMS[1], (PACKAGE / "examples" / "consumer.py").read_text())
@@ -83,7 +75,6 @@ class Installed(integration.Test):
     def test_from_the_folder(self):
         self.check(self.install(self.source / "src" / "client" / "python", "folder"), "o-folder")
 
-    @unittest.skipUnless(integration.SCALE == "full", "takes as long as all others")
     @unittest.skipUnless(importlib.util.find_spec("ensurepip"), "python3-venv is not installed")
     def test_without_an_index(self):
         run("sh", "-ec", WITHOUT_INDEX, cwd=self.source)

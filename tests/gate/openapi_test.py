@@ -45,7 +45,13 @@ def install():
     for file in (HERE / "npm").iterdir():
         shutil.copy(file, PLACE)
     if is_new:
-        run("npm", "install", "--no-audit", "--no-fund", "--no-package-lock")
+        done = subprocess.run([gate.ROOT / "tests" / "support" / "npm-install", "--no-package-lock"],
+                              cwd=PLACE, check=False)
+        if done.returncode != 0:
+            there.unlink()  # The next run tries again.
+        if done.returncode == 77:
+            raise unittest.SkipTest("npm cannot download the packages")
+        done.check_returncode()
 
 
 @unittest.skipUnless(shutil.which("npm"), "npm is not installed")

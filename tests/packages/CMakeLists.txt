@@ -9,5 +9,5 @@ endfunction()
 
 qo_packages_test(folders Client Kubernetes)
 qo_packages_test(debian Debian)
-# This test installs a whole Debian, which takes minutes. It runs only with tests/run --full.
+# This test installs a whole Debian, which takes minutes.
 set_tests_properties(packages/debian PROPERTIES LABELS "integration;long")

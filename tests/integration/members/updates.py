@@ -111,5 +111,5 @@ def main(*releases):
     for release in releases:
         if not make_build(release):
             print(f"skipped: this checkout does not have commit {release}, which the test needs")
-            sys.exit(0)
+            sys.exit(77)
     quorder.main()

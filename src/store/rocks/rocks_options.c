@@ -233,21 +233,54 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
     }
 }
 
-/* Earlier releases partitioned the indexes and filters of `orders`. rocks_get_orders() does not
- * fill the block cache, so it would read these partitions from the file for each order. Therefore
- * they are pinned in the cache until their file is compacted. The C interface has no function for
- * this option. Frees `options` and returns the new ones. */
-static rocksdb_options_t *
-with_pinned_partitions(rocksdb_options_t *options)
+/* Applies settings for which the C interface has no functions. Returns false, and changes nothing,
+ * if this version of RocksDB does not know one of them. */
+static bool
+set_by_name(rocksdb_options_t **options, const char *settings)
 {
     char *error = NULL;
-    rocksdb_options_t *pinned = rocksdb_options_create();
-    rocksdb_get_options_from_string(
-        options, "block_based_table_factory={metadata_cache_options={partition_pinning=kAll}}",
-        pinned, &error);
-    QO_ASSERT(error == NULL);
-    rocksdb_options_destroy(options);
-    return pinned;
+    rocksdb_options_t *changed = rocksdb_options_create();
+    rocksdb_get_options_from_string(*options, settings, changed, &error);
+    if (error != NULL) {
+        rocksdb_free(error);
+        rocksdb_options_destroy(changed);
+        return false;
+    }
+    rocksdb_options_destroy(*options);
+    *options = changed;
+    return true;
+}
+
+/* Members and backups exchange RocksDB's files, so all builds must write files that RocksDB 7.8
+ * reads. These are the defaults of 7.8. Later versions have other defaults: 9.10 writes table
+ * format 6, which 7.8 rejects. The functions above choose the compression and the filters. */
+static void
+pin_formats(rocksdb_options_t **options)
+{
+    bool is_known = set_by_name(options, "block_based_table_factory={"
+                                         "format_version=5;"
+                                         "checksum=kXXH3;"
+                                         "data_block_index_type=kDataBlockBinarySearch;"
+                                         "index_block_restart_interval=1};"
+                                         "enable_blob_files=false;"
+                                         "wal_compression=kNoCompression;"
+                                         "track_and_verify_wals_in_manifest=false;"
+                                         "write_dbid_to_manifest=false");
+    QO_ASSERT(is_known);
+    /* From 10.9 on, MANIFEST_BYTES is only a lower bound unless this option is 0. CMake rejects
+     * these versions, but a system can replace the shared library after the build. */
+    (void)set_by_name(options, "max_manifest_space_amp_pct=0");
+}
+
+/* Earlier releases partitioned the indexes and filters of `orders`. rocks_get_orders() does not
+ * fill the block cache, so it would read these partitions from the file for each order. Therefore
+ * they are pinned in the cache until their file is compacted. */
+static void
+pin_partitions(rocksdb_options_t **options)
+{
+    bool is_known = set_by_name(
+        options, "block_based_table_factory={metadata_cache_options={partition_pinning=kAll}}");
+    QO_ASSERT(is_known);
 }
 
 rocksdb_cache_t *
@@ -269,5 +302,9 @@ rocks_options_of(enum family family, const struct rocks_options *given, rocksdb_
     options_of_family(options, family, given->shards, memtable_bytes, cache);
     rocksdb_options_set_disable_auto_compactions(options,
                                                  family == FAMILY_ORDERS && given->checks_room);
-    return family == FAMILY_ORDERS ? with_pinned_partitions(options) : options;
+    pin_formats(&options);
+    if (family == FAMILY_ORDERS) {
+        pin_partitions(&options);
+    }
+    return options;
 }

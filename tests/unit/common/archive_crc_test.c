@@ -10,8 +10,8 @@
 #include "support/seed.h"
 
 unsigned int archive_crc32(unsigned char *buffer, int len, unsigned int init_crc);
-#define crc32_iscsi archive_crc32                /* NOLINT(readability-identifier-naming) */
-#include "../cluster/packaging/archive/crc32c.c" /* NOLINT(bugprone-suspicious-include) */
+#define crc32_iscsi archive_crc32 /* NOLINT(readability-identifier-naming) */
+#include "crc32c.c"               /* NOLINT(bugprone-suspicious-include) */
 #undef crc32_iscsi
 
 enum { OFFSETS = 8, SIZES = 600 };

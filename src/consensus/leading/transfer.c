@@ -271,6 +271,12 @@ consensus_transfer(struct consensus *consensus, uint32_t id, consensus_transfer_
 }
 
 bool
+consensus_transfer_was_signalled(const struct consensus *consensus)
+{
+    return consensus->transfer.signalled_ms != 0;
+}
+
+bool
 consensus_is_transferring(const struct consensus *consensus)
 {
     return transfer_holds(&consensus->transfer);

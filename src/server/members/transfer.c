@@ -41,6 +41,21 @@ reject_transfer(struct node *node, struct request *request, uint64_t to, const c
     request_refuse_field(node, request, "to", message);
 }
 
+/* The signal that makes a member start an election does not expire, so a member that was slow to
+ * react can still take the lead later. */
+static void
+report_unknown_outcome(struct node *node, struct request *request, const char *why)
+{
+    char message[QO_ERROR_MESSAGE_MAX + 1];
+    (void)snprintf(message, sizeof message,
+                   "The member was told to start an election, but %s. It may still become the "
+                   "leader.",
+                   why);
+    const struct wire_failure failure = {.error = QO_UNKNOWN_OUTCOME,
+                                         .message = bytes_text(message)};
+    request_refuse(node, request, &failure);
+}
+
 static void
 on_transferred(void *context, uint32_t leader_id, const char *why)
 {
@@ -50,6 +65,8 @@ on_transferred(void *context, uint32_t leader_id, const char *why)
     pending.request = NULL;
     if (why == NULL) {
         answer_transfer(pending.node, request, leader_id);
+    } else if (consensus_transfer_was_signalled(pending.node->consensus)) {
+        report_unknown_outcome(pending.node, request, why);
     } else {
         reject_transfer(pending.node, request, pending.to, why);
     }

@@ -355,6 +355,9 @@ typedef void (*consensus_transfer_cb)(void *context, uint32_t leader_id, const c
 enum qo_error consensus_transfer(struct consensus *consensus, uint32_t id,
                                  consensus_transfer_cb callback, void *context)
     __attribute__((warn_unused_result));
+/* Reports whether the last transfer has told its target to start an election. The target may do so
+ * at any later time, even if the callback has reported a failure. */
+bool consensus_transfer_was_signalled(const struct consensus *consensus);
 
 /* Records whether this node's disk is nearly full. Such a node lets other members lead. */
 void consensus_set_disk_low(struct consensus *consensus, bool low);

@@ -238,6 +238,25 @@ propose_level(struct engine *engine)
     }
 }
 
+bool
+engine_level_is_known(const struct engine *engine)
+{
+    const struct engine_view *view = &engine->view;
+    return view->level == LEVEL_NEWEST ||
+           (view->ready && view->epoch != 0 && view->index >= engine->level_index);
+}
+
+static void
+note_level_entry(struct engine *engine, uint64_t index, struct bytes entry)
+{
+    struct entry_header header;
+    struct cursor commands;
+    if (engine->view.level < LEVEL_NEWEST && entry_open(entry, &header, &commands) &&
+        header.level > engine->view.level) {
+        engine->level_index = index;
+    }
+}
+
 uint32_t
 engine_level_lacks(const struct engine *engine)
 {
@@ -257,7 +276,8 @@ executor_has_room(void *context, size_t size)
 static void
 entry_delivered(void *context, uint64_t index, uint64_t term, struct bytes entry)
 {
-    const struct engine *engine = context;
+    struct engine *engine = context;
+    note_level_entry(engine, index, entry);
     executor_push(engine->executor, index, term, entry,
                   engine->host->monotonic_us(engine->host->context));
 }

@@ -36,6 +36,8 @@ struct engine {
     /* A linked list of all requests between engine_begin() and engine_end(). */
     struct list requests;
     int64_t next_time_report_us; /* For report_time_ahead(). */
+    /* The last delivered entry that may raise the level. 0 if there was none. */
+    uint64_t level_index;
     bool disk_low;
     bool watermark_moved; /* New events were executed in this iteration of the loop. */
     bool writes_member;   /* A COMMAND_MEMBER is in flight. */

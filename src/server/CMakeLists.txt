@@ -12,7 +12,7 @@ qo_module(server
         reads/read_refusals.c reads/read_resources.c reads/readers.c reads/reading.c
         reads/take_queue.c reads/takes.c
         sessions/accept.c sessions/address.c sessions/certificate.c sessions/encrypted.c sessions/http.c sessions/msgids.c sessions/old_leader.c sessions/old_peers.c
-        sessions/input.c sessions/principal.c sessions/session.c
+        sessions/input.c sessions/level_check.c sessions/principal.c sessions/session.c
         status/audit.c status/health.c status/metrics.c status/metrics_page.c status/resource_sums.c status/status.c
     HEADERS
     USES common tls backup wire machine store apply render feed consumers consensus rebuild engine client

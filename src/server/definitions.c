@@ -132,17 +132,26 @@ compile_definition(struct read_job *job, struct store *store, struct store_view 
         fail_compilation(job, (struct wire_failure){.line = error.line,
                                                     .column = error.column,
                                                     .why = bytes_text(error.why)});
-    } else if (machine_level(buf_bytes(&job->out)) > job->level) {
-        fail_compilation(job,
-                         (struct wire_failure){
-                             .line = 1,
-                             .column = 1,
-                             .why = bytes_text("This definition needs a higher cluster level: run "
-                                               "quorderctl cluster upgrade."),
-                             .reason = bytes_text(WIRE_REASON_LEVEL)});
     } else {
         warn_of_removal(view, buf_bytes(&job->out), &found);
         append_warnings(&job->warnings, &found);
+    }
+}
+
+static void
+reject_for_level(struct node *node, struct request *request)
+{
+    const struct wire_failure failure = {
+        .error = QO_INVALID_MACHINE,
+        .line = 1,
+        .column = 1,
+        .why = bytes_text(
+            "This definition needs a higher cluster level: run quorderctl cluster upgrade."),
+        .reason = bytes_text(WIRE_REASON_LEVEL)};
+    if (engine_level_is_known(node->engine)) {
+        request_fail(node, request, &failure);
+    } else {
+        request_fail_for_now(node, request, QO_UNAVAILABLE);
     }
 }
 
@@ -154,6 +163,8 @@ propose_definition(struct node *node, struct read_job *job)
     QO_PRE(request != NULL && request->method == WIRE_MACHINE_PUT);
     if (!job->compiled) {
         request_answer(node, request, buf_bytes(&job->out));
+    } else if (machine_level(buf_bytes(&job->out)) > node->view->level) {
+        reject_for_level(node, request);
     } else if (!request->core.answered && !node->view->ready) {
         request_fail_for_now(node, request, QO_UNAVAILABLE);
     } else if (!request->core.answered && !engine_admit(node->engine, false, 1, &failure)) {
@@ -184,7 +195,6 @@ definitions_put(struct node *node, struct request *request, const struct wire_re
     }
     buf_append(&job->message, wire->source.data, wire->source.size);
     job->wire.msgid = wire->msgid;
-    job->level = node->view->level;
     job->run = compile_definition;
     job->done = propose_definition;
     readers_submit(node, job);

@@ -61,8 +61,12 @@ static bool
 reject_early_upgrade(struct node *node, struct request *request)
 {
     char message[QO_ERROR_MESSAGE_MAX + 1], members[QO_ERROR_MESSAGE_MAX / 2];
-    if (engine_level_lacks(node->engine) == 0) {
+    if (node->view->level == LEVEL_NEWEST || engine_level_lacks(node->engine) == 0) {
         return false;
+    }
+    if (node->view->epoch == 0) { /* The first entry of a new cluster is about to set the level. */
+        request_refuse_for_now(node, request, QO_UNAVAILABLE);
+        return true;
     }
     bool is_one = list_old_members(node, members, sizeof members) == 1;
     (void)snprintf(message, sizeof message,
@@ -278,17 +282,23 @@ answer_by_itself(struct node *node, struct request *request, const struct wire_r
     return true;
 }
 
-/* Passes a request to its handler. For most methods, the method's class (wire/methods.h) decides
- * whether this node or the leader answers. */
 static void
-route(struct node *node, struct request *request, struct bytes message,
-      const struct wire_request *wire)
+begin_request(struct node *node, struct request *request, const struct wire_request *wire)
 {
     QO_PRE(request->in_use && !request->core.answered && wire->class != WIRE_CLASS_PEER);
     request->method = wire->method;
     request->msgid = wire->msgid;
     request->core.write = wire->class == WIRE_CLASS_WRITE;
     audit_asked(node, request, wire);
+}
+
+/* Passes a request to its handler. For most methods, the method's class (wire/methods.h) decides
+ * whether this node or the leader answers. */
+static void
+route(struct node *node, struct request *request, struct bytes message,
+      const struct wire_request *wire)
+{
+    begin_request(node, request, wire);
     if (wire_method_recorded(wire->method)) {
         records_note_target(request, wire);
     }
@@ -331,6 +341,17 @@ method_refuse_full(struct node *node, const struct arrival *arrival, uint32_t ms
     method_refuse(node, arrival, msgid, &failure);
 }
 
+/* Just after an upgrade, the leader may have access control while this node has not. If the request
+ * is for that leader to decide, it must still learn that the client knows the cluster's secret. */
+static struct identity *
+identity_of_arrival(struct node *node, const struct arrival *arrival)
+{
+    const struct offered_token *token = arrival->unchecked_token;
+    bool is_root = arrival->is_above_level && token != NULL && token->is_root &&
+                   consensus_level_of(node->consensus, node_leader_id(node)) >= LEVEL_5;
+    return is_root ? identity_new_root() : identity_share(arrival->identity);
+}
+
 void
 method_dispatch(struct node *node, const struct arrival *arrival, const struct wire_request *wire)
 {
@@ -343,10 +364,21 @@ method_dispatch(struct node *node, const struct arrival *arrival, const struct w
         method_refuse_full(node, arrival, wire->msgid);
         return;
     }
-    request->identity = identity_share(arrival->identity);
+    request->identity = identity_of_arrival(node, arrival);
     request->core.deadline_us =
         arrival->started_us + ((int64_t)wire->timeout_ms + wire->wait_ms) * 1000;
-    route(node, request, arrival->message, wire);
+    if (arrival->is_above_level && wire->class == WIRE_CLASS_LOCAL) {
+        /* The leader only checks the level: see method_dispatch_forwarded(). */
+        begin_request(node, request, wire);
+        engine_forward(node->engine, &request->core, arrival->message);
+    } else if (arrival->unchecked_token != NULL && !node->caught_up &&
+               wire->class != WIRE_CLASS_LOCAL) {
+        /* Access control may be on. The leader would then answer `unauthorized`, which is final. */
+        begin_request(node, request, wire);
+        request_refuse_for_now(node, request, QO_UNAVAILABLE);
+    } else {
+        route(node, request, arrival->message, wire);
+    }
 }
 
 void
@@ -370,11 +402,15 @@ method_dispatch_forwarded(struct node *node, struct request *request, int64_t de
         route(node, request, message, &wire);
         return;
     }
-    /* The message is invalid, or is neither a write nor a linearizable read. A member forwards only
-     * writes and linearizable reads that it has found valid. So either the message is valid only at
-     * a higher cluster level than this node has seen, or the sender is not a member. */
+    /* A member forwards only writes and linearizable reads that it has found valid, and requests
+     * that need a higher level than it has seen (sessions/level_check.h). If a local read is valid
+     * here, that member is behind, and the client must repeat the request there. */
     const struct wire_failure failure = {.error = QO_BAD_REQUEST, .field = bytes_text("method")};
     request->msgid = decoded ? wire.msgid : refusal.msgid;
-    request_fail(node, request, decoded ? &failure : &refusal.failure);
+    if (decoded ? from_link : !engine_level_is_known(node->engine)) {
+        request_fail_for_now(node, request, QO_UNAVAILABLE);
+    } else {
+        request_fail(node, request, decoded ? &failure : &refusal.failure);
+    }
     request_release(node, request);
 }

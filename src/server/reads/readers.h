@@ -67,7 +67,6 @@ struct read_job {
     bool failed;
     struct bytes cursor; /* The position of the next page, in the arena; BYTES_NONE at the end. */
     /* For machine.put, whose definition is compiled on a reader. */
-    uint32_t level; /* The cluster's level (include/PROTOCOL.md). */
     bool compiled;
     struct buf warnings; /* Encoded for the answer; empty if there were no warnings. */
 

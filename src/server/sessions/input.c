@@ -11,6 +11,7 @@
 #include "consensus/consensus.h"
 #include "encrypted.h"
 #include "http.h"
+#include "level_check.h"
 #include "node.h"
 #include "session_state.h"
 #include "wire/cut.h"
@@ -32,31 +33,13 @@ may_read(const struct session *session)
            session_unsent_bytes(session) < QO_CONNECTION_WRITE_BYTES_MAX;
 }
 
-/* Returns whether a message that this node has found invalid should still go to the leader. The
- * message may need a higher cluster level (common/level.h) than this node has seen, and the leader
- * may already have that level. If the leader does not have it, the leader rejects the message. */
-static bool
-leader_may_accept(struct node *node, struct bytes message, struct wire_request *wire_out)
+/* Returns the client's token if this node has not checked it, because the level that the node has
+ * seen has no access control. Otherwise returns NULL. */
+static const struct offered_token *
+unchecked_token(const struct session *session)
 {
-    struct wire_refusal refusal;
-    if (node->view->level == LEVEL_NEWEST || engine_leads(node->engine, true) ||
-        engine_level_lacks(node->engine) != 0) {
-        return false;
-    }
-    node->decoder.level = LEVEL_NEWEST;
-    return wire_decode_request(&node->decoder, message, &node->arena, wire_out, &refusal) &&
-           (wire_out->class == WIRE_CLASS_WRITE || wire_out->class == WIRE_CLASS_LINEARIZABLE);
-}
-
-/* Until this node knows a leader, the cluster's level may be higher than the one that it has seen.
- * A rejection because of the level may then be wrong, but the client would treat it as final. So
- * this function replaces it with `unavailable`, which the client retries. */
-static void
-explain_unknown_level(struct node *node, struct wire_failure *failure)
-{
-    if (bytes_equal(failure->reason, bytes_text(WIRE_REASON_LEVEL)) && node_leader_id(node) == 0) {
-        *failure = (struct wire_failure){.error = QO_UNAVAILABLE};
-    }
+    bool is_unchecked = session->offered.exists && session->node->view->level < LEVEL_5;
+    return is_unchecked ? &session->offered : NULL;
 }
 
 /* Returns whether the connection is plain, but this node requires TLS. */
@@ -98,8 +81,7 @@ handle_message(struct session *session, struct bytes message)
             session_end(session, &refusal);
             return false;
         }
-        if (!leader_may_accept(node, message, &wire)) {
-            explain_unknown_level(node, &refusal.failure);
+        if (!level_check_needs_leader(node, message, &refusal, &wire)) {
             wire_put_error(&session->out, refusal.msgid, &refusal.failure);
             session_queue_flush(session);
             return true;
@@ -129,8 +111,13 @@ handle_message(struct session *session, struct bytes message)
         session->cutter.size_max = QO_PEER_MESSAGE_MAX;
     }
     session_identify_late(session);
-    const struct arrival arrival = {ref_of_session(session), session->peer, session->started_us,
-                                    session->identity, message};
+    const struct arrival arrival = {.session = ref_of_session(session),
+                                    .peer = session->peer,
+                                    .started_us = session->started_us,
+                                    .identity = session->identity,
+                                    .message = message,
+                                    .is_above_level = !valid,
+                                    .unchecked_token = unchecked_token(session)};
     handler->handle(node, &arrival, &wire);
     return session->state == SESSION_OPEN;
 }

@@ -37,7 +37,8 @@ health_has_caught_up(const struct consensus_status *status, uint64_t applied_ind
 void
 health_tick(struct node *node)
 {
-    if (!node->caught_up) {
+    /* A new or restored cluster has no epoch until its first entry, which also sets its level. */
+    if (!node->caught_up && node->view->epoch != 0) {
         struct consensus_status status;
         consensus_status(node->consensus, &status);
         node->caught_up = health_has_caught_up(&status, engine_applied_index(node->engine));

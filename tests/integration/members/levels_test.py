@@ -9,6 +9,7 @@ lead, and compare the digests (state hashes) of the members.
 
 import shutil
 
+import quorder
 import updates
 from quorder import BUILD, Client, eventually
 from updates import LEVEL, SINCE, TABLES, old_build
@@ -82,6 +83,40 @@ class Levels(updates.Updates):
         self.assertEqual(client.call("order.get", id=name)["state"], "SEATED")
         client.call("order.amend", id=name, reason="r", state="LEFT")
         self.assertEqual(client.call("order.get", id=name)["created_at"], SINCE)
+
+
+class Behind(updates.Updates):
+    release = RELEASE
+    flags = quorder.CALM
+
+    def test_follower_that_has_missed_the_upgrade(self):
+        newer = (("feed.read", {"skip_imported": True}), ("keep.hold", {"name": "archive"}),
+                 ("consumer.list", {}))
+        for n in self.cluster.all():
+            self.restart_with(n, BUILD)
+        for n in self.cluster.all():  # A level that is really too low is a final error on every member.
+            for (method, params), number in zip(newer, (100, 101, 101)):
+                self.assertEqual(self.refused(number, self.cluster.call, n, method, **params)["reason"],
+                                 "level")
+        leader = self.cluster.leader()
+        behind, down = self.cluster.others(leader)
+
+        def upgrade_without_follower():
+            self.cluster.suspend([behind])
+            try:
+                return self.cluster.call(leader, "cluster.upgrade")
+            except quorder.Refused:  # Not all members have reported their level lately.
+                self.cluster.resume([behind])
+                return None
+
+        with self.cluster.connect(behind) as connection:
+            connection.call("hello")
+            eventually(upgrade_without_follower, what="an upgrade of the level")
+            self.cluster.kill(down)
+            sent = [connection.send(*request) for request in newer]
+            self.cluster.resume([behind])
+            for msgid, request in zip(sent, newer):
+                quorder.settled(connection, msgid, *request)
 
 
 class Young(updates.Updates):

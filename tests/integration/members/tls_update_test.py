@@ -81,7 +81,6 @@ class TlsUpdate(updates.Updates):
         """Turns on access control. The client already sends its token before that, so it sees no
         errors."""
         quorder.eventually(self.upgrade, what="the new level")
-        self.cluster.caught_up()  # A member ignores tokens until it has executed the upgrade.
         self.call_as_root("access.put", name="shop", may=["read", "write"],
                           tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
         walker = quorder.Walker(self.cluster, "s", 20, self.rng.random(), window=4)

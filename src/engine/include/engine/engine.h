@@ -245,6 +245,9 @@ bool engine_admit(const struct engine *engine, bool create, uint32_t operations,
  * QO_REQUEST_ENTRY_BYTES_MAX. */
 bool engine_write(struct engine *engine, struct engine_request *request,
                   const struct command *commands, uint32_t count);
+/* Returns whether the level in engine_view() is certainly the cluster's level. Below the newest
+ * level, only a leader knows this, once it has executed all committed entries that raise it. */
+bool engine_level_is_known(const struct engine *engine);
 /* Returns the id of a member that does not support the newest level (common/level.h), or has not
  * yet reported which level it supports. Returns 0 if all members support the newest level; a
  * COMMAND_LEVEL may then be written. */

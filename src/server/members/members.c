@@ -57,6 +57,10 @@ struct members {
     uint32_t askers_count;
     /* When the goal is dropped; 0 if no change is in progress. */
     int64_t goal_until_us;
+    /* The change that `goal` has cancelled. Its client may have missed the rejection and repeat its
+     * request. Until `cancelled_until_us`, such a request does not cancel `goal` in return. */
+    struct goal cancelled;
+    int64_t cancelled_until_us;
     bool changed;                       /* A step has changed something. */
     bool stepping;                      /* A configuration change is in progress in Raft. */
     char why[QO_ERROR_MESSAGE_MAX + 1]; /* The reason of PROGRESS_REJECTED. */
@@ -508,6 +512,10 @@ members_reject_below_level(struct node *node, struct request *request)
     if (node->view->level >= LEVEL_4) {
         return false;
     }
+    if (!engine_level_is_known(node->engine)) {
+        request_refuse_for_now(node, request, QO_UNAVAILABLE);
+        return true;
+    }
     request_refuse_field(
         node, request, "level",
         "Members can be changed from cluster level 4 on: update every node, then run "
@@ -515,22 +523,39 @@ members_reject_below_level(struct node *node, struct request *request)
     return true;
 }
 
+/* Returns whether `goal` repeats the request that the pending change has just cancelled. */
+static bool
+is_cancelled(const struct members *members, const struct goal *goal)
+{
+    return node_now_us(members->node) < members->cancelled_until_us &&
+           goals_equal(goal, &members->cancelled) &&
+           strcmp(goal->client.text, members->cancelled.client.text) == 0;
+}
+
 /* Returns whether the new `goal` cancels the pending change. A change may wait forever for a member
  * that never starts. Such a change must not block the removal of another member, nor another change
- * of the same member. */
+ * of the same member. A removal waits for no member, so it is never cancelled. */
 static bool
 is_superseded_by(const struct goal *pending, const struct goal *goal)
 {
-    return pending->id == goal->id ||
-           (goal->action == ACTION_REMOVE && pending->action != ACTION_REMOVE);
+    return pending->action != ACTION_REMOVE &&
+           (pending->id == goal->id || goal->action == ACTION_REMOVE);
+}
+
+static void
+explain_cancellation(struct members *members, const struct goal *next)
+{
+    (void)reject_change(members, "Member %u is being %s instead: repeat this change after that.",
+                        next->id, actions[next->action].participle);
 }
 
 /* Drops the pending change in favour of `next`, and rejects the requests that wait for it. */
 static void
 end_former_change(struct members *members, const struct goal *next)
 {
-    (void)reject_change(members, "Member %u is being %s instead: repeat this change after that.",
-                        next->id, actions[next->action].participle);
+    members->cancelled = members->goal;
+    members->cancelled_until_us = node_now_us(members->node) + QO_MEMBERS_KEEP_MS * INT64_C(1000);
+    explain_cancellation(members, next);
     answer_askers(members, PROGRESS_REJECTED);
     consensus_end_promotion(members->node->consensus);
 }
@@ -624,6 +649,11 @@ members_change(struct node *node, struct request *request, const struct wire_req
     }
     goal.client = find_client(node, request, wire);
     bool is_pending = members->goal_until_us != 0 && !goals_equal(&goal, &members->goal);
+    if (is_pending && is_cancelled(members, &goal)) {
+        explain_cancellation(members, &members->goal);
+        request_refuse_field(node, request, "id", members->why);
+        return;
+    }
     if (is_pending && is_superseded_by(&members->goal, &goal)) {
         end_former_change(members, &goal);
     } else if (is_pending) {

@@ -2,7 +2,7 @@
 """
 Goal: while a membership change waits for a member that never starts, operators can remove another
 member, and can replace the pending change with a new one. They see the pending change and the client
-that asked for it.
+that asked for it. A change that was cancelled does not cancel its successor in return.
 Method: ask for the promotion of a standby (a member without a vote) that is down, and for a
 replacement that never joins. Then remove members. Finally, move a member to the address of another
 member, written differently.
@@ -17,7 +17,7 @@ import quorder
 CTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
 
 
-class Pending(quorder.Test):
+class Members(quorder.Test):
     machines = (quorder.TOGGLE,)
     flags = quorder.CALM  # An election would end the changes that wait.
 
@@ -52,6 +52,8 @@ class Pending(quorder.Test):
         self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
+
+class Pending(Members):
     def test_gives_way(self):
         self.running = self.cluster.all()
         self.cluster.join(4, "--standby")
@@ -85,8 +87,11 @@ class Pending(quorder.Test):
             with self.assertRaises(quorder.Refused):
                 impatient.call("member.change", action="promote", id=4, timeout_ms=50)
             impatient.call("feed.read", wait_ms=200)  # Returns after the leader has released the request.
-        second = self.ask(leader, "", action="replace", id=4, address=self.cluster.address(9))
-        self.wait_pending(action="replace", id=4, address=self.cluster.address(9))
+            second = self.ask(leader, "", action="replace", id=4, address=self.cluster.address(9))
+            self.wait_pending(action="replace", id=4, address=self.cluster.address(9))
+            # The client has missed the cancellation. Its next request cancels nothing in return.
+            self.refused(100, impatient.call, "member.change", action="promote", id=4)
+        self.assertEqual(self.pending()["action"], "replace")
         third = self.ask(leader, "", action="promote", id=4)
         self.check_replaced(second, "Member 4 is being promoted instead")
         self.ctl(0, "member", "remove", "4")
@@ -102,6 +107,40 @@ class Pending(quorder.Test):
         self.assertEqual(why["field"], "id")
         self.assertEqual(self.cluster.members(leader)[leader]["address"],
                          self.cluster.address(leader))
+
+
+class Cancelled(Members):
+    def test_cancelled_promotion_ends(self):
+        self.running = self.cluster.all()
+        subprocess.run([quorder.BUILD / "src/server/quorderd", "join", "--data", self.cluster.data(4),
+                        "--listen", self.cluster.address(4), "--from", self.cluster.address(1), "--no-start"],
+                       check=True, capture_output=True)
+        leader = self.cluster.leader()
+        followers = self.cluster.others(leader)
+        with subprocess.Popen([CTL, "-e", self.cluster.address(followers[0]), "member", "promote", "4"],
+                              stderr=subprocess.PIPE, text=True) as promotion:
+            try:
+                # By now a request has timed out, so libquorder does not trust a rejection.
+                self.assertIn("Waiting", promotion.stderr.readline())
+                self.wait_pending(action="promote", id=4)
+                self.ctl(0, "member", "remove", "4")
+                self.assertEqual(promotion.wait(quorder.HANG), 1)
+                self.assertRegex(promotion.stderr.read(), "Member 4 (is being removed instead|was removed)")
+            finally:
+                promotion.kill()
+
+        # A removal that waits for a majority is not cancelled by a promotion.
+        self.cluster.suspend(followers)
+        with self.cluster.connect(leader) as connection:
+            removal = connection.send("member.change", {"action": "remove", "id": followers[0], "force": True,
+                                                        "timeout_ms": 60000})
+            promotion = connection.send("member.change", {"action": "promote", "id": followers[0]})
+            with self.assertRaises(quorder.Refused) as refused:
+                connection.wait(promotion)
+            self.cluster.resume(followers)
+            if refused.exception.number not in quorder.UNSETTLED:  # Otherwise the leader has stepped down.
+                self.assertIn("is being removed: one change at a time", refused.exception.text)
+                quorder.settled(connection, removal, "member.change", {"action": "remove", "id": followers[0]})
 
 
 if __name__ == "__main__":

@@ -156,12 +156,22 @@ send_change(struct ctl *ctl, const struct change *change)
     return result;
 }
 
+/* Returns whether the leader has rejected the change. libquorder reports an unknown outcome if an
+ * earlier copy of the request had timed out. But all copies wait for the same change, so the
+ * rejection applies to them too. */
+static bool
+is_rejected(const struct qo_result *result)
+{
+    return result != NULL && qo_result_outcome(result) != QO_OUTCOME_OK &&
+           qo_result_failure(result)->code == QO_CODE_BAD_REQUEST;
+}
+
 /* Returns whether the change is neither done nor refused: it is in progress, or the cluster has no
  * leader. */
 static bool
 is_unfinished(const struct qo_result *result)
 {
-    if (result == NULL || qo_result_outcome(result) == QO_OUTCOME_OK) {
+    if (result == NULL || qo_result_outcome(result) == QO_OUTCOME_OK || is_rejected(result)) {
         return false;
     }
     enum qo_code code = qo_result_failure(result)->code;
@@ -227,7 +237,9 @@ make_change(struct ctl *ctl, const struct change *change)
     if (has_progress && isatty(STDERR_FILENO) == 1) {
         (void)dprintf(STDERR_FILENO, "\r\033[K");
     }
-    int status = ctl_check_result(ctl, result);
+    int status = is_rejected(result)
+                     ? ctl_report_failure(ctl, QO_OUTCOME_REFUSED, qo_result_failure(result), NULL)
+                     : ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         print_done(ctl, change, result, copies + qo_result_copies(result) > 1);
     }

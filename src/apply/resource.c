@@ -3,6 +3,7 @@
 #include "store/resource.h"
 
 #include "common/assert.h"
+#include "common/level.h"
 #include "state.h"
 #include "wire/types.h"
 
@@ -23,7 +24,8 @@ resource_key(struct apply *apply, uint16_t kind, struct bytes name)
 struct resource_kind
 resource_kind(struct apply *apply, uint16_t number)
 {
-    struct resource_kind kind = {.counts = registry_kind_at(apply->registry, number)->counts};
+    struct resource_kind kind = {.counts = registry_kind_at(apply->registry, number)->counts,
+                                 .keeps_own_capacity = apply->applied.level >= LEVEL_6};
     int64_t *known = &apply->kind_capacities[number];
     if (*known == 0) {
         struct buf row = {0};

@@ -5,8 +5,9 @@
  * `count` is the number of holders. A resource has either its own capacity or that of its kind. In
  * the second case, `capacity` contains a placeholder, the initial capacity: 0 if orders hold the
  * kind in quantities (3 mugs), and 1 if they hold it by name (driver d-7). A resource's own
- * capacity may happen to equal the placeholder. If the kind has a different capacity, the highest
- * bit of `count` is then set, to show that `capacity` is a real value.
+ * capacity may happen to equal the placeholder. The highest bit of `count` is then set, to show
+ * that `capacity` is a real value. Below LEVEL_6, this is done only if the kind has a different
+ * capacity.
  */
 #include "store/resource.h"
 
@@ -40,7 +41,8 @@ resource_record_encode(const struct resource_record *record, const struct resour
 {
     const int64_t initial = initial_capacity(kind);
     int64_t capacity = record->has_own_capacity ? record->capacity : initial;
-    bool marked = record->has_own_capacity && capacity == initial && kind->capacity != initial;
+    bool marked = record->has_own_capacity && capacity == initial &&
+                  (kind->keeps_own_capacity || kind->capacity != initial);
     QO_PRE(record->capacity >= 0 && record->held >= 0);
     QO_PRE(record->holders_count <= QO_RESOURCE_HOLDERS_MAX);
     if (record->held == 0 && capacity == initial && !marked) {

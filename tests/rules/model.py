@@ -194,13 +194,6 @@ class World:
     def initial(self, kind: str) -> int:
         return 0 if self.kinds[kind] else 1
 
-    def set_capacity(self, kind: str, name: str, capacity: int) -> None:
-        """Sets the resource's own capacity. If that equals both the initial capacity and the capacity of the
-        kind, the resource gets no capacity of its own."""
-        self.capacity[kind, name] = capacity
-        if capacity == self.initial(kind) == self.usual_of(kind):
-            del self.capacity[kind, name]
-
     def holders(self, kind: str, name: str) -> dict[str, int]:
         found = {}
         for order in self.orders.values():
@@ -234,7 +227,7 @@ class World:
                 for key in [key for key in numbers if key[0] == kind and key not in self.capacity]:
                     del numbers[key]
             return {"capacity": capacity, "held": 0}
-        self.set_capacity(kind, name, capacity)
+        self.capacity[kind, name] = capacity
         self.base[kind, name] = capacity
         self.spent.pop((kind, name), None)
         self.supplied.pop((kind, name), None)
@@ -266,7 +259,7 @@ class World:
                 if comes.get(name, 0) or gone or more and (kind, name) in self.capacity:
                     gone = min(gone, capacity)  # The capacity may be lower than the number held.
                     self.base.setdefault((kind, name), self.capacity_of(kind, name))
-                    self.set_capacity(kind, name, capacity - gone)
+                    self.capacity[kind, name] = capacity - gone
                     self.spent[kind, name] = self.spent.get((kind, name), 0) + gone
                     self.supplied[kind, name] = self.supplied.get((kind, name), 0) + comes.get(name, 0)
         return free

@@ -32,6 +32,16 @@ resources: {seat: seats}
 states: {SEATED: {holds: [seat]}, GONE: {final: true}}
 events: {leave: {from: SEATED, to: GONE}}
 """
+TOURS = """
+machine: tour
+version: 1
+initial: GUIDED
+attributes: {guide: {type: string, required: true}}
+resources: {guide: guide}
+states: {GUIDED: {holds: [guide]}, OVER: {final: true}}
+events:
+  end: {from: GUIDED, to: OVER}
+"""
 
 
 class Resources(quorder.Test):
@@ -65,6 +75,22 @@ class Resources(quorder.Test):
             for resources in listed, found:
                 self.assertEqual([(one["name"], one["capacity"], one["held"]) for one in resources], shown)
         self.cluster.digests()
+
+    def test_a_default_capacity_is_stored(self):
+        def listed():
+            page = self.client.call("resource.list", kind="guide")
+            return [(one["name"], one["available"]) for one in page["resources"]]
+
+        self.client.call("machine.put", source=TOURS)
+        self.client.call("resource.put", kind="guide", name="eva", capacity=1)
+        self.assertEqual(listed(), [("eva", 1)])
+        for guide in "eva", "max":  # Only `eva` stays in the list after its order has ended.
+            self.client.call("order.create", id=guide, machine="tour", attributes={"guide": guide})
+            self.assertIn((guide, 0), listed())
+            self.client.call("order.transition", id=guide, event="end")
+        self.assertEqual(listed(), [("eva", 1)])
+        quorder.eventually(lambda: self.cluster.metric(1, 'quorder_resources_free{kind="guide"}') == 1,
+                           what="the free guide in the metrics")
 
     def test_an_exchange_uses_what_the_replaced_order_had(self):
         self.book("b-1", slot="exchange", customer="eva")

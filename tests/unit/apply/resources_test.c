@@ -6,7 +6,7 @@
  *     capacity for all resources of a kind. An attribute that is a list can name several resources.
  *     Below cluster level 5 (common/level.h), commands have the same results as in releases from
  *     before that level.
- * Method: scenarios on a real store, at levels 4 and 5.
+ * Method: scenarios on a real store, at levels 4 to 6.
  */
 #include "support/test.h"
 
@@ -315,6 +315,20 @@ a_kind_sets_the_capacity_of_resources_without_their_own(void **state)
 }
 
 static void
+a_default_capacity_is_stored_from_level_6_on(void **state)
+{
+    (void)state;
+    for (uint8_t level = LEVEL_5; level <= LEVEL_6; level++) {
+        struct world world = world_at(level);
+        assert_false(put(&world, "guide", "eva", 1)->changed);
+        world_reopen(&world);
+        (void)put(&world, "guide", "*", 3);
+        assert_int_equal(count_visits(&world, "eva"), level == LEVEL_6 ? 1 : 3);
+        world_close(&world);
+    }
+}
+
+static void
 below_level_5_a_star_is_one_resource(void **state)
 {
     struct world world = world_at(LEVEL_4);
@@ -451,6 +465,7 @@ main(void)
         cmocka_unit_test(a_kind_has_either_names_or_counts),
         cmocka_unit_test(below_level_5_a_name_without_a_row_is_chosen),
         cmocka_unit_test(a_kind_sets_the_capacity_of_resources_without_their_own),
+        cmocka_unit_test(a_default_capacity_is_stored_from_level_6_on),
         cmocka_unit_test(below_level_5_a_star_is_one_resource),
         cmocka_unit_test(a_list_names_several_resources),
         cmocka_unit_test(the_memory_for_a_choice_does_not_grow_with_each_name),

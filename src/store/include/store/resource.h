@@ -7,8 +7,8 @@
  * names*, an order holds one unit of each resource that it names, such as driver d-7. A resource
  * without its own capacity has the capacity of its kind. The capacity of a kind is stored in a row
  * whose key has no name. Without that row, the capacity is 1 for kinds of names and 0 for countable
- * kinds. A row that would contain only defaults is deleted, so that resources that are no longer in
- * use take no space.
+ * kinds. A resource that is not held and has no capacity of its own has no row, so that resources
+ * that are no longer in use take no space.
  *
  * Thread: see each function. Memory: records point into the bytes from which they were decoded.
  */
@@ -35,6 +35,8 @@ struct resource_record {
 struct resource_kind {
     bool counts;      /* True for a countable kind, false for a kind of names. */
     int64_t capacity; /* Applies to each resource that has no capacity of its own. */
+    /* Set from LEVEL_6 on: a resource keeps its own capacity even if that equals the defaults. */
+    bool keeps_own_capacity;
 };
 
 /* Fills `kind->capacity`. `row` is the value of the kind's own row, or BYTES_NONE if the kind has

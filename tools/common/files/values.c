@@ -207,6 +207,23 @@ read_complete_exponent(const struct decimal *decimal, int64_t *integer_out)
     return true;
 }
 
+/* Explains a number such as 8.9E+12. A spreadsheet can show all digits again only if it has stored
+ * them. In a longer number, it would show zeros in place of the last ones. */
+static void
+explain_cut_digits(struct bytes text, const struct decimal *decimal, char why[VALUE_WHY_SIZE])
+{
+    enum { SPREADSHEET_DIGITS = 15 };
+    int64_t digits = (int64_t)(decimal->digits_size - decimal->decimals_size) + decimal->exponent;
+    (void)snprintf(why, VALUE_WHY_SIZE,
+                   "must be a whole number; a spreadsheet has cut digits off '%.*s'%s",
+                   shown_size(text), (const char *)text.data,
+                   digits > SPREADSHEET_DIGITS
+                       ? " and keeps only 15, so export the data from its source again, and open "
+                         "this column only as text"
+                       : ", so show the column of the original sheet as a number without decimals "
+                         "and save it again");
+}
+
 bool
 value_read_integer(struct bytes text, int64_t *integer_out, char why[VALUE_WHY_SIZE])
 {
@@ -220,10 +237,7 @@ value_read_integer(struct bytes text, int64_t *integer_out, char why[VALUE_WHY_S
         return true;
     }
     if (decimal.exponent > (int64_t)decimal.decimals_size) {
-        (void)snprintf(why, VALUE_WHY_SIZE,
-                       "must be a whole number; a spreadsheet has cut digits off '%.*s', so show "
-                       "the column as a number without decimals and save it again",
-                       BYTES_FORMAT(text));
+        explain_cut_digits(text, &decimal, why);
         return false;
     }
     if (!decimal.is_whole || decimal.has_exponent) {

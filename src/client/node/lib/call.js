@@ -2,6 +2,7 @@
 // ends, or sends the request again if its deadline allows that. Each transmission is called a copy. A copy is
 // in doubt if its effect is unknown, and live while a node may still execute it. judge.js has the rules.
 
+import { onAbort } from './abort.js';
 import * as errors from './errors.js';
 import { backoff, copyTimeout, judge, judgeAll, liveUntil } from './judge.js';
 import { REDIRECTS, RETRY, RETRY_AFTER } from './limits.js';
@@ -137,11 +138,11 @@ export class Call {
     // loop.
     const expire = () => setImmediate(() => this.interrupt(() => this.#timeout()));
     const timer = deadlineMs === Infinity ? undefined : setTimeout(expire, deadlineMs);
-    signal?.addEventListener('abort', abort);
+    const ignoreAbort = onAbort(signal, abort);
     if (signal?.aborted) abort();
     return () => {
       clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
+      ignoreAbort();
     };
   }
 

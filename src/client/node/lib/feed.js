@@ -1,6 +1,7 @@
 // Follows the feed through a subscription on one node. If the subscription is lost, a new one continues at
 // the same position, without a gap or a repeat.
 
+import { onAbort } from './abort.js';
 import { Call } from './call.js';
 import { BadRequest, Closed } from './errors.js';
 import { CREDIT, FEEDS } from './limits.js';
@@ -171,8 +172,7 @@ async function* iterate(cluster, prepared) {
     if (first) yield { events: [], nextSeq, highSeq: first.highSeq, epoch };
     for (;;) {
       const mailbox = new Mailbox(nextSeq, credit, node !== undefined);
-      const end = () => mailbox.end();
-      signal?.addEventListener('abort', end);
+      const ignoreAbort = onAbort(signal, () => mailbox.end());
       try {
         const params = { ...filter, credit, epoch, from_seq: nextSeq };
         const accept = mailbox.open.bind(mailbox);
@@ -188,7 +188,7 @@ async function* iterate(cluster, prepared) {
           mailbox.giveBack(batch.events.length);
         }
       } finally {
-        signal?.removeEventListener('abort', end);
+        ignoreAbort();
         mailbox.leave();
       }
     }

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { getEventListeners } from 'node:events';
 import { after, before, test } from 'node:test';
 import * as quorder from 'quorder';
 import { TestCluster } from './cluster.js';
@@ -182,6 +183,22 @@ test('a signal ends a call, whose outcome is known', async () => {
   assert.ok(['ok', 'unknown'].includes(outcome), outcome);
   const receipt = await q.send(id, 'go', {}, { requestId: 'aborted' });
   assert.equal(receipt.version, 2);
+});
+
+test('calls share one listener on their signal', async () => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const listeners = () => getEventListeners(signal, 'abort').length;
+  await Promise.all(Array.from({ length: 50 }, () => q.ping({ signal })));
+  assert.equal(listeners(), 0);
+  // These reads wait for an event that never comes.
+  const options = { signal, consistency: /** @type {const} */ ('local'), minSeq: 2 ** 40 };
+  const calls = Array.from({ length: 50 }, () => q.get('o', options).catch((error) => error.name));
+  await q.ping(); // By now all calls have started.
+  assert.equal(listeners(), 1);
+  controller.abort();
+  assert.deepEqual(new Set(await Promise.all(calls)), new Set(['AbortError']));
+  assert.equal(listeners(), 0);
 });
 
 test('calls beyond the limit are rejected', async () => {

@@ -1,0 +1,28 @@
+// Lets many calls share one listener on an AbortSignal. Node warns of a leak if a signal has more than ten
+// listeners, and adding a listener takes longer with each one that the signal already has.
+
+/** @type {WeakMap<AbortSignal, Set<() => void>>} */
+const callbacks = new WeakMap();
+
+/** @param {Event} event */
+function dispatch(event) {
+  for (const callback of callbacks.get(/** @type {AbortSignal} */ (event.target)) ?? []) callback();
+}
+
+/**
+ * Calls `callback` when the signal is aborted. Returns a function that cancels this.
+ * @param {AbortSignal | undefined} signal
+ * @param {() => void} callback
+ */
+export function onAbort(signal, callback) {
+  if (!signal) return () => {};
+  const waiting = callbacks.get(signal) ?? new Set();
+  if (waiting.size === 0) {
+    callbacks.set(signal, waiting);
+    signal.addEventListener('abort', dispatch);
+  }
+  waiting.add(callback);
+  return () => {
+    if (waiting.delete(callback) && waiting.size === 0) signal.removeEventListener('abort', dispatch);
+  };
+}

@@ -353,15 +353,6 @@ wire_put_member_change(struct buf *buf, uint64_t id, bool changed)
 }
 
 void
-wire_put_joined(struct buf *buf, uint64_t id, struct bytes birth, uint64_t index)
-{
-    wire_put_map(buf, 3);
-    put_natural(buf, "id", id);
-    put_text(buf, "birth", birth);
-    put_natural(buf, "index", index);
-}
-
-void
 wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id)
 {
     wire_put_map(buf, 2);

@@ -49,10 +49,6 @@ void wire_put_ping(struct buf *buf, const struct wire_ping *ping);
 void wire_put_warning(struct buf *buf, uint32_t line, uint32_t column, struct bytes why);
 void wire_put_machine_put(struct buf *buf, const struct wire_machine *put);
 void wire_put_member_change(struct buf *buf, uint64_t id, bool changed);
-/* The result of member.join. `birth` is the result of consensus_origin() in hex: a number that
- * identifies the cluster and that only its members share. `index` is the index of the last
- * committed log entry. The state that the new member fetches must include this entry. */
-void wire_put_joined(struct buf *buf, uint64_t id, struct bytes birth, uint64_t index);
 void wire_put_capacity(struct buf *buf, int64_t capacity, int64_t held);
 void wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq);
 void wire_put_backup(struct buf *buf, const struct wire_backup *backup);

@@ -5,9 +5,9 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/assert.h"
 #include "common/bytes.h"
@@ -59,13 +59,19 @@ explain_file(const char *path, const char *contents, char *why_out)
     ERR_clear_error();
 }
 
+/* The authorities for clients are searched for issuers too, because a certificate's file usually
+ * omits the root. */
 static int64_t
 read_expiry(SSL_CTX *ssl)
 {
-    struct tm time;
-    const X509 *certificate = SSL_CTX_get0_certificate(ssl);
-    bool valid = ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time) == 1;
-    return valid ? (int64_t)timegm(&time) : 0;
+    STACK_OF(X509) *chain = NULL;
+    STACK_OF(X509) *authorities = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(ssl));
+    (void)SSL_CTX_get0_chain_certs(ssl, &chain);
+    int64_t own_s = tls_expiry_with_issuers(SSL_CTX_get0_certificate(ssl), authorities);
+    int64_t chain_s = tls_earliest_expiry(chain, authorities);
+    sk_X509_pop_free(authorities, X509_free);
+    ERR_clear_error();
+    return own_s < chain_s ? own_s : chain_s;
 }
 
 static bool
@@ -88,7 +94,6 @@ use_certificate(struct tls_context *context, const struct tls_files *files, char
                        files->cert);
         return false;
     }
-    context->expiry_s = read_expiry(context->ssl);
     return true;
 }
 
@@ -105,7 +110,9 @@ use_authorities(struct tls_context *context, const char *path, char *why_out)
 static struct tls_context *
 new_context(const SSL_METHOD *method)
 {
+    static _Atomic uint64_t created;
     struct tls_context *context = mem_zalloc(sizeof *context);
+    context->serial = atomic_fetch_add(&created, 1);
     ERR_clear_error();
     context->ssl = SSL_CTX_new(method);
     QO_ASSERT(context->ssl != NULL);
@@ -113,6 +120,9 @@ new_context(const SSL_METHOD *method)
     /* Turns session tickets off: a resumed session would skip the check of the client's
      * certificate. */
     ok = ok && SSL_CTX_set_num_tickets(context->ssl, 0) == 1;
+    /* Trusts each authority in the file, even one whose own issuer is missing, as curl does. */
+    ok = ok && X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context->ssl),
+                                           X509_V_FLAG_PARTIAL_CHAIN) == 1;
     QO_ASSERT(ok);
     (void)SSL_CTX_set_session_cache_mode(context->ssl, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_mode(context->ssl, SSL_MODE_RELEASE_BUFFERS);
@@ -130,6 +140,7 @@ tls_context_for_server(const struct tls_files *files, char *why_out)
         tls_context_free(context);
         return NULL;
     }
+    context->expiry_s = read_expiry(context->ssl);
     SSL_CTX_set_verify(context->ssl, files->ca != NULL ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
     return context;
 }
@@ -169,4 +180,13 @@ int64_t
 tls_context_expiry_s(const struct tls_context *context)
 {
     return context->expiry_s;
+}
+
+void
+tls_context_export(const struct tls_context *context, struct tls_pair *pair_out)
+{
+    STACK_OF(X509) *chain = NULL;
+    (void)SSL_CTX_get0_chain_certs(context->ssl, &chain);
+    tls_write_pair(SSL_CTX_get0_certificate(context->ssl), chain,
+                   SSL_CTX_get0_privatekey(context->ssl), pair_out);
 }

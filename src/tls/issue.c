@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "private.h"
 
 enum { DAY_S = 24 * 3600, SERIAL_BITS = 127 };
 
@@ -37,13 +38,18 @@ move_pem(BIO *bio, struct buf *out)
     (void)BIO_free(bio);
 }
 
-static void
-write_pair(X509 *certificate, EVP_PKEY *key, struct tls_pair *pair_out)
+void
+tls_write_pair(X509 *certificate, const STACK_OF(X509) * chain, EVP_PKEY *key,
+               struct tls_pair *pair_out)
 {
     BIO *cert_pem = BIO_new(BIO_s_mem()), *key_pem = BIO_new(BIO_s_mem());
     int ok = PEM_write_bio_X509(cert_pem, certificate) == 1 &&
              PEM_write_bio_PrivateKey(key_pem, key, NULL, NULL, 0, NULL, NULL) == 1;
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        ok = ok && PEM_write_bio_X509(cert_pem, sk_X509_value(chain, i)) == 1;
+    }
     QO_ASSERT(ok);
+    pair_out->expiry_s = tls_expiry_with_issuers(certificate, NULL);
     move_pem(cert_pem, &pair_out->cert);
     move_pem(key_pem, &pair_out->key);
 }
@@ -63,7 +69,7 @@ add_extension(X509 *certificate, X509 *issuer, int kind, const char *value)
 
 /* Returns an unsigned certificate with the fields that the CA, nodes and clients all need. */
 static X509 *
-new_certificate(EVP_PKEY *key, const char *name, int64_t now_s)
+new_certificate(EVP_PKEY *key, const char *name, int64_t now_s, int64_t expiry_s)
 {
     X509 *certificate = X509_new();
     BIGNUM *serial = BN_new();
@@ -73,8 +79,7 @@ new_certificate(EVP_PKEY *key, const char *name, int64_t now_s)
         BN_rand(serial, SERIAL_BITS, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
         BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(certificate)) != NULL &&
         ASN1_TIME_set(X509_getm_notBefore(certificate), now_s - DAY_S) != NULL &&
-        ASN1_TIME_set(X509_getm_notAfter(certificate), now_s + (int64_t)TLS_VALID_DAYS * DAY_S) !=
-            NULL &&
+        ASN1_TIME_set(X509_getm_notAfter(certificate), expiry_s) != NULL &&
         X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
                                    MBSTRING_UTF8, (const unsigned char *)name, -1, -1, 0) == 1 &&
         X509_set_pubkey(certificate, key) == 1;
@@ -95,14 +100,15 @@ tls_issue_ca(int64_t now_s, struct tls_pair *ca_out)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     QO_ASSERT(key != NULL);
-    X509 *certificate = new_certificate(key, "Quorder CA", now_s);
+    X509 *certificate =
+        new_certificate(key, "Quorder CA", now_s, now_s + (int64_t)TLS_CA_VALID_DAYS * DAY_S);
     int ok = X509_set_issuer_name(certificate, X509_get_subject_name(certificate));
     QO_ASSERT(ok == 1);
     add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
     add_extension(certificate, certificate, NID_subject_key_identifier, "hash");
     sign(certificate, key);
-    write_pair(certificate, key, ca_out);
+    tls_write_pair(certificate, NULL, key, ca_out);
     X509_free(certificate);
     EVP_PKEY_free(key);
 }
@@ -173,6 +179,38 @@ read_ca(const struct tls_pair *ca, X509 **certificate_out, EVP_PKEY **key_out, c
     return valid;
 }
 
+/* Returns when the authority expires. Its issuers count too, if its file has them. */
+static int64_t
+read_ca_expiry(const struct tls_pair *ca, X509 *authority)
+{
+    BIO *pem = open_pem(&ca->cert);
+    STACK_OF(X509) *all = sk_X509_new_null();
+    QO_ASSERT(pem != NULL && all != NULL);
+    for (X509 *next; (next = PEM_read_bio_X509(pem, NULL, NULL, NULL)) != NULL;) {
+        int count = sk_X509_push(all, next);
+        QO_ASSERT(count > 0);
+    }
+    int64_t expiry_s = tls_expiry_with_issuers(authority, all);
+    sk_X509_pop_free(all, X509_free);
+    (void)BIO_free(pem);
+    ERR_clear_error();
+    return expiry_s;
+}
+
+/* `hosts` is from list_hosts(), and may be empty. */
+static void
+add_extensions_of_leaf(X509 *certificate, X509 *issuer, const char *hosts)
+{
+    add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE");
+    add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature");
+    add_extension(certificate, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
+    add_extension(certificate, issuer, NID_subject_key_identifier, "hash");
+    add_extension(certificate, issuer, NID_authority_key_identifier, "keyid");
+    if (hosts[0] != '\0') {
+        add_extension(certificate, issuer, NID_subject_alt_name, hosts);
+    }
+}
+
 bool
 tls_issue(const struct tls_pair *ca, const char *name, const char *const *hosts, size_t hosts_count,
           int64_t now_s, struct tls_pair *pair_out, char *why_out)
@@ -195,25 +233,27 @@ tls_issue(const struct tls_pair *ca, const char *name, const char *const *hosts,
         buf_free(&names);
         return false;
     }
-    EVP_PKEY *key = EVP_EC_gen("P-256");
-    QO_ASSERT(key != NULL);
-    X509 *certificate = new_certificate(key, name, now_s);
-    int ok = X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
-    QO_ASSERT(ok == 1);
-    add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:FALSE");
-    add_extension(certificate, issuer, NID_key_usage, "critical,digitalSignature");
-    add_extension(certificate, issuer, NID_ext_key_usage, "serverAuth,clientAuth");
-    add_extension(certificate, issuer, NID_subject_key_identifier, "hash");
-    add_extension(certificate, issuer, NID_authority_key_identifier, "keyid");
-    if (hosts_count > 0) {
-        add_extension(certificate, issuer, NID_subject_alt_name, (const char *)names.data);
+    int64_t limit_s = read_ca_expiry(ca, issuer),
+            wanted_s = now_s + (int64_t)TLS_VALID_DAYS * DAY_S;
+    if (limit_s > now_s) {
+        EVP_PKEY *key = EVP_EC_gen("P-256");
+        QO_ASSERT(key != NULL);
+        X509 *certificate =
+            new_certificate(key, name, now_s, wanted_s < limit_s ? wanted_s : limit_s);
+        int ok = X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
+        QO_ASSERT(ok == 1);
+        add_extensions_of_leaf(certificate, issuer, (const char *)names.data);
+        sign(certificate, issuer_key);
+        tls_write_pair(certificate, NULL, key, pair_out);
+        X509_free(certificate);
+        EVP_PKEY_free(key);
+    } else {
+        (void)snprintf(why_out, TLS_WHY_MAX,
+                       "the authority has expired; create a new one in another directory with "
+                       "`quorderctl cert ca`");
     }
-    sign(certificate, issuer_key);
-    write_pair(certificate, key, pair_out);
     buf_free(&names);
-    X509_free(certificate);
     X509_free(issuer);
-    EVP_PKEY_free(key);
     EVP_PKEY_free(issuer_key);
-    return true;
+    return limit_s > now_s;
 }

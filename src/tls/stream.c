@@ -20,6 +20,10 @@ struct tls_stream {
     struct bytes received;
     struct buf *out;
     bool open, failed, rejected;
+    /* The other side's certificate was verified with the context that has this serial number. The
+     * result holds until `trusted_until_s`, which is 0 if no certificate was verified. */
+    uint64_t verified_with;
+    int64_t trusted_until_s;
     char peer_name[TLS_NAME_MAX + 1];
     char why[TLS_WHY_MAX];
 };
@@ -82,6 +86,7 @@ new_stream(const struct tls_context *context)
     struct tls_stream *stream = mem_zalloc(sizeof *stream);
     (void)pthread_once(&method_once, create_method);
     stream->ssl = SSL_new(context->ssl);
+    stream->verified_with = context->serial;
     BIO *bio = BIO_new(method);
     QO_ASSERT(stream->ssl != NULL && bio != NULL);
     BIO_set_data(bio, stream);
@@ -175,15 +180,16 @@ fail(struct tls_stream *stream)
     return TLS_FAILED;
 }
 
-/* Reads the common name in the other side's certificate, if the certificate was verified. */
+/* Reads the expiry and the common name of the other side's certificate, if it was verified. */
 static void
-read_peer_name(struct tls_stream *stream)
+read_peer(struct tls_stream *stream)
 {
     const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
     if (certificate == NULL || SSL_get_verify_mode(stream->ssl) == SSL_VERIFY_NONE ||
         SSL_get_verify_result(stream->ssl) != X509_V_OK) {
         return;
     }
+    stream->trusted_until_s = tls_earliest_expiry(SSL_get0_verified_chain(stream->ssl), NULL);
     const X509_NAME *subject = X509_get_subject_name(certificate);
     int place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
     if (place < 0) {
@@ -205,7 +211,7 @@ shake_hands(struct tls_stream *stream)
     int result = SSL_do_handshake(stream->ssl);
     if (result == 1) {
         stream->open = true;
-        read_peer_name(stream);
+        read_peer(stream);
         return TLS_CONTINUES;
     }
     return SSL_get_error(stream->ssl, result) == SSL_ERROR_WANT_READ ? TLS_CONTINUES : fail(stream);
@@ -312,6 +318,40 @@ const char *
 tls_peer_name(const struct tls_stream *stream)
 {
     return stream->peer_name;
+}
+
+bool
+tls_client_needs_check(const struct tls_stream *stream, const struct tls_context *context,
+                       int64_t now_s)
+{
+    return stream->trusted_until_s != 0 &&
+           (now_s >= stream->trusted_until_s || stream->verified_with != context->serial);
+}
+
+const char *
+tls_check_client(struct tls_stream *stream, const struct tls_context *context, int64_t now_s)
+{
+    QO_PRE(stream->trusted_until_s != 0 && SSL_is_server(stream->ssl));
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    int ok = check != NULL &&
+             X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context->ssl),
+                                 SSL_get0_peer_certificate(stream->ssl),
+                                 SSL_get_peer_cert_chain(stream->ssl)) == 1 &&
+             X509_STORE_CTX_set_default(check, "ssl_client") == 1 &&
+             X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(check),
+                                    SSL_CTX_get0_param(context->ssl)) == 1;
+    QO_ASSERT(ok);
+    X509_STORE_CTX_set_time(check, 0, (time_t)now_s);
+    const char *reason = NULL;
+    if (X509_verify_cert(check) == 1) {
+        stream->verified_with = context->serial;
+        stream->trusted_until_s = tls_earliest_expiry(X509_STORE_CTX_get0_chain(check), NULL);
+    } else {
+        reason = X509_verify_cert_error_string(X509_STORE_CTX_get_error(check));
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return reason;
 }
 
 void

@@ -19,6 +19,7 @@ import threading
 
 from bed import integration
 from scenarios_test import Player
+import pki
 
 CTL = integration.BUILD / "tools" / "ctl" / "quorderctl"
 
@@ -89,6 +90,34 @@ class Tls(integration.Test):
         self.restart_nodes(load, *settings, "--tls-required", "true")
         load.finish()
         self.cluster.digests()
+
+
+class IssuingAuthority(integration.Test):
+    """The file of authorities need not have the root. Another authority of the same root is not trusted."""
+
+    nodes = 1
+    machines = (integration.TOGGLE,)
+
+    def test_the_issuing_authority_is_enough(self):
+        integration.Connection.tls = None
+        files = pki.Pki(self.cluster.directory / "pki")
+        files.issue("root", extensions=pki.AUTHORITY)
+        for name in ("issuing", "sibling"):
+            files.issue(name, "root", extensions=pki.AUTHORITY)
+        files.issue("node", "issuing", extensions=pki.HOST)
+        secret = self.cluster.directory / "secret"
+        secret.touch(mode=0o600)
+        secret.write_text("a secret of the cluster\n")
+        self.cluster.restart(1, "--secret-file", str(secret), "--tls-key-file", str(files.key("node")),
+                             "--tls-cert-file", str(files.join("chain", "node", "issuing")))
+        self.cluster.leader()
+        self.addCleanup(os.environ.pop, "QUORDER_CA_FILE")
+        for name, trusted in (("root", True), ("issuing", True), ("sibling", False)):
+            os.environ["QUORDER_CA_FILE"] = str(files.cert(name))
+            player = Player(Tls.player_line, self.cluster.addresses(), 5000, 30000 if trusted else 500)
+            answer = player.answer(player.start({"do": "create", "id": name, "machine": "toggle"}))
+            player.close()
+            self.assertEqual(answer["outcome"] == "ok", trusted, (name, answer))
 
 
 if __name__ == "__main__":

@@ -47,8 +47,8 @@ qo_integration_tests(orders
     access amend bytes consumers errors feed find forget keep once pipeline race reads replay reserve
     resources takes timers)
 qo_integration_tests(members
-    addresses changes copies deposed dropped halt join levels members moved peers pending port rebuild
-    recover restart rolling secret tls tls_update update)
+    addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
+    rebuild recover restart rolling secret tls tls_update update)
 set_tests_properties(integration/levels PROPERTIES LABELS "integration;long") # Also builds a release.
 qo_integration_tests(storage backup birth crash disk flips lost_writes memory)
 qo_integration_tests(tools

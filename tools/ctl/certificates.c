@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "commands.h"
@@ -69,7 +70,13 @@ write_pair(const char *directory, const char *name, const struct tls_pair *pair)
     if (!replace_file(cert, buf_bytes(&pair->cert), CERT_MODE)) {
         return report_errno(cert);
     }
-    fprintf(stderr, "%s and %s are valid for %d days.\n", cert, key, TLS_VALID_DAYS);
+    const time_t expiry = (time_t)pair->expiry_s;
+    struct tm parts;
+    char until[32] = "";
+    if (gmtime_r(&expiry, &parts) != NULL) {
+        (void)strftime(until, sizeof until, "%Y-%m-%d %H:%M UTC", &parts);
+    }
+    fprintf(stderr, "%s and %s are valid until %s.\n", cert, key, until);
     return EXIT_OK;
 }
 
@@ -149,6 +156,7 @@ run_cert_make(struct ctl *ctl)
     const char *directory = ctl->arguments[0], *name = ctl->arguments[1];
     struct tls_pair ca = {0}, pair = {0};
     char why[TLS_WHY_MAX];
+    const int64_t issued_s = now_s();
     if (!is_valid_name(name)) {
         return EXIT_USAGE;
     }
@@ -157,12 +165,19 @@ run_cert_make(struct ctl *ctl)
     /* The list of host names begins with `name` itself, because a node is usually named after its
      * computer. */
     if (status == EXIT_OK && !tls_issue(&ca, name, (const char *const *)ctl->arguments + 1,
-                                        (size_t)ctl->arguments_count - 1, now_s(), &pair, why)) {
+                                        (size_t)ctl->arguments_count - 1, issued_s, &pair, why)) {
         fprintf(stderr, "quorderctl: %s.\n", why);
         status = EXIT_USAGE;
     }
     if (status == EXIT_OK) {
         status = write_pair(directory, name, &pair);
+    }
+    if (status == EXIT_OK && pair.expiry_s < issued_s + (int64_t)TLS_VALID_DAYS * 24 * 3600) {
+        fprintf(
+            stderr,
+            "quorderctl: warning: that is less than a year, because the authority expires then. "
+            "Before that day, create a new authority in another directory (quorderctl cert ca), "
+            "add its ca.pem to the file that clients trust, and renew all certificates with it.\n");
     }
     tls_pair_free(&ca);
     tls_pair_free(&pair);

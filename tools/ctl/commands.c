@@ -375,15 +375,15 @@ const struct command commands[] = {
     {"cert", "ca", "DIR", 1, 1, 0, "Create an authority for certificates, without a server.",
      "  quorderctl cert ca certs\n\n"
      "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can pretend to be a\n"
-     "node: keep it on one host.\n",
+     "node: keep it on one host. The authority is valid for ten years.\n",
      run_cert_ca},
     {"cert", "make", "DIR NAME [HOST ...]", 2, 1 + TLS_HOSTS_MAX, 0,
      "Create or renew a certificate for a node or a client, without a server.",
      "  quorderctl cert make certs db1 db1.example 10.0.0.1    a node, with all names that clients "
      "use\n"
      "  quorderctl cert make certs billing                     a client: NAME is its principal\n\n"
-     "Writes DIR/NAME.pem and DIR/NAME.key, which are valid for a year, for the hosts NAME and "
-     "HOST.\n",
+     "Writes DIR/NAME.pem and DIR/NAME.key, for the hosts NAME and HOST. They are valid for a\n"
+     "year, but never longer than the authority.\n",
      run_cert_make},
     {"ping", "", "", 0, 0, 0, "Check that each endpoint answers.",
      "  quorderctl ping -e 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403\n", run_ping},

@@ -1,66 +1,34 @@
 /* See certificate.h. Thread: loop; read_files() on a thread of libuv's pool. */
 #include "certificate.h"
 
-#include <stdio.h>
-
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "tls/watch.h"
 
 struct certificate {
     struct node *node;
     struct tls_context *context;
-    struct sha256 contents; /* The hash of the files when they were last read, valid or not. */
     uv_timer_t timer;
 
     /* While `work` is in progress, only its thread uses these fields. */
     uv_work_t work;
-    struct sha256 found;
+    struct tls_watch watch;
     struct tls_context *next; /* NULL if the files have not changed or are invalid. */
     char why[TLS_WHY_MAX];    /* Empty unless the files are invalid. */
 };
-
-/* Adds a file's content to the hash. A file that cannot be read counts as empty;
- * tls_context_for_server() then reports the reason. */
-static void
-hash_file(struct sha256_stream *hash, const char *path)
-{
-    uint8_t data[4096];
-    size_t got, total = 0;
-    FILE *file = path != NULL ? fopen(path, "rb") : NULL;
-    while (file != NULL && total < QO_TLS_FILE_MAX &&
-           (got = fread(data, 1, sizeof data, file)) > 0) {
-        hash_stream_add(hash, bytes_make(data, got));
-        total += got;
-    }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    hash_stream_add(hash, bytes_make(&total, sizeof total));
-}
 
 static void
 read_files(uv_work_t *work)
 {
     struct certificate *certificate = work->data;
-    const struct tls_files *files = &certificate->node->options.tls;
-    struct sha256_stream *hash = hash_stream_begin();
-    hash_file(hash, files->cert);
-    hash_file(hash, files->key);
-    hash_file(hash, files->ca);
-    certificate->found = hash_stream_end(hash);
-    certificate->next = NULL;
-    certificate->why[0] = '\0';
-    if (!hash_equal_secret(&certificate->found, &certificate->contents)) {
-        certificate->next = tls_context_for_server(files, certificate->why);
-    }
+    certificate->next = tls_watch_check(&certificate->watch, certificate->why);
 }
 
 static void
 use_files(struct certificate *certificate)
 {
-    certificate->contents = certificate->found;
     if (certificate->next != NULL) {
         tls_context_free(certificate->context);
         certificate->context = certificate->next;
@@ -102,6 +70,7 @@ certificate_open(struct node *node)
     }
     struct certificate *certificate = mem_zalloc(sizeof *certificate);
     certificate->node = node;
+    certificate->watch.files = node->options.tls;
     certificate->work.data = certificate;
     read_files(&certificate->work);
     if (certificate->next == NULL) {

@@ -3,6 +3,7 @@
 
 #include "certificate.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "tls/stream.h"
 
@@ -156,6 +157,33 @@ encrypted_is_overdue(const struct session *session, int64_t now_us)
 {
     return session->tls != NULL && !tls_is_open(session->tls) && session->state == SESSION_OPEN &&
            now_us - session->accepted_us >= (int64_t)QO_TLS_HANDSHAKE_MS * 1000;
+}
+
+void
+encrypted_close_untrusted(struct sessions *sessions)
+{
+    if (sessions->node->options.tls.ca == NULL || sessions->node->certificate == NULL) {
+        return;
+    }
+    const struct tls_context *context = certificate_context(sessions->node->certificate);
+    int64_t now_s = clock_wall_us() / 1000000;
+    uint32_t checks = 0;
+    for (uint32_t i = 0; i < sessions->slots_used && checks < QO_TLS_CHECKS_MAX; i++) {
+        struct session *session = sessions->slots[i];
+        if ((session->state != SESSION_OPEN && session->state != SESSION_ENDING) ||
+            session->tls == NULL || !tls_client_needs_check(session->tls, context, now_s)) {
+            continue;
+        }
+        checks++;
+        const char *reason = tls_check_client(session->tls, context, now_s);
+        if (reason != NULL) {
+            log_limited(&sessions->defect_log, LOG_WARN, "connection_untrusted",
+                        "%s certificate=%s why=%s", session_label(session).text,
+                        log_quote(bytes_text(tls_peer_name(session->tls))).text,
+                        log_quote(bytes_text(reason)).text);
+            session_close_now(session);
+        }
+    }
 }
 
 void

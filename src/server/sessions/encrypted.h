@@ -37,6 +37,10 @@ struct buf *encrypted_output(struct session *session, bool last);
 /* Returns whether the handshake has taken too long. */
 bool encrypted_is_overdue(const struct session *session, int64_t now_us);
 
+/* Closes the sessions whose client certificate has expired, or whose authority is no longer
+ * trusted. Verifies at most QO_TLS_CHECKS_MAX certificates; the next call continues. */
+void encrypted_close_untrusted(struct sessions *sessions);
+
 /* Frees the session's TLS stream and its buffers. */
 void encrypted_free(struct session *session);
 

@@ -30,15 +30,25 @@ http_append(struct http_response *response, const char *text)
     buf_append(&response->body, text, strlen(text));
 }
 
+/* Returns the header that RFC 9110 requires for the status, or "". */
+static const char *
+required_header(const char *status)
+{
+    return strncmp(status, "401", 3) == 0   ? "WWW-Authenticate: Bearer\r\n"
+           : strncmp(status, "405", 3) == 0 ? "Allow: GET, HEAD\r\n"
+                                            : "";
+}
+
 static void
 append_response(struct buf *out, const struct http_response *response, bool with_body)
 {
     char head[256];
+    QO_PRE(response->status != NULL && response->type != NULL);
     int size = snprintf(head, sizeof head,
                         "HTTP/1.1 %s\r\nContent-Type: %s; charset=utf-8\r\nContent-Length: %zu\r\n"
-                        "Cache-Control: no-store\r\nConnection: close\r\n\r\n",
-                        response->status, response->type, response->body.size);
-    QO_PRE(response->status != NULL && response->type != NULL);
+                        "%sCache-Control: no-store\r\nConnection: close\r\n\r\n",
+                        response->status, response->type, response->body.size,
+                        required_header(response->status));
     QO_ASSERT(size > 0 && (size_t)size < sizeof head);
     buf_append(out, head, (size_t)size);
     if (with_body) {
@@ -94,23 +104,36 @@ is_health_check(struct bytes path)
     return bytes_equal(path, bytes_text("/livez")) || bytes_equal(path, bytes_text("/readyz"));
 }
 
+/* Skips blanks, then returns the next word of a header line and moves `at` behind it. */
+static struct bytes
+next_header_word(const char **at, const char *end)
+{
+    while (*at < end && (**at == ' ' || **at == '\t')) {
+        (*at)++;
+    }
+    const char *start = *at;
+    while (*at < end && **at != ' ' && **at != '\t' && **at != '\r' && **at != '\n') {
+        (*at)++;
+    }
+    return bytes_make(start, (size_t)(*at - start));
+}
+
 /* Returns the token of the header `Authorization: Bearer TOKEN`, or BYTES_NONE. */
 static struct bytes
 find_bearer(struct bytes head)
 {
-    static const char name[] = "authorization: bearer ";
-    const size_t size = sizeof name - 1;
+    static const char name[] = "authorization:", scheme[] = "bearer";
     const char *end = (const char *)head.data + head.size;
     const char *line = memchr(head.data, '\n', head.size);
     for (; line != NULL; line = memchr(line, '\n', (size_t)(end - line))) {
         line++;
-        if ((size_t)(end - line) > size && strncasecmp(line, name, size) == 0) {
-            size_t rest = 0;
-            while (line + size + rest < end && line[size + rest] != '\r' &&
-                   line[size + rest] != '\n' && line[size + rest] != ' ') {
-                rest++;
+        if ((size_t)(end - line) >= sizeof name && strncasecmp(line, name, sizeof name - 1) == 0) {
+            line += sizeof name - 1;
+            struct bytes word = next_header_word(&line, end);
+            if (word.size == sizeof scheme - 1 &&
+                strncasecmp((const char *)word.data, scheme, word.size) == 0) {
+                return next_header_word(&line, end);
             }
-            return bytes_make(line + size, rest);
         }
     }
     return BYTES_NONE;

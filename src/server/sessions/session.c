@@ -412,6 +412,7 @@ void
 sessions_expire(struct node *node, int64_t now_us)
 {
     struct sessions *sessions = node->sessions;
+    encrypted_close_untrusted(sessions);
     for (uint32_t i = 0; i < sessions->slots_used; i++) {
         struct session *session = sessions->slots[i];
         if ((session->state == SESSION_DRAINING && now_us >= session->close_us) ||

@@ -362,7 +362,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "else 0.",                                                                                   \
       sample_seconds(r, cleans_unclean_us(n)))                                                     \
     X("tls_certificate_expiry_seconds", "gauge",                                                   \
-      "When the node's TLS certificate expires, in Unix time. Only with tls_cert_file.",           \
+      "Earliest expiry in the node's certificate chain, in Unix time. Only with tls_cert_file.",   \
       sample_certificate_expiry(r))                                                                \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \
     X("disk_free_bytes", "gauge", "Free space on the disk with the data directory.",               \

@@ -125,7 +125,7 @@ class Tls(quorder.Test):
         return done.returncode, done.stderr
 
     def test_3_tools(self):
-        authority, other = str(self.certs / "ca.pem"), str(self.certs / "node.pem")
+        authority, other = str(self.certs / "ca.pem"), str(self.certs / "billing.pem")
         count = ("order", "count", "toggle")
         self.assertEqual(self.control("--ca-file", authority, *count), (0, ""))
         self.assertEqual(self.control(*count, QUORDER_CA_FILE=authority), (0, ""))

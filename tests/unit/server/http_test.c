@@ -98,6 +98,46 @@ rejects_other_methods(void **state)
         struct buf out = {0};
         assert_true(http_answer(NULL, echo_path, false, bytes_text(requests[i]), &out));
         assert_memory_equal(out.data, status, sizeof status - 1);
+        buf_put_u8(&out, 0);
+        assert_non_null(strstr((const char *)out.data, "\r\nAllow: GET, HEAD\r\n"));
+        buf_free(&out);
+    }
+}
+
+static void
+require_token(struct node *node, struct bytes path, struct http_response *response)
+{
+    (void)node;
+    (void)path;
+    if (!bytes_equal(response->bearer, bytes_text("t0ken"))) {
+        response->status = "401 Unauthorized";
+    }
+}
+
+static void
+reads_a_bearer_token_or_asks_for_one(void **state)
+{
+    static const struct {
+        const char *header;
+        bool accepted;
+    } cases[] = {
+        {"Authorization: Bearer t0ken", true},
+        {"authorization:bearer  t0ken ", true},
+        {"Authorization: Bearert0ken", false},
+        {"Authorization: Basic t0ken", false},
+        {"Authorization: Bearer", false},
+        {"Authorization:", false},
+        {"Host: x", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf out = {0};
+        char request[128];
+        (void)snprintf(request, sizeof request, "GET / HTTP/1.1\r\n%s\r\n\r\n", cases[i].header);
+        assert_true(http_answer(NULL, require_token, false, bytes_text(request), &out));
+        buf_put_u8(&out, 0);
+        const char *challenge = strstr((const char *)out.data, "\r\nWWW-Authenticate: Bearer\r\n");
+        assert_int_equal(challenge == NULL, cases[i].accepted);
         buf_free(&out);
     }
 }
@@ -148,6 +188,7 @@ main(void)
         cmocka_unit_test(recognises_http_by_its_first_bytes),
         cmocka_unit_test(answers_get_and_head),
         cmocka_unit_test(rejects_other_methods),
+        cmocka_unit_test(reads_a_bearer_token_or_asks_for_one),
         cmocka_unit_test(waits_for_a_complete_head_up_to_the_limit),
         cmocka_unit_test(a_plain_connection_that_needs_tls_gets_health_only),
     };

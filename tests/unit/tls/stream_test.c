@@ -298,6 +298,36 @@ a_server_verifies_certificates_of_clients(void **state)
     }
 }
 
+static void
+a_connected_client_is_verified_again(void **state)
+{
+    int64_t now_s = clock_wall_us() / 1000000;
+    struct tls_context *same = server_context("node", "ca.pem"),
+                       *other = server_context("node", "other-ca.pem");
+    struct ends ends = connect_ends(client_context("ca.pem", "billing.pem", "billing.key"),
+                                    "db1.example", server_context("node", "ca.pem"));
+    struct tls_stream *stream = ends.server.stream;
+    (void)state;
+    assert_false(tls_client_needs_check(stream, same, now_s));
+    exchange(&ends, 10000);
+    assert_true(tls_client_needs_check(stream, same, now_s));
+    assert_null(tls_check_client(stream, same, now_s));
+    assert_false(tls_client_needs_check(stream, same, now_s));
+    assert_true(tls_client_needs_check(stream, same, now_s + YEAR_S));
+    assert_string_equal(tls_check_client(stream, same, now_s + YEAR_S), "certificate has expired");
+    assert_true(tls_client_needs_check(stream, other, now_s));
+    assert_non_null(tls_check_client(stream, other, now_s));
+    free_ends(&ends);
+
+    ends = connect_ends(client_context("ca.pem", NULL, NULL), "db1.example",
+                        server_context("node", "ca.pem"));
+    exchange(&ends, 10000);
+    assert_false(tls_client_needs_check(ends.server.stream, other, now_s + YEAR_S));
+    free_ends(&ends);
+    tls_context_free(same);
+    tls_context_free(other);
+}
+
 /* If a certificate is not verified against a certificate authority, it proves nothing, so its name
  * must not be used. */
 static void
@@ -378,6 +408,20 @@ reports_when_a_certificate_expires(void **state)
 }
 
 static void
+no_certificate_outlives_its_authority(void **state)
+{
+    struct tls_pair last = {0}, none = {0};
+    char why[TLS_WHY_MAX];
+    (void)state;
+    assert_true(ca.expiry_s > clock_wall_us() / 1000000 + (int64_t)3650 * 24 * 3600);
+    assert_true(tls_issue(&ca, "node", NULL, 0, ca.expiry_s - 60, &last, why));
+    assert_int_equal(last.expiry_s, ca.expiry_s);
+    assert_false(tls_issue(&ca, "node", NULL, 0, ca.expiry_s, &none, why));
+    assert_non_null(strstr(why, "the authority has expired"));
+    tls_pair_free(&last);
+}
+
+static void
 issues_only_valid_names(void **state)
 {
     static const char *const bad[] = {"db1,DNS:db2"};
@@ -405,6 +449,8 @@ main(void)
         cmocka_unit_test(reports_plain_text_and_changed_data),
         cmocka_unit_test(names_the_unusable_file),
         cmocka_unit_test(reports_when_a_certificate_expires),
+        cmocka_unit_test(a_connected_client_is_verified_again),
+        cmocka_unit_test(no_certificate_outlives_its_authority),
         cmocka_unit_test(issues_only_valid_names),
     };
     return cmocka_run_group_tests(tests, create_files, remove_files);

@@ -69,6 +69,7 @@ export class Security {
     return connect({
       socket,
       ca: readFileSync(this.#caFile),
+      allowPartialTrustChain: true, // The file need not have the root, as in curl. Needs Node.js 20.18 or 22.9.
       cert: this.#certFile ? readFileSync(this.#certFile) : undefined,
       key: this.#keyFile ? readFileSync(this.#keyFile) : undefined,
       minVersion: 'TLSv1.3',

@@ -352,6 +352,9 @@
 /* Steps of TLS handshakes in one loop iteration; the others wait. Derived: 4 steps of 0.1 to 0.3 ms
  * are too short to delay a heartbeat, and still let 1,000 clients connect in a second. */
 #define QO_TLS_STEPS_MAX 4u
+/* Certificates of connected clients that a node verifies again in one tick. Derived: as
+ * much work as 16 steps of handshakes, and QO_CONNECTIONS_MAX take about 5 s. */
+#define QO_TLS_CHECKS_MAX 16u
 #define QO_TLS_HANDSHAKE_MS 10000u /* For a whole handshake. Guessed. */
 #define QO_TLS_FILES_MS 2000u      /* Between checks for changed certificates. */
 /* Size of a file with a certificate, a key or a list of authorities. */

@@ -17,12 +17,13 @@
 enum { TLS_NAME_MAX = 64 }; /* Bytes of a common name: the limit of X.509. */
 
 struct tls_context;
+struct tls_pair;
 
 /* Names of PEM files. */
 struct tls_files {
     const char *cert; /* The certificate, then the intermediate ones up to the CA. */
     const char *key;  /* Its private key, without a passphrase. */
-    const char *ca;   /* The authorities (CAs) that may sign the other side's certificate. */
+    const char *ca;   /* The authorities (CAs) trusted to sign for the other side: roots or not. */
 };
 
 /* Creates a context for the side that accepts connections. `cert` and `key` are required. With
@@ -41,8 +42,12 @@ struct tls_context *tls_context_unverified(void);
 /* NULL is ignored. */
 void tls_context_free(struct tls_context *context);
 
-/* Returns when the certificate in `cert` expires, in seconds since the Unix epoch, or 0 if the
- * context has no certificate. */
+/* Returns the earliest expiry in the chain of a server's context, in seconds since the Unix epoch.
+ * The chain consists of the certificates in `cert`, and of their issuers in `ca`. */
 int64_t tls_context_expiry_s(const struct tls_context *context);
+
+/* Writes the certificates and the key of a server's context as PEM, for another TLS library. Free
+ * them with tls_pair_free() (tls/issue.h). */
+void tls_context_export(const struct tls_context *context, struct tls_pair *pair_out);
 
 #endif

@@ -71,6 +71,16 @@ bool tls_rejected_certificate(const struct tls_stream *stream);
  * tls_free(). */
 const char *tls_peer_name(const struct tls_stream *stream);
 
+/* Returns whether the client has a certificate that must be verified again: its chain has expired,
+ * or `context` has replaced the context that verified it. `now_s` is Unix time. Takes no time. */
+bool tls_client_needs_check(const struct tls_stream *stream, const struct tls_context *context,
+                            int64_t now_s);
+
+/* Verifies the client's certificate as a new handshake would, at the cost of a signature check.
+ * Returns NULL if it is still trusted, or else the reason as a static string. */
+const char *tls_check_client(struct tls_stream *stream, const struct tls_context *context,
+                             int64_t now_s);
+
 /* Writes the channel binding to `out`: a value that only the two ends of this open stream know.
  * Members include it when they prove to each other that they know the cluster's secret, which makes
  * the proof invalid on any other connection. So an attacker who relays between two TLS connections

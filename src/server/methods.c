@@ -24,6 +24,7 @@
 #include "reads/read_jobs.h"
 #include "reads/readers.h"
 #include "reads/takes.h"
+#include "sessions/level_check.h"
 #include "sessions/old_leader.h"
 #include "status/audit.h"
 #include "status/status.h"
@@ -407,7 +408,7 @@ method_dispatch_forwarded(struct node *node, struct request *request, int64_t de
      * here, that member is behind, and the client must repeat the request there. */
     const struct wire_failure failure = {.error = QO_BAD_REQUEST, .field = bytes_text("method")};
     request->msgid = decoded ? wire.msgid : refusal.msgid;
-    if (decoded ? from_link : !engine_level_is_known(node->engine)) {
+    if (decoded ? from_link : level_check_is_unsure(node, message, &refusal)) {
         request_fail_for_now(node, request, QO_UNAVAILABLE);
     } else {
         request_fail(node, request, decoded ? &failure : &refusal.failure);

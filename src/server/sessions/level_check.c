@@ -50,12 +50,19 @@ judge_as_follower(struct node *node, uint32_t leader_id, struct bytes message,
 }
 
 bool
+level_check_is_unsure(struct node *node, struct bytes message, const struct wire_refusal *refusal)
+{
+    struct wire_request wire;
+    return !engine_level_is_known(node->engine) &&
+           (bytes_equal(refusal->failure.reason, bytes_text(WIRE_REASON_LEVEL)) ||
+            is_valid_at(node, LEVEL_NEWEST, message, &wire));
+}
+
+bool
 level_check_needs_leader(struct node *node, struct bytes message, struct wire_refusal *refusal,
                          struct wire_request *wire_out)
 {
-    if (engine_level_is_known(node->engine) ||
-        (!bytes_equal(refusal->failure.reason, bytes_text(WIRE_REASON_LEVEL)) &&
-         !is_valid_at(node, LEVEL_NEWEST, message, wire_out))) {
+    if (!level_check_is_unsure(node, message, refusal)) {
         return false;
     }
     uint32_t leader_id = node_leader_id(node);

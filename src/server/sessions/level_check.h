@@ -14,6 +14,11 @@
 #include "node.h"
 #include "wire/request.h"
 
+/* Returns whether `refusal`, the result of decoding `message`, may be wrong because the cluster has
+ * a higher level than this node has seen. */
+bool level_check_is_unsure(struct node *node, struct bytes message,
+                           const struct wire_refusal *refusal);
+
 /* Returns true, and fills `wire_out`, if the leader must decide. Otherwise `refusal` is the answer.
  * It is replaced with `unavailable` if no node can decide now. */
 bool level_check_needs_leader(struct node *node, struct bytes message, struct wire_refusal *refusal,

@@ -11,3 +11,6 @@ qo_packages_test(folders Client Kubernetes)
 qo_packages_test(debian Debian)
 # This test installs a whole Debian, which takes minutes.
 set_tests_properties(packages/debian PROPERTIES LABELS "integration;long")
+
+add_test(NAME packages/dependencies COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/dependencies_test.py")
+set_tests_properties(packages/dependencies PROPERTIES LABELS integration TIMEOUT 1800)

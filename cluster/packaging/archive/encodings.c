@@ -13,8 +13,10 @@
 #include <string.h>
 
 /* The linker's --wrap defines these names. */
+/* NOLINTBEGIN(readability-identifier-naming) */
 iconv_t __real_iconv_open(const char *to, const char *from);
 iconv_t __wrap_iconv_open(const char *to, const char *from);
+/* NOLINTEND(readability-identifier-naming) */
 
 /* Returns false if the path is too long, or if /proc is not mounted. */
 static bool

@@ -168,7 +168,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Clients will reject it then. Replace its files; the node needs no restart."
+          description: "Clients will reject it then. The date is the earliest in the chain, so it may be that of an authority. Replace the files; nodes and gateways need no restart."
 
       - alert: QuorderTimersLate
         expr: >

@@ -5,5 +5,12 @@ scrape_configs:
     static_configs:
       - targets: [10.0.0.1:7401, 10.0.0.2:7401, 10.0.0.3:7401]
 
+  # Gateways that serve HTTPS report when their certificate expires. Without such gateways, delete this job.
+  - job_name: quorder-gate
+    scheme: https
+    # tls_config: {ca_file: /etc/quorder/ca.pem}
+    static_configs:
+      - targets: [10.0.0.9:7480]
+
 rule_files:
   - alerts.yml

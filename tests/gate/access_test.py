@@ -117,6 +117,44 @@ class Access(page.PageTest):
         answer = self.gate.ask("POST", "/logout", Cookie=cookie)
         self.assertEqual((answer.status, answer.headers["Set-Cookie"].split(";")[0]), (204, "quorder_token="))
 
+    def test_login_under_any_name_and_behind_a_proxy(self):
+        for scheme in ("http", "https"):
+            page_at = {"Origin": f"{scheme}://orders.example", "Host": "orders.example"}
+            answer = self.gate.ask("POST", "/login", {"token": self.writer}, **page_at)
+            cookie, *flags = answer.headers["Set-Cookie"].split("; ")
+            self.assertEqual("Secure" in flags, scheme == "https")
+            order = {"id": f"named-{scheme}", "machine": "bench"}
+            self.assertEqual(self.gate.ask("POST", "/orders", order, Cookie=cookie, **page_at).status, 201)
+            page_at["Origin"] = f"{scheme}://other.example"
+            self.assertEqual(self.gate.ask("POST", "/orders", order, Cookie=cookie, **page_at).status, 403)
+        answer = self.gate.ask("POST", "/login", {"token": self.writer}, X_Forwarded_Proto="https")
+        self.assertIn("; Secure", answer.headers["Set-Cookie"])
+
+    def test_forms_of_a_bearer_token(self):
+        self.assertEqual(self.ask(f" {self.reader}", "GET", "/machines").status, 200)
+        answer = self.ask("x" * 2000, "GET", "/machines")
+        self.assertEqual((answer.status, answer.headers["WWW-Authenticate"]), (401, "Bearer"))
+
+    def test_the_status_needs_a_token_and_has_a_rate(self):
+        fresh = gate.Gate(self.cluster, port=13)  # It has no samples from before `access on`.
+        self.addCleanup(fresh.kill)
+
+        def status():
+            answer = fresh.ask("GET", "/cluster", Authorization=f"Bearer {self.reader}")
+            for stranger in ({}, {"Authorization": "Bearer wrong"}):
+                self.assertEqual(fresh.ask("GET", "/cluster", **stranger).status, 401)
+            return answer.json
+
+        def has_rate():
+            self.assertEqual(self.ask(self.writer, "POST", "/orders", {"machine": "order", "attributes":
+                                                                       gate.SHOP}).status, 201)
+            return status().get("transitions_per_s")
+
+        quorder.eventually(has_rate, what="a rate above 0")
+        quorder.eventually(lambda: all(one["state"] != "unreachable" for one in status()["members"]),
+                           what="the status of all members")
+        self.assertEqual(fresh.stop(), 0)
+
     def log_in(self, token, place):
         """Logs in on the page, and reloads the page, so that all its requests have the token."""
         self.see("Token", "#ask")
@@ -135,10 +173,13 @@ class Access(page.PageTest):
         for order, machine in (("b-1", "bench"), ("t-1", "ticket")):
             answer = self.ask(self.writer, "POST", "/orders", {"id": order, "machine": machine})
             self.assertEqual(answer.status, 201)
+        self.url = f"http://localhost:{self.gate.port}/"  # Not the name in --listen.
         self.browser.look_at(self.url)
         self.log_in(self.reader, "#bench//b-1")
         self.see("History", "#detail")
         self.assertEqual(self.offered(), [])
+        self.see("leader", "#members")
+        quorder.eventually(lambda: self.text("#pace b")[:1].isdigit(), what="the rate on the page")
         self.assertNotIn("ticket", self.text("#machines"))
         self.assertEqual(self.browser.complaints(), [])
         self.click("#leave")

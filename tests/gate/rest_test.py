@@ -416,14 +416,22 @@ events:
 
     def test_origins(self):
         body = {"id": "foreign", "machine": "order", "attributes": gate.SHOP}
-        for origin in ("http://evil.example", "null", f"http://localhost:{self.gate.port}",
-                       f"https://{self.gate.listen}", ""):
+        for origin in ("http://evil.example", "null", f"https://{self.gate.listen}", ""):
             answer = self.gate.ask("POST", "/orders", body, Origin=origin,
                                    Host=origin.split("//")[-1] or "x")
             self.expect(answer, 403, "forbidden")
         self.assertEqual(self.gate.ask("GET", "/orders/foreign").status, 404)
         own = self.gate.ask("POST", "/orders", body, Origin=f"http://{self.gate.listen}")
         self.assertEqual(own.status, 201, own)
+        for origin, host, site, status in (("http://localhost:7", "localhost:7", "", 200),
+                                           ("http://10.0.0.9", "10.0.0.9", "", 200),
+                                           ("https://orders.example", "orders.example", "", 200),
+                                           ("https://orders.example", "upstream", "same-origin", 200),
+                                           ("https://shop.example", "orders.example", "same-site", 403),
+                                           ("http://localhost:8", "localhost:7", "", 403)):
+            answer = self.gate.ask("GET", "/orders/foreign", Origin=origin, Host=host, Sec_Fetch_Site=site)
+            self.assertEqual(answer.status, status, origin)
+            self.assertNotIn("Access-Control-Allow-Origin", answer.headers)
         other = gate.Gate(self.cluster, "--allow-origin", "https://shop.example", port=11)
         try:
             asked = other.ask("OPTIONS", "/orders", Origin="https://shop.example")

@@ -11,8 +11,10 @@ import shutil
 import ssl
 import subprocess
 import tempfile
+import time
 
 import gate
+import pki
 import quorder
 
 CTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
@@ -66,6 +68,53 @@ class Tls(quorder.Test):
         for origin, status in ((f"https://{server.listen}", 200), (f"http://{server.listen}", 403)):
             self.assertEqual(server.ask("GET", "/machines", Origin=origin).status, status, origin)
         self.assertIn(f"https://{server.listen}/", server.log.read_text())
+        self.assertEqual(server.stop(), 0)
+
+    def start_gateway(self):
+        """Returns a gateway whose files are in `live`, and the certificates."""
+        files = pki.Pki(tempfile.mkdtemp(dir=self.directory))
+        files.issue("root", extensions=pki.AUTHORITY)
+        files.issue("issuing", "root", 10, pki.AUTHORITY)
+        files.issue("live", "root", 20, pki.HOST)
+        server = SecureGate(self.cluster, files.cert("root"), "--ca-file", self.authority,
+                            "--cert-file", files.cert("live"), "--key-file", files.key("live"))
+        self.addCleanup(server.kill)
+        return server, files
+
+    def test_a_renewed_certificate_needs_no_restart(self):
+        server, files = self.start_gateway()
+
+        def days_left():
+            name, value = server.ask("GET", "/metrics").text.splitlines()[-1].split()
+            self.assertEqual(name, "quorder_tls_certificate_expiry_seconds")
+            return round((int(value) - time.time()) / pki.DAY)
+
+        def served_name():
+            connection = server.connect()
+            connection.connect()
+            with connection.sock as secure:
+                return secure.getpeercert()["subject"][0][0][1]
+
+        files.issue("renewed", "issuing", 30, pki.HOST)
+        files.key("renewed").replace(files.key("live"))
+        quorder.eventually(lambda: "is not the private key" in server.log.read_text(), what="a warning")
+        self.assertEqual((served_name(), days_left()), ("live", 20))
+        older = server.connect()
+        self.addCleanup(older.close)
+        older.connect()
+        files.join("live", "renewed", "issuing")
+        quorder.eventually(lambda: served_name() == "renewed", what="the new certificate")
+        self.assertEqual(days_left(), 10)
+        older.request("GET", "/livez")
+        self.assertEqual(older.getresponse().status, 200)
+        self.assertEqual(server.stop(), 0)
+
+    def test_versions_of_tls(self):
+        server, _ = self.start_gateway()
+        for version, accepted in (("tls1", False), ("tls1_1", False), ("tls1_2", True), ("tls1_3", True)):
+            done = subprocess.run(["openssl", "s_client", "-connect", server.listen, f"-{version}",
+                                   "-cipher", "ALL:@SECLEVEL=0"], input=b"", capture_output=True, check=False)
+            self.assertEqual(done.returncode == 0, accepted, version)
         self.assertEqual(server.stop(), 0)
 
 

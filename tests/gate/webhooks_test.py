@@ -11,6 +11,7 @@ import hmac
 import http.server
 import itertools
 import json
+import pathlib
 import queue
 import re
 import ssl
@@ -71,7 +72,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         for name, value in headers.items():
             self.send_header(name, value)
-        if status != 204:
+        if "Content-Length" in headers:  # The body will be cut short.
+            self.close_connection = True
+        elif status != 204:
             self.send_header("Content-Length", "6")
         self.end_headers()
         if status != 204:
@@ -211,6 +214,27 @@ class Webhooks(gate.GateTest):
         self.assertEqual(len({body for _, body in requests}), 1)
         quorder.eventually(lambda: self.parked() == [], what="the end of the retries")
         self.assertTrue(self.other.requests.empty(), "a redirect was followed")
+
+    def test_only_the_status_counts(self):
+        self.put(retry_ms=[1])
+        self.receiver.answers.put((200, {"Content-Length": "100"}))
+        self.receiver.answers.put((200, {"Content-Length": "100"}))
+        self.create()
+        self.receiver.next()
+        self.assertEqual(self.gate.ask("POST", f"/orders/{self.name}/events/go").status, 200)
+        self.assertEqual(json.loads(self.receiver.next()[1])["type"], "bench.go")
+
+    def test_authorities_are_not_read_for_each_connection(self):
+        def bytes_read():
+            return int(pathlib.Path(f"/proc/{self.hooks.process.pid}/io").read_text().split()[1])
+
+        before, attempts = bytes_read(), 10
+        self.put(url=f"{self.secure.origin}/", retry_ms=[1] * (attempts - 1) + [3_600_000])
+        wanted = self.secure.connections + attempts
+        self.create()
+        quorder.eventually(lambda: self.secure.connections >= wanted, what="all attempts")
+        size = pathlib.Path("/etc/ssl/certs/ca-certificates.crt").stat().st_size
+        self.assertLess(bytes_read() - before, attempts // 2 * size)
 
     def test_retry_after(self):
         self.put(retry_ms=[1])

@@ -292,3 +292,14 @@ tests:
           - {labels: '{alertname="QuorderConsumerDeadLetters", consumer="mail"}', value: 1}
           - {labels: '{alertname="QuorderConsumerBehind", consumer="mail"}', value: 1}
           - {labels: '{alertname="QuorderConsumerStopped", consumer="print"}', value: 1}
+
+  - name: the certificate of a gateway expires in ten days
+    interval: 30s
+    input_series:
+      - {series: 'up{job="quorder-gate", instance="g"}', values: '1x60'}
+      - {series: 'quorder_tls_certificate_expiry_seconds{job="quorder-gate", instance="g"}', values: '864000x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing", instance="g"})'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="QuorderCertificateExpires"}', value: 1}

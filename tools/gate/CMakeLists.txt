@@ -29,7 +29,7 @@ add_library(qo_gate STATIC
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
     feed/stream.c feed/streams.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/print.c http/problems.c http/rates.c
-    http/route.c http/server.c http/times.c http/url.c
+    http/https.c http/route.c http/server.c http/times.c http/url.c
     page/page.c
     webhooks/post.c webhooks/targets.c webhooks/webhooks.c)
 target_include_directories(qo_gate
@@ -37,8 +37,8 @@ target_include_directories(qo_gate
 target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(qo_gate
     PUBLIC qo_tools_results qo_tools qo_machine qo_wire qo_common
-           PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::CURL
-    PRIVATE qo_tools_pictures Threads::Threads qo_flags)
+           PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL
+    PRIVATE qo_tools_pictures qo_tls PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads qo_flags)
 
 add_executable(quorder-gate main.c)
 target_link_libraries(quorder-gate PRIVATE qo_gate qo_flags)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "tools/json.h"
@@ -25,13 +26,20 @@ struct cluster {
     pthread_cond_t changed;
     struct exchange *waiting;
     bool ending;
-    json_t *status;    /* The latest result; NULL if no node responded. */
-    int64_t status_us; /* The time of the result. */
+    json_t *status;     /* The latest result; NULL before the first request. */
+    int64_t status_us;  /* The time of the result. */
+    int64_t sampled_us; /* The time of the latest sample. */
     struct sample samples[GATE_RATE_SAMPLES];
     uint32_t samples_count; /* Samples taken so far. `samples` is a ring of the latest ones. */
 };
 
 /* -- Calls ----------------------------------------------------------------------------------- */
+
+static struct qo_client *
+client_of(const struct exchange *exchange)
+{
+    return exchange->caller != NULL ? caller_client(exchange->caller) : exchange->gate->client;
+}
 
 /* The status that each member reports about itself. A node of a later release may list more than
  * QO_MEMBERS_MAX members. The additional members are not asked, and are shown as unreachable. */
@@ -42,7 +50,8 @@ struct answers {
 
 /* Asks every member that `status` lists for its own status, and waits for all answers. */
 static void
-ask_members(struct gate *gate, const struct qo_status *status, struct answers *answers)
+ask_members(struct gate *gate, struct qo_client *client, const struct qo_status *status,
+            struct answers *answers)
 {
     bool asked[QO_MEMBERS_MAX];
     answers->count =
@@ -52,8 +61,8 @@ ask_members(struct gate *gate, const struct qo_status *status, struct answers *a
                                      .node = status->members[i].address,
                                      .timeout_ms = GATE_MEMBER_MS,
                                      .deadline_ms = GATE_MEMBER_MS};
-        asked[i] = gate_call(gate, gate->client, &request, pending_complete, &answers->items[i]) ==
-                   QO_CODE_OK;
+        asked[i] =
+            gate_call(gate, client, &request, pending_complete, &answers->items[i]) == QO_CODE_OK;
     }
     for (size_t i = 0; i < answers->count; i++) {
         if (asked[i]) {
@@ -172,59 +181,64 @@ merge_status(const struct answers *answers, const struct qo_status *first)
 
 /* -- The thread ------------------------------------------------------------------------------ */
 
-static struct qo_result *
-call_any_member(struct cluster *cluster, struct qo_request *request)
-{
-    request->timeout_ms = GATE_MEMBER_MS;
-    request->deadline_ms = 2 * GATE_MEMBER_MS;
-    return qo_call(cluster->gate->client, request);
-}
-
-/* Asks all members for their status and merges the answers. The caller releases the result. Returns
- * NULL if no node responded. */
+/* Asks all members for their status and merges the answers, on behalf of a waiting request. The
+ * caller releases the result. */
 static json_t *
-read_status(struct cluster *cluster)
+read_status(const struct exchange *exchange)
 {
-    struct qo_request request = {.method = QO_METHOD_STATUS};
-    struct qo_result *result = call_any_member(cluster, &request);
-    const struct qo_status *first = qo_result_status(result);
-    json_t *status = NULL;
-    if (first != NULL) {
-        struct answers answers = {.count = 0};
-        ask_members(cluster->gate, first, &answers);
-        status = merge_status(&answers, first);
-        for (size_t i = 0; i < answers.count; i++) {
-            qo_result_free(answers.items[i].result);
-        }
+    const struct qo_status *first = qo_result_status(exchange->result);
+    struct answers answers = {.count = 0};
+    ask_members(exchange->gate, client_of(exchange), first, &answers);
+    json_t *status = merge_status(&answers, first);
+    for (size_t i = 0; i < answers.count; i++) {
+        qo_result_free(answers.items[i].result);
     }
-    qo_result_free(result);
     return status;
 }
 
-static void
-collect_sample(struct cluster *cluster)
+/* Only the thread uses the samples, so they need no mutex. */
+static enum qo_code
+collect_sample(struct cluster *cluster, struct qo_client *client)
 {
-    struct qo_request request = {
-        .method = QO_METHOD_FEED_READ, .from_seq = QO_SEQ_NEXT, .limit = 1};
-    struct qo_result *result = call_any_member(cluster, &request);
+    struct qo_request request = {.method = QO_METHOD_FEED_READ,
+                                 .from_seq = QO_SEQ_NEXT,
+                                 .limit = 1,
+                                 .timeout_ms = GATE_MEMBER_MS,
+                                 .deadline_ms = 2 * GATE_MEMBER_MS};
+    struct qo_result *result = qo_call(client, &request);
     const struct qo_page *page = qo_result_page(result);
-    if (qo_result_outcome(result) == QO_OUTCOME_OK && page != NULL) {
-        pthread_mutex_lock(&cluster->mutex);
+    enum qo_code code = qo_result_code(result);
+    if (code == QO_CODE_OK && page != NULL) {
+        cluster->sampled_us = clock_monotonic_us();
         cluster->samples[cluster->samples_count++ % GATE_RATE_SAMPLES] =
-            (struct sample){clock_monotonic_us(), page->high_seq};
-        pthread_mutex_unlock(&cluster->mutex);
+            (struct sample){cluster->sampled_us, page->high_seq};
     }
     qo_result_free(result);
+    return code;
+}
+
+/* Samples without a token, which also shows whether access control is on. */
+static void
+sample_anonymously(struct cluster *cluster)
+{
+    enum qo_code code = collect_sample(cluster, cluster->gate->client);
+    if (code == QO_CODE_OK || code == QO_CODE_UNAUTHORIZED) {
+        atomic_store(&cluster->gate->access_on, code == QO_CODE_UNAUTHORIZED);
+    }
 }
 
 /* Returns the events per second between the oldest and the newest sample, or JSON null if there are
- * fewer than two. The samples may come from different nodes, and a node may lag behind, so a later
- * sample may have a lower seq. */
+ * fewer than two recent ones. The samples may come from different nodes, and a node may lag behind,
+ * so a later sample may have a lower seq. */
 static json_t *
 event_rate(const struct cluster *cluster)
 {
     uint32_t count = cluster->samples_count;
     uint32_t kept = count < GATE_RATE_SAMPLES ? count : GATE_RATE_SAMPLES;
+    int64_t oldest_us = clock_monotonic_us() - GATE_RATE_AGE_MS * INT64_C(1000);
+    while (kept > 0 && cluster->samples[(count - kept) % GATE_RATE_SAMPLES].at_us < oldest_us) {
+        kept--;
+    }
     if (kept < 2) {
         return json_null();
     }
@@ -255,21 +269,24 @@ poll_members(void *context)
     pthread_mutex_lock(&cluster->mutex);
     while (!cluster->ending) {
         if (cluster->waiting != NULL) {
+            const struct exchange *exchange = cluster->waiting; /* Suspended, so it stays valid. */
             pthread_mutex_unlock(&cluster->mutex);
-            json_t *status = read_status(cluster);
+            json_t *status = read_status(exchange);
+            if (exchange->caller != NULL && atomic_load(&cluster->gate->access_on) &&
+                clock_monotonic_us() - cluster->sampled_us >= 1000000) {
+                (void)collect_sample(cluster, client_of(exchange));
+            }
             pthread_mutex_lock(&cluster->mutex);
             json_decref(cluster->status);
             cluster->status = status;
             cluster->status_us = clock_monotonic_us();
-            if (status != NULL) {
-                json_set(status, "transitions_per_s", event_rate(cluster));
-            }
+            json_set(status, "transitions_per_s", event_rate(cluster));
             resume_waiting(cluster);
         }
         if (clock_monotonic_us() - sampled_us >= 1000000) {
             sampled_us = clock_monotonic_us();
             pthread_mutex_unlock(&cluster->mutex);
-            collect_sample(cluster);
+            sample_anonymously(cluster);
             pthread_mutex_lock(&cluster->mutex);
         }
         struct timespec until;
@@ -333,10 +350,16 @@ answer_gate_status(struct exchange *exchange)
     return exchange_json(exchange, MHD_HTTP_OK, status);
 }
 
-enum MHD_Result
-cluster_status(struct exchange *exchange)
+/* Continues after a node has answered the caller's own request for the status. */
+static enum MHD_Result
+answer_if_admitted(struct exchange *exchange)
 {
     struct cluster *cluster = exchange->gate->cluster;
+    if (!exchange_succeeded(exchange)) {
+        bool denied =
+            exchange->result != NULL && qo_result_code(exchange->result) == QO_CODE_UNAUTHORIZED;
+        return denied ? exchange_failed(exchange) : answer_gate_status(exchange);
+    }
     pthread_mutex_lock(&cluster->mutex);
     bool fresh = cluster->status != NULL &&
                  clock_monotonic_us() - cluster->status_us < GATE_STATUS_FRESH_MS * INT64_C(1000);
@@ -351,4 +374,27 @@ cluster_status(struct exchange *exchange)
     }
     pthread_mutex_unlock(&cluster->mutex);
     return waits ? MHD_YES : answer_gate_status(exchange);
+}
+
+static void
+receive_first_status(struct qo_result *result, void *context)
+{
+    struct exchange *exchange = context;
+    exchange->result = result;
+    exchange_resume(exchange);
+}
+
+enum MHD_Result
+cluster_status(struct exchange *exchange)
+{
+    /* Unlike exchange_call(), leaves time to try a second node if the first one hangs. */
+    const struct qo_request request = {.method = QO_METHOD_STATUS,
+                                       .timeout_ms = GATE_MEMBER_MS,
+                                       .deadline_ms = 2 * GATE_MEMBER_MS};
+    exchange_suspend(exchange, answer_if_admitted);
+    if (gate_call(exchange->gate, client_of(exchange), &request, receive_first_status, exchange) !=
+        QO_CODE_OK) {
+        exchange_resume(exchange);
+    }
+    return MHD_YES;
 }

@@ -1,9 +1,13 @@
 /*
  * cluster: asks all members for their status, and merges the answers.
  *
- * When an HTTP request needs the status, a separate thread asks every member. All requests in the
- * next half second get the same result. Once a second, the thread also reads the sequence number of
- * the latest event, from which it calculates the transitions per second.
+ * Each HTTP request first asks one node with its own token, so that the cluster decides who may see
+ * the status. Then a separate thread asks every member. All admitted requests in the next half
+ * second get the same result.
+ *
+ * Once a second, the thread also reads the sequence number of the latest event, from which it
+ * calculates the transitions per second. With access control it needs a token for that, so it reads
+ * the number only on behalf of requests.
  *
  * Thread: main, except cluster_status(), which runs on the thread of its HTTP request.
  */

@@ -33,6 +33,7 @@ struct gate {
     const char *origins[GATE_ORIGINS_MAX];
     uint32_t origins_count;
     char own_origin[QO_ADDRESS_MAX + 9];
+    _Atomic bool access_on; /* The cluster had access control when a node last answered. */
     const char *cert_file, *key_file; /* Both are NULL for plain HTTP. */
 
     struct qo_client *client;

@@ -5,6 +5,7 @@
 
 #include "common/bytes.h"
 #include "gate.h"
+#include "http/https.h"
 
 static enum MHD_Result
 answer_line(struct exchange *exchange, unsigned status, const char *line)
@@ -53,4 +54,24 @@ health_answer_ready(struct exchange *exchange)
     struct qo_request request = {
         .method = QO_METHOD_GET, .id = "readyz", .timeout_ms = GATE_READY_MS};
     return exchange_try(exchange, &request, answer_ready_read);
+}
+
+#define EXPIRY "quorder_tls_certificate_expiry_seconds"
+
+enum MHD_Result
+health_answer_metrics(struct exchange *exchange)
+{
+    char text[512] = "";
+    if (exchange->gate->cert_file != NULL) {
+        (void)snprintf(text, sizeof text,
+                       "# HELP " EXPIRY
+                       " Earliest expiry in the gateway's certificate chain, in Unix time.\n"
+                       "# TYPE " EXPIRY " gauge\n" EXPIRY " %lld\n",
+                       (long long)https_expiry_s());
+    }
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_MUST_COPY);
+    (void)MHD_add_response_header(response, "Content-Type", "text/plain; version=0.0.4");
+    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    return exchange_respond(exchange, MHD_HTTP_OK, response);
 }

@@ -1,5 +1,5 @@
-/* health: the gateway's health checks, /livez and /readyz. Nodes serve the same two paths. Thread:
- * the one that handles the HTTP request. */
+/* health: the gateway's health checks, /livez and /readyz, and /metrics. Nodes serve the same
+ * paths. Thread: the one that handles the HTTP request. */
 #ifndef GATE_HEALTH_H
 #define GATE_HEALTH_H
 
@@ -11,5 +11,9 @@ enum MHD_Result health_answer_live(struct exchange *exchange);
 /* Answers 200 if the cluster answers a linearizable read through this gateway. Otherwise, answers
  * 503 with the reason. */
 enum MHD_Result health_answer_ready(struct exchange *exchange);
+
+/* Answers with the gateway's metrics, in the text format of Prometheus. It needs no token, because
+ * every client sees the certificate anyway. */
+enum MHD_Result health_answer_metrics(struct exchange *exchange);
 
 #endif

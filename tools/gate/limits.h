@@ -44,6 +44,7 @@
 /* File descriptors reserved for connections to nodes, the listener and polling. */
 #define GATE_FILES_SPARE 96u
 #define GATE_CONNECTIONS_MAX 100000u /* The limit of open files can allow fewer. */
+#define GATE_CHAIN_MAX 16u           /* Certificates in --cert-file. */
 #define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin. */
 #define GATE_ETAGS_MAX 16u           /* Versions in one If-Match or If-None-Match. */
 #define GATE_RATE_MAX 100000u        /* The highest value of --requests-per-second. */
@@ -104,6 +105,8 @@
  * events can be leased again. This limits how many webhooks are sent twice if the gateway crashes
  * before it has reported them. */
 #define GATE_WEBHOOK_BATCH_MS 1000
+/* How long libcurl keeps the parsed file of authorities, and so how late it notices a change. */
+#define GATE_WEBHOOK_AUTHORITIES_S 60
 
 /* -- The cluster ----------------------------------------------------------------------------- */
 #define GATE_MEMBER_MS 700u      /* Time to read the status of one member. */
@@ -113,6 +116,7 @@
 /* The gateway samples the seq of the latest event once per second. It keeps this many samples, to
  * compute the event rate of the last five seconds. */
 #define GATE_RATE_SAMPLES 6u
+#define GATE_RATE_AGE_MS 15000 /* Older samples are ignored. */
 
 static_assert((GATE_WINDOW_EVENTS & (GATE_WINDOW_EVENTS - 1)) == 0,
               "GATE_WINDOW_EVENTS must be a power of two");

@@ -8,6 +8,7 @@
 #include "common/assert.h"
 #include "common/limits.h"
 #include "gate.h"
+#include "http/origins.h"
 #include "http/params.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -21,7 +22,7 @@ login_token(const struct exchange *exchange)
     const char *header =
         MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Authorization");
     return header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0
-               ? header + sizeof scheme - 1
+               ? header + sizeof scheme - 1 + strspn(header + sizeof scheme - 1, " ")
                : MHD_lookup_connection_value(exchange->connection, MHD_COOKIE_KIND, COOKIE);
 }
 
@@ -36,7 +37,14 @@ login_read(struct exchange *exchange)
     return exchange->caller != NULL;
 }
 
-enum MHD_Result
+static enum MHD_Result
+reject_token(struct exchange *exchange)
+{
+    return exchange_problem(exchange, MHD_HTTP_UNAUTHORIZED, "unauthorized",
+                            "The token is invalid or revoked.", 0);
+}
+
+static enum MHD_Result
 login_unavailable(struct exchange *exchange)
 {
     if (atomic_load(&exchange->gate->stopping)) {
@@ -45,6 +53,14 @@ login_unavailable(struct exchange *exchange)
     }
     return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                             "Too many callers. Try again.", 1);
+}
+
+enum MHD_Result
+login_reject(struct exchange *exchange)
+{
+    const char *token = login_token(exchange);
+    return token != NULL && strlen(token) > QO_TOKEN_MAX ? reject_token(exchange)
+                                                         : login_unavailable(exchange);
 }
 
 /* Returns whether the token has only characters that a cookie may contain. The tokens that
@@ -65,7 +81,8 @@ respond_cookie(struct exchange *exchange, const char *token, const char *more)
         MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
     QO_ASSERT(response != NULL);
     (void)snprintf(cookie, sizeof cookie, COOKIE "=%s; Path=/; HttpOnly; SameSite=Strict%s%s",
-                   token, exchange->gate->cert_file != NULL ? "; Secure" : "", more);
+                   token, origin_uses_https(exchange->gate, exchange->connection) ? "; Secure" : "",
+                   more);
     (void)MHD_add_response_header(response, "Set-Cookie", cookie);
     (void)MHD_add_response_header(response, "Cache-Control", "no-store");
     return exchange_respond(exchange, MHD_HTTP_NO_CONTENT, response);
@@ -76,10 +93,14 @@ answer_login(struct exchange *exchange)
 {
     json_t *principal = json_of_key(exchange->result, "principal");
     bool known = json_is_string(principal);
+    json_t *rights = json_of_key(exchange->result, "may"); /* Null without access control. */
+    if (json_is_array(rights)) {
+        atomic_store(&exchange->gate->access_on, true);
+    }
+    json_decref(rights);
     json_decref(principal);
     return known ? respond_cookie(exchange, param_text(exchange, "token"), "")
-                 : exchange_problem(exchange, MHD_HTTP_UNAUTHORIZED, "unauthorized",
-                                    "The token is invalid or revoked.", 0);
+                 : reject_token(exchange);
 }
 
 /* Checks the token by asking a node for its principal, the service or person that owns the
@@ -89,8 +110,7 @@ login_begin(struct exchange *exchange)
 {
     const char *token = param_text(exchange, "token");
     if (token == NULL || !fits_cookie(token)) {
-        return exchange_problem(exchange, MHD_HTTP_UNAUTHORIZED, "unauthorized",
-                                "The token is invalid or revoked.", 0);
+        return reject_token(exchange);
     }
     if (exchange->caller != NULL) {
         callers_release(exchange->gate->callers, exchange->caller);

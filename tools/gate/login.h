@@ -13,8 +13,8 @@ const char *login_token(const struct exchange *exchange);
  * gateway uses for this token (callers.h). Returns false if callers_acquire() fails, for example
  * because too many tokens are in use. */
 bool login_read(struct exchange *exchange);
-/* Responds with status 503 after callers_acquire() has failed. */
-enum MHD_Result login_unavailable(struct exchange *exchange);
+/* Responds after login_read() has failed: with status 401 if the token is too long, or else 503. */
+enum MHD_Result login_reject(struct exchange *exchange);
 
 enum MHD_Result login_begin(struct exchange *exchange);   /* POST /login */
 enum MHD_Result logout_begin(struct exchange *exchange);  /* POST /logout */

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "feed/streams.h"
 #include "gate.h"
+#include "http/https.h"
 #include "http/openapi.h"
 #include "http/origins.h"
 #include "http/rates.h"
@@ -62,7 +63,8 @@ static const struct option_spec specs[] = {
     {KEY_THREADS, 0, "threads", "N",
      "threads for connections, 1 to 4 (default: half the processors)"},
     {KEY_CERT_FILE, 0, "cert-file", "FILE",
-     "serve HTTPS with this certificate (PEM; default:\nQUORDER_CERT_FILE)"},
+     "serve HTTPS with this certificate (PEM; default:\nQUORDER_CERT_FILE); a renewal needs no "
+     "restart"},
     {KEY_KEY_FILE, 0, "key-file", "FILE", "its private key (default: QUORDER_KEY_FILE)"},
     {KEY_CA_FILE, 0, "ca-file", "FILE",
      "connect to the nodes with TLS; their certificates are\nfrom these authorities (default: "
@@ -280,6 +282,9 @@ wait_for_signal(struct gate *gate, const sigset_t *signals)
         received = sigtimedwait(signals, NULL, &second);
         streams_tick(gate->streams);
         callers_tick(gate->callers);
+        if (gate->cert_file != NULL) {
+            https_tick();
+        }
     } while (received <= 0);
 }
 

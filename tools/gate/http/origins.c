@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 void
 origin_set_own(struct gate *gate)
@@ -18,17 +19,80 @@ origin_set_own(struct gate *gate)
 }
 
 bool
-origin_allowed(const struct gate *gate, const char *origin)
+origin_is_listed(const struct gate *gate, const char *origin)
 {
-    if (origin == NULL || strcmp(origin, gate->own_origin) == 0) {
-        return true;
-    }
     for (uint32_t i = 0; i < gate->origins_count; i++) {
         if (strcmp(origin, gate->origins[i]) == 0) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+header_equals(struct MHD_Connection *connection, const char *name, const char *expected)
+{
+    const char *value = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
+    return value != NULL && strcasecmp(value, expected) == 0;
+}
+
+/* Reports whether host[:port] is an IP address or localhost, which DNS cannot redirect. */
+static bool
+is_fixed_host(const char *host)
+{
+    size_t size = strcspn(host, ":");
+    return host[0] == '[' || strspn(host, "0123456789.") == size ||
+           (size == strlen("localhost") && strncmp(host, "localhost", size) == 0);
+}
+
+static bool
+listens_on_loopback(const struct gate *gate)
+{
+    return strncmp(gate->listen, "127.", 4) == 0 || strncmp(gate->listen, "[::1]:", 6) == 0 ||
+           strncmp(gate->listen, "localhost:", 10) == 0;
+}
+
+static bool
+is_own_page(const struct gate *gate, struct MHD_Connection *connection, const char *origin,
+            const char *path)
+{
+    if (!origin_is_valid(origin)) {
+        return false;
+    }
+    /* Browsers send this header only to https and localhost. It also works behind a proxy that
+     * replaces `Host`. */
+    if (header_equals(connection, "Sec-Fetch-Site", "same-origin")) {
+        return true;
+    }
+    const char *host = strstr(origin, "://") + 3;
+    if (!header_equals(connection, "Host", host)) {
+        return false;
+    }
+    if (strncmp(origin, "https:", 6) == 0) {
+        return gate->cert_file != NULL ||
+               strcmp(host, gate->listen) != 0; /* Or a proxy ends TLS. */
+    }
+    bool needs_token = atomic_load(&gate->access_on) || strcmp(path, "/login") == 0;
+    return gate->cert_file == NULL &&
+           (is_fixed_host(host) || needs_token || !listens_on_loopback(gate));
+}
+
+bool
+origin_allowed(const struct gate *gate, struct MHD_Connection *connection, const char *origin,
+               const char *path)
+{
+    return origin == NULL || strcmp(origin, gate->own_origin) == 0 ||
+           origin_is_listed(gate, origin) || is_own_page(gate, connection, origin, path);
+}
+
+bool
+origin_uses_https(const struct gate *gate, struct MHD_Connection *connection)
+{
+    const char *origin = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Origin");
+    const char *proxied =
+        MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "X-Forwarded-Proto");
+    return gate->cert_file != NULL || (origin != NULL && strncmp(origin, "https:", 6) == 0) ||
+           (proxied != NULL && strncasecmp(proxied, "https", 5) == 0);
 }
 
 bool
@@ -39,6 +103,6 @@ origin_is_valid(const char *text)
                                                         : 0;
     /* Browsers send hosts in lower case. */
     return scheme > 0 && text[scheme] != '\0' &&
-           text[scheme + strspn(text + scheme, "abcdefghijklmnopqrstuvwxyz0123456789.-:[]")] ==
+           text[scheme + strspn(text + scheme, "abcdefghijklmnopqrstuvwxyz0123456789._-:[]")] ==
                '\0';
 }

@@ -23,6 +23,7 @@
 #include "common/hash.h"
 #include "common/host_port.h"
 #include "headers.h"
+#include "https.h"
 #include "login.h"
 #include "named.h"
 #include "origins.h"
@@ -165,13 +166,13 @@ read_head(struct exchange *exchange, const char *method, const char *path)
         return exchange_reject(exchange, "Host",
                                "The request must have the header Host only once.");
     }
-    if (!origin_allowed(gate, origin)) {
+    if (!origin_allowed(gate, exchange->connection, origin, path_of(path))) {
         return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden",
                                 "Pages of this origin are not allowed. --allow-origin allows "
                                 "others.",
                                 0);
     }
-    exchange->origin = origin != NULL && strcmp(origin, gate->own_origin) != 0 ? origin : NULL;
+    exchange->origin = origin != NULL && origin_is_listed(gate, origin) ? origin : NULL;
     exchange->route = route_find(gate->routes, method, path_of(path), words, methods);
     uint32_t retry_after_s = count_request(exchange);
     if (retry_after_s > 0) {
@@ -195,7 +196,7 @@ read_head(struct exchange *exchange, const char *method, const char *path)
                                 "Too many request bodies are being read.", 1);
     }
     if (exchange->route->calls != CALLS_NOTHING && !login_read(exchange)) {
-        return login_unavailable(exchange);
+        return login_reject(exchange);
     }
     if (!decode_words(exchange, words)) {
         return exchange_reject(exchange, "path", "The path has an invalid percent-encoding.");
@@ -372,33 +373,13 @@ connections_max(void)
     return most < GATE_CONNECTIONS_MAX ? (uint32_t)most : GATE_CONNECTIONS_MAX;
 }
 
-/* Reads a PEM file as a string. Returns false after printing the reason. */
-static bool
-read_pem(const char *path, struct buf *out)
-{
-    enum { PEM_MAX = 1024 * 1024 };
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        fprintf(stderr, "quorder-gate: cannot read %s: %s\n", path, strerror(errno));
-        return false;
-    }
-    out->size = fread(buf_reserve(out, PEM_MAX), 1, PEM_MAX - 1, file);
-    (void)fclose(file);
-    buf_put_u8(out, '\0');
-    return true;
-}
-
 struct MHD_Daemon *
 server_start(struct gate *gate, uint32_t threads)
 {
-    struct buf cert = {0}, key = {0};
     bool is_tls = gate->cert_file != NULL;
-    if (is_tls && (!read_pem(gate->cert_file, &cert) || !read_pem(gate->key_file, &key))) {
+    if (is_tls && !https_open(gate->cert_file, gate->key_file)) {
         return NULL;
     }
-    struct MHD_OptionItem tls[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, cert.data},
-                                   {MHD_OPTION_HTTPS_MEM_KEY, 0, key.data},
-                                   {MHD_OPTION_END, 0, NULL}};
     int fd = open_listener(gate->listen);
     if (fd < 0) {
         return NULL;
@@ -415,10 +396,12 @@ server_start(struct gate *gate, uint32_t threads)
         MHD_OPTION_CONNECTION_LIMIT, connections_max(), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         (size_t)GATE_CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, GATE_SILENCE_S,
         MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request,
-        NULL, MHD_OPTION_ARRAY, is_tls ? tls : &tls[2], MHD_OPTION_END);
+        NULL,
+        /* For plain HTTP, the list ends here. */
+        is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, HTTPS_PRIORITIES,
+        MHD_OPTION_HTTPS_CERT_CALLBACK2, https_choose_certificate, MHD_OPTION_END);
     if (daemon == NULL) {
-        fprintf(stderr, "quorder-gate: cannot start the server on %s%s\n", gate->listen,
-                is_tls ? ": check --cert-file and --key-file" : "");
+        fprintf(stderr, "quorder-gate: cannot start the server on %s\n", gate->listen);
         close(fd);
     }
     return daemon;
@@ -437,4 +420,5 @@ void
 server_stop(struct MHD_Daemon *daemon)
 {
     MHD_stop_daemon(daemon);
+    https_close();
 }

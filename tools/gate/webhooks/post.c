@@ -2,6 +2,7 @@
 #include "webhooks/post.h"
 
 #include <jansson.h>
+#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,6 +94,32 @@ discard_answer(char *data, size_t size, size_t count, void *context)
     return post->answer_size <= GATE_WEBHOOK_ANSWER_MAX ? size * count : 0;
 }
 
+/* Lets OpenSSL also search libcurl's default directory of authorities, which it reads on demand. */
+static CURLcode
+add_authority_directory(CURL *curl, void *ssl_context, void *directory)
+{
+    (void)curl;
+    (void)X509_STORE_load_path(SSL_CTX_get_cert_store(ssl_context), directory);
+    return CURLE_OK;
+}
+
+/* If libcurl knows of a directory of authorities, as on Debian, it turns its cache off and parses
+ * the whole file of authorities for each connection. So the directory is given to OpenSSL directly.
+ */
+static void
+cache_authorities(CURL *curl)
+{
+    char *directory = NULL; /* A static string. */
+    (void)curl_easy_getinfo(curl, CURLINFO_CAPATH, &directory);
+    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    if (directory != NULL && library != NULL && strncmp(library, "OpenSSL/", 8) == 0 &&
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, add_authority_directory) == CURLE_OK) {
+        (void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, directory);
+        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    }
+    (void)curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, (long)GATE_WEBHOOK_AUTHORITIES_S);
+}
+
 static void
 set_options(struct post *post, const char *url)
 {
@@ -134,6 +161,7 @@ post_start(CURLM *multi, const struct post_options *options, const struct qo_eve
     post->body = make_body(event);
     add_headers(post, options, event);
     set_options(post, options->url);
+    cache_authorities(post->curl);
     CURLMcode code = curl_multi_add_handle(multi, post->curl);
     QO_ASSERT(code == CURLM_OK);
     return post;
@@ -155,10 +183,9 @@ read_result(const struct post *post, CURLcode code)
     struct post_result result = {0};
     long status = 0;
     curl_off_t retry_after_s = 0;
-    bool answered = code == CURLE_OK ||
-                    (code == CURLE_WRITE_ERROR && post->answer_size > GATE_WEBHOOK_ANSWER_MAX);
     (void)curl_easy_getinfo(post->curl, CURLINFO_RESPONSE_CODE, &status);
     (void)curl_easy_getinfo(post->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    bool answered = status >= 200; /* Only the status counts, even if the body is broken. */
     result.done = answered && status >= 200 && status < 300;
     result.gone = answered && status == 410;
     if (answered && retry_after_s > 0) {

@@ -375,6 +375,14 @@ ends_an_opening_that_stops(void **state)
 }
 
 static bool
+own_address_is_checked(void *context)
+{
+    const struct links *links = ((const struct member *)context)->links;
+    return links->own.dial == NULL && uv_is_active((const uv_handle_t *)&links->own.retry) == 0 &&
+           links->openings == 0;
+}
+
+static bool
 openings_are_at_the_limit(void *context)
 {
     const struct member *one = context;
@@ -388,6 +396,8 @@ limits_openings_and_still_accepts_members(void **state)
     struct raw crowd[QO_LINK_OPENINGS_MAX], late;
     (void)state;
     start_one(&one, (struct links_options){0});
+    /* The member's dial to its own address is an opening too, and would displace another one. */
+    assert_true(world_run(&loop, own_address_is_checked, &one));
     for (uint32_t i = 0; i < QO_LINK_OPENINGS_MAX; i++) {
         raw_dial(&crowd[i], one.port);
     }

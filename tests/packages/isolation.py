@@ -4,11 +4,13 @@ import os
 import pathlib
 import subprocess
 import sys
+import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / os.environ.get("QUORDER_BUILD", "build/release")
 WAIT_SECONDS = 120
+POLL_SECONDS = 0.1
 SKIPPED = 77
 
 
@@ -52,5 +54,5 @@ def eventually(attempt, what):
                 return result
         except (AssertionError, OSError) as error:
             problem = str(error)
-        time.sleep(0.1)  # The interval of polling.
+        threading.Event().wait(POLL_SECONDS)
     raise AssertionError(f"timed out waiting for {what}\n{problem}")

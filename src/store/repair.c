@@ -1,4 +1,4 @@
-/* See repair.h, which names the thread of each function.
+/* See repair.h. Thread: the header names it for each function.
  *
  * Rows of the family `meta`, each a number:
  *   'P'   1 while a repair is due

@@ -79,6 +79,7 @@ struct store {
     /* Used only by the thread that deletes erased data from the files (store/clean.h).
      * `clean_begun_s` is in seconds since 1970, or 0 while no cleaning is in progress. */
     int64_t clean_begun_s;
+    uint64_t clean_table;         /* The newest table file at the end of store_clean(). */
     struct store_keep clean_keep; /* The removals that the cleaning covers. */
     uint64_t clean_seq; /* After the cleaning, no file has data that was erased up to this seq. */
 };

@@ -246,7 +246,7 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed)
         begin_cleaning(store, is_of_removed);
     }
     bool removes = atomic_load(&store->removed.since) != 0;
-    if (atomic_load(&store->rocks->room) != ROOM_ENOUGH ||
+    if (atomic_load(&store->rocks->room) != ROOM_ENOUGH || rocks_compaction_pauses(store->rocks) ||
         has_snapshot_from(store, store->clean_begun_s) || (removes && !may_drop_removed(store))) {
         return false;
     }
@@ -261,6 +261,9 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed)
                  (unsigned long long)forgotten, removes ? "yes" : "no",
                  (long long)(clock_wall_us() - begun_us) / 1000);
     }
+    char database[CHECKPOINT_PATH_MAX];
+    checkpoint_path(database, store->directory, STORE_DATABASE);
+    store->clean_table = rocks_newest_table(database);
     store->clean_begun_s = 0;
     atomic_fetch_add(&store->rewrites, 1);
     return true;
@@ -301,7 +304,10 @@ has_older_copy(const struct store *store)
 bool
 store_cleaned(struct store *store)
 {
-    if (has_older_copy(store)) {
+    char database[CHECKPOINT_PATH_MAX];
+    checkpoint_path(database, store->directory, STORE_DATABASE);
+    if (has_older_copy(store) ||
+        rocks_has_obsolete_tables(store->rocks, database, store->clean_table)) {
         return false;
     }
     struct batch batch = {0};

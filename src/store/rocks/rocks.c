@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/clock.h"
 
 static const char *const family_names[FAMILIES] = {
     [FAMILY_META] = "default",
@@ -465,6 +466,12 @@ background_errors(struct rocks *rocks)
     return errors;
 }
 
+bool
+rocks_compaction_pauses(const struct rocks *rocks)
+{
+    return clock_monotonic_us() < atomic_load(&rocks->pause_end_us);
+}
+
 /* Compacts level by level, down to the deepest level that has a key of the range at the start.
  *
  * The C interface discards the status of a compaction, and a full disk does not stop later writes.
@@ -475,6 +482,9 @@ compact_once(struct rocks *rocks, enum family family, struct bytes from, struct 
     /* Also rewrites the files that reach the last level meanwhile. An automatic compaction may have
      * written them, which began earlier, and kept rows for a snapshot that has ended since. */
     enum { FORCE_LAST_LEVEL = 2 };
+    if (rocks_compaction_pauses(rocks)) {
+        return false;
+    }
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     /* Lets other compactions continue. Otherwise writes would soon have to wait for them. */
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
@@ -490,7 +500,12 @@ compact_once(struct rocks *rocks, enum family family, struct bytes from, struct 
 #if defined(QO_MUTANT_FAILED_COMPACTION_COUNTS)
     errors = background_errors(rocks);
 #endif
-    return background_errors(rocks) == errors;
+    bool failed = background_errors(rocks) != errors;
+    if (failed) {
+        int64_t pause_us = (int64_t)COMPACTION_PAUSE_MS * 1000;
+        atomic_store(&rocks->pause_end_us, clock_monotonic_us() + pause_us);
+    }
+    return !failed;
 }
 
 /* Returns the deepest level with a file that overlaps the range, or -1 if there is no such file.

@@ -30,11 +30,26 @@ struct rocks {
     _Atomic(enum room) room;
     /* Added to the limits of tiers while RocksDB catches up. Only room.c uses it. */
     uint32_t extra_tiers;
-    char *read_only; /* The directory of a read-only database; otherwise NULL. */
+    _Atomic int64_t pause_end_us; /* On the monotonic clock: see rocks_compaction_pauses(). */
+    char *read_only;              /* The directory of a read-only database; otherwise NULL. */
 };
+
+/* After a compaction has found the disk full, RocksDB looks for free space every five seconds. Any
+ * flush before it has found some would stop the node, and a manual compaction begins with a flush.
+ * So after a failure, manual compactions fail without an attempt for COMPACTION_PAUSE_MS. */
+enum { COMPACTION_PAUSE_MS = 10 * 1000 };
+bool rocks_compaction_pauses(const struct rocks *rocks);
 
 /* Like rocks_compact(), for all keys of a family. */
 bool rocks_compact_family(struct rocks *rocks, enum family family);
+
+/* Implemented in obsolete.c. A table file that a compaction has replaced stays on the disk while an
+ * iterator or another compaction may still read it. Table files are numbered in the order of their
+ * creation. rocks_newest_table() returns the highest number in the directory of a database.
+ * rocks_has_obsolete_tables() deletes the replaced files that are no longer read, and reports
+ * whether a file up to `newest` remains that is not part of the database. */
+uint64_t rocks_newest_table(const char *directory);
+bool rocks_has_obsolete_tables(struct rocks *rocks, const char *directory, uint64_t newest);
 
 /* Implemented in rocks_options.c. rocks_cache() creates a block cache of `bytes`, or of the default
  * size if `bytes` is 0. rocks_options_of() creates the options of a family. The options of

@@ -52,8 +52,9 @@ bool store_clean(struct store *store, store_judge_refusal *is_of_removed);
  * is set, a new checkpoint replaces all earlier ones. Thread: any. */
 void store_replace_checkpoints(struct store *store, bool on);
 /* Records that the data is gone. Called when the log and the checkpoints are clean, too. Returns
- * false if a member or a backup still reads a checkpoint from before the end of store_clean(): call
- * the function again later. Thread: background. */
+ * false if a member or a backup still reads a checkpoint from before the end of store_clean(), or
+ * if a reader still keeps a replaced file on the disk: call the function again later. Thread:
+ * background. */
 bool store_cleaned(struct store *store);
 
 #endif

@@ -12,3 +12,37 @@ qo_unit_test(store/formats LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/fetchers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/tiers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 target_link_options(store_tiers_test PRIVATE -Wl,--wrap=rocks_options_of)
+qo_unit_test(store/repair LINKS qo_apply qo_machine PkgConfig::ROCKSDB Threads::Threads)
+qo_unit_test(store/clean LINKS qo_apply qo_machine PkgConfig::ROCKSDB Threads::Threads)
+
+add_library(qo_markers INTERFACE)
+target_include_directories(qo_markers INTERFACE
+    "${PROJECT_SOURCE_DIR}/src/store" "${PROJECT_SOURCE_DIR}/src/apply")
+target_compile_definitions(qo_markers INTERFACE _GNU_SOURCE)
+target_link_libraries(qo_markers INTERFACE
+    qo_consumers qo_apply qo_store qo_machine PkgConfig::ROCKSDB Threads::Threads ${CMAKE_DL_LIBS})
+target_link_options(qo_markers INTERFACE -Wl,--wrap=apply_execute,--wrap=store_get_event
+    -Wl,--wrap=rocksdb_compact_range_cf_opt,--wrap=rocksdb_env_lower_thread_pool_cpu_priority)
+qo_unit_test(store/markers LINKS qo_markers)
+target_include_directories(store_repair_test PRIVATE "${PROJECT_SOURCE_DIR}/src/apply")
+target_include_directories(store_clean_test PRIVATE "${PROJECT_SOURCE_DIR}/src/apply")
+
+# The target store_mutants builds store/markers again for each deliberate mistake (`QO_MUTANT_...`) in the
+# given source files, and succeeds if each of these programs fails.
+add_custom_target(store_mutants)
+function(markers_find mistake)
+    string(TOLOWER "store_mutant_${mistake}" name)
+    list(TRANSFORM ARGN PREPEND "${PROJECT_SOURCE_DIR}/src/" OUTPUT_VARIABLE sources)
+    add_executable(${name} EXCLUDE_FROM_ALL unit/store/markers_test.c ${sources})
+    target_compile_definitions(${name} PRIVATE QO_MUTANT_${mistake})
+    target_link_libraries(${name} PRIVATE qo_test_support qo_markers qo_flags)
+    add_custom_target(finds_${name} COMMAND sh -c "! QO_SEED=1 \"$0\"" $<TARGET_FILE:${name}> VERBATIM)
+    add_dependencies(store_mutants finds_${name})
+endfunction()
+markers_find(FLUSH_OF_SOME_FAMILIES store/rocks/rocks.c)
+markers_find(DELETION_REPEATED store/lists/late.c)
+markers_find(MARKER_ABOVE_LAST_LEVEL store/rocks/rocks.c store/rocks/clean.c)
+markers_find(DELETION_DELAYED store/lists/late.c)
+markers_find(FAILED_COMPACTION_COUNTS store/rocks/rocks.c)
+markers_find(EVENT_READ_TWICE apply/events.c)
+markers_find(TIERS_STOP_WRITES store/rocks/room.c)

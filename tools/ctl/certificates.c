@@ -11,7 +11,9 @@
 #include "commands.h"
 #include "common/clock.h"
 #include "ctl.h"
+#include "output.h"
 #include "tls/issue.h"
+#include "tools/json.h"
 
 enum { KEY_MODE = 0600, CERT_MODE = 0644, PEM_MAX = 64 * 1024 };
 
@@ -58,7 +60,8 @@ replace_file(const char *path, struct bytes content, mode_t mode)
 }
 
 static int
-write_pair(const char *directory, const char *name, const struct tls_pair *pair)
+write_pair(const struct ctl *ctl, const char *directory, const char *name,
+           const struct tls_pair *pair)
 {
     char cert[QO_PATH_MAX], key[QO_PATH_MAX];
     if (!make_path(directory, name, "pem", cert) || !make_path(directory, name, "key", key)) {
@@ -77,6 +80,14 @@ write_pair(const char *directory, const char *name, const struct tls_pair *pair)
         (void)strftime(until, sizeof until, "%Y-%m-%d %H:%M UTC", &parts);
     }
     fprintf(stderr, "%s and %s are valid until %s.\n", cert, key, until);
+    if (ctl->format != FORMAT_TABLE) {
+        json_t *object = json_object();
+        json_set(object, "cert_file", json_text(cert));
+        json_set(object, "key_file", json_text(key));
+        json_set(object, "expires_at", json_integer(pair->expiry_s * 1000000));
+        ctl_print_json(ctl, object);
+        json_decref(object);
+    }
     return EXIT_OK;
 }
 
@@ -127,7 +138,7 @@ run_cert_ca(struct ctl *ctl)
         return EXIT_ERROR;
     }
     tls_issue_ca(now_s(), &ca);
-    int status = write_pair(directory, "ca", &ca);
+    int status = write_pair(ctl, directory, "ca", &ca);
     tls_pair_free(&ca);
     return status;
 }
@@ -170,7 +181,7 @@ run_cert_make(struct ctl *ctl)
         status = EXIT_USAGE;
     }
     if (status == EXIT_OK) {
-        status = write_pair(directory, name, &pair);
+        status = write_pair(ctl, directory, name, &pair);
     }
     if (status == EXIT_OK && pair.expiry_s < issued_s + (int64_t)TLS_VALID_DAYS * 24 * 3600) {
         fprintf(

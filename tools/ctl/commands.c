@@ -288,13 +288,15 @@ const struct command commands[] = {
     {"access", "put", "NAME", 1, 1, OWN(KEY_MAY) | OWN(KEY_ROLE) | OWN(KEY_MACHINE),
      "Create or change a principal.",
      "  quorderctl --secret-file FILE access put ann --may admin    the first administrator\n"
-     "  quorderctl access put billing --may read,write --role billing --machine order\n"
+     "  quorderctl access put billing --may read,write --role payments --machine order\n"
      "  quorderctl access put stock --may amend --machine stock\n\n"
      "Prints a token if the principal has none. Omitted options change nothing.\n",
      run_access_put},
-    {"access", "token", "NAME", 1, 1, OWN(KEY_ONLY), "Create another token for a principal.",
+    {"access", "token", "NAME", 1, 1, OWN(KEY_ONLY) | OWN(KEY_REVOKE_OLD),
+     "Create another token for a principal, or revoke old ones.",
      "  quorderctl access token billing\n"
-     "  quorderctl access token billing --only    after a token has leaked\n",
+     "  quorderctl access token billing --revoke-old    once the new token is in use\n"
+     "  quorderctl access token billing --only          after a token has leaked\n",
      run_access_token},
     {"access", "remove", "NAME", 1, 1, 0, "Remove a principal and revoke its tokens.",
      "  quorderctl access remove billing\n", run_access_remove},

@@ -93,6 +93,7 @@ enum ctl_key {
     KEY_MAY,
     KEY_ROLE,
     KEY_ONLY,
+    KEY_REVOKE_OLD,
     KEY_KEY,
     KEY_KIND,
     KEYS_END,

@@ -112,6 +112,7 @@ const struct option_spec option_specs[] = {
      "comma-separated rights: read, write, amend, operate, admin,\nimpersonate"},
     {KEY_ROLE, 0, "role", "NAME", "a role, which events of machines may require; repeatable"},
     {KEY_ONLY, 0, "only", NULL, "revoke the other tokens"},
+    {KEY_REVOKE_OLD, 0, "revoke-old", NULL, "keep only the newest token, and create none"},
     {KEY_KEY, 0, "key", "FILE", "key of the gateways (their --webhook-key); required"},
     {KEY_KIND, 0, "kind", "KIND", "kind of the resources, if the file does not name it"},
 };

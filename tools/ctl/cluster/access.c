@@ -64,24 +64,20 @@ fetch_principals(struct ctl *ctl, bool *enabled_out, int *status_out)
     return all;
 }
 
-/* Returns the digests of the principal's tokens, or an empty array if the principal does not
- * exist. */
+/* Returns the principal, or NULL if it does not exist or after an error. */
 static json_t *
-fetch_tokens(struct ctl *ctl, const char *name, bool *exists_out, int *status_out)
+fetch_principal(struct ctl *ctl, const char *name, int *status_out)
 {
-    json_t *all = fetch_principals(ctl, NULL, status_out), *principal = NULL;
-    json_t *tokens = json_array();
+    json_t *all = fetch_principals(ctl, NULL, status_out), *principal = NULL, *found = NULL;
     size_t index = 0;
-    *exists_out = false;
     json_array_foreach(all, index, principal)
     {
         if (strcmp(json_string_value(json_object_get(principal, "name")), name) == 0) {
-            (void)json_array_extend(tokens, json_object_get(principal, "tokens"));
-            *exists_out = true;
+            found = json_incref(principal);
         }
     }
     json_decref(all);
-    return tokens;
+    return found;
 }
 
 /* Makes a token, and adds its digest to `tokens`. */
@@ -111,18 +107,21 @@ set_tokens(struct qo_request *request, json_t *tokens)
 }
 
 /* Sends a request that changes access control, and prints its result. If `token` is not NULL,
- * prints this new token instead of the result. */
+ * also prints this new token. The table format then has only the token, for a token file. */
 static int
 send_change(struct ctl *ctl, struct qo_request *request, const char *token)
 {
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
-    if (status == EXIT_OK && token != NULL) {
+    if (status == EXIT_OK && token != NULL && ctl->format == FORMAT_TABLE) {
         fprintf(stderr, "The token, which is shown only now:\n");
         printf("%s\n", token);
     } else if (status == EXIT_OK) {
         json_t *object = json_object();
         json_set(object, "changed", json_of_key(result, "changed"));
+        if (token != NULL) {
+            json_set(object, "token", json_text(token));
+        }
         ctl_print_object(ctl, object, change_columns, COUNT(change_columns));
         json_decref(object);
     }
@@ -152,13 +151,13 @@ run_access_put(struct ctl *ctl)
 {
     const char *name = ctl->arguments[0];
     char token[TOKEN_TEXT_SIZE];
-    bool exists = false;
     int status = EXIT_OK;
-    json_t *tokens = fetch_tokens(ctl, name, &exists, &status);
+    json_t *principal = fetch_principal(ctl, name, &status);
     if (status != EXIT_OK) {
-        json_decref(tokens);
         return status;
     }
+    bool needs_token = json_array_size(json_object_get(principal, "tokens")) == 0;
+    json_decref(principal);
     struct qo_request *request = qo_request_new("access.put", QO_EFFECT_WRITE);
     (void)qo_request_set_text(request, "name", name);
     if (ctl->may != NULL) {
@@ -170,47 +169,88 @@ run_access_put(struct ctl *ctl)
     if (ctl->machines_count > 0) {
         (void)qo_request_set_texts(request, "machines", ctl->machines, ctl->machines_count);
     }
-    bool needs_token = json_array_size(tokens) == 0;
     if (needs_token) {
+        json_t *tokens = json_array();
         make_token(tokens, token);
         set_tokens(request, tokens);
+        json_decref(tokens);
     }
-    status = send_change(ctl, request, needs_token ? token : NULL);
-    json_decref(tokens);
-    return status;
+    return send_change(ctl, request, needs_token ? token : NULL);
+}
+
+/* Replaces the principal's tokens. `token` is the new one among them, or NULL. */
+static int
+send_tokens(struct ctl *ctl, const char *name, json_t *tokens, const char *token)
+{
+    struct qo_request *request = qo_request_new("access.put", QO_EFFECT_WRITE);
+    (void)qo_request_set_text(request, "name", name);
+    set_tokens(request, tokens);
+    return send_change(ctl, request, token);
+}
+
+static int
+add_token(struct ctl *ctl, const char *name, json_t *tokens)
+{
+    char token[TOKEN_TEXT_SIZE];
+    if ((ctl->given & OWN(KEY_ONLY)) != 0) {
+        (void)json_array_clear(tokens);
+    }
+    if (json_array_size(tokens) >= QO_PRINCIPAL_TOKENS_MAX) {
+        fprintf(stderr,
+                "quorderctl: '%s' has %u tokens, the maximum. Add --revoke-old to keep only the "
+                "newest, or --only to replace them all with a new one.\n",
+                name, QO_PRINCIPAL_TOKENS_MAX);
+        return EXIT_ERROR;
+    }
+    make_token(tokens, token);
+    return send_tokens(ctl, name, tokens, token);
+}
+
+/* `newest` is the digest of the newest token. It is not a string if the cluster does not know which
+ * token that is. */
+static int
+revoke_old_tokens(struct ctl *ctl, const char *name, json_t *tokens, json_t *newest)
+{
+    if (json_array_size(tokens) > 1) {
+        if (!json_is_string(newest)) {
+            fprintf(stderr,
+                    "quorderctl: cannot tell which token of '%s' is the newest, so none was "
+                    "revoked. The cluster records this from level 6 on (cluster upgrade), for "
+                    "tokens that are added one at a time. Create and distribute another token "
+                    "first, or use --only.\n",
+                    name);
+            return EXIT_ERROR;
+        }
+        (void)json_array_clear(tokens);
+        (void)json_array_append(tokens, newest);
+    }
+    return send_tokens(ctl, name, tokens, NULL);
 }
 
 int
 run_access_token(struct ctl *ctl)
 {
     const char *name = ctl->arguments[0];
-    char token[TOKEN_TEXT_SIZE];
-    bool exists = false;
+    bool revokes_old = (ctl->given & OWN(KEY_REVOKE_OLD)) != 0;
+    if (revokes_old && (ctl->given & OWN(KEY_ONLY)) != 0) {
+        fprintf(stderr, "quorderctl: --only and --revoke-old exclude each other.\n");
+        return EXIT_USAGE;
+    }
     int status = EXIT_OK;
-    json_t *tokens = fetch_tokens(ctl, name, &exists, &status);
-    if (status == EXIT_OK && !exists) {
+    json_t *principal = fetch_principal(ctl, name, &status);
+    if (status != EXIT_OK) {
+        return status;
+    }
+    if (principal == NULL) {
         fprintf(stderr, "quorderctl: there is no principal '%s'. Create it with access put.\n",
                 name);
-        status = EXIT_ERROR;
+        return EXIT_ERROR;
     }
-    if ((ctl->given & OWN(KEY_ONLY)) != 0) {
-        (void)json_array_clear(tokens);
-    }
-    if (status == EXIT_OK && json_array_size(tokens) >= QO_PRINCIPAL_TOKENS_MAX) {
-        fprintf(stderr,
-                "quorderctl: '%s' has %u tokens, the maximum. Add --only to replace them all with "
-                "a new one.\n",
-                name, QO_PRINCIPAL_TOKENS_MAX);
-        status = EXIT_ERROR;
-    }
-    if (status == EXIT_OK) {
-        struct qo_request *request = qo_request_new("access.put", QO_EFFECT_WRITE);
-        (void)qo_request_set_text(request, "name", name);
-        make_token(tokens, token);
-        set_tokens(request, tokens);
-        status = send_change(ctl, request, token);
-    }
-    json_decref(tokens);
+    json_t *tokens = json_object_get(principal, "tokens");
+    status = revokes_old
+                 ? revoke_old_tokens(ctl, name, tokens, json_object_get(principal, "newest_token"))
+                 : add_token(ctl, name, tokens);
+    json_decref(principal);
     return status;
 }
 

@@ -53,6 +53,7 @@ export class Node {
   #heardAt = 0;
   #askedAt = 0;
   #asking = false; // The last hello is unanswered.
+  #whyNoToken = ''; // If set, replaces the message of the error `unauthorized`.
   #showsToken = false; // The last hello has a token.
   // The time at which the node began to answer hello without naming a leader. 0 if it has named one since.
   #aloneSince = 0;
@@ -133,7 +134,10 @@ export class Node {
   #greet() {
     const socket = /** @type {import('node:net').Socket} */ (this.#socket);
     try {
-      this.#sendHello(this.cluster.options.security.token());
+      const { security } = this.cluster.options;
+      const token = security.token();
+      this.#whyNoToken = token ? '' : security.explainMissingToken();
+      this.#sendHello(token);
       void this.#read(socket);
     } catch (error) {
       // The error is reported later, because the constructor may still be running, and then the cluster does
@@ -170,6 +174,7 @@ export class Node {
       return MALFORMED;
     }
     this.#slots.delete(msgid);
+    if (this.#whyNoToken && error?.[2].code === 'unauthorized') error[1] = this.#whyNoToken;
     return slot.answer(error, result);
   }
 

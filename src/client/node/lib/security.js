@@ -59,6 +59,11 @@ export class Security {
     return text.toString(isUtf16 ? 'utf16le' : 'utf8').trim();
   }
 
+  /** Returns why token() has returned no token, or an empty string if the client has no token file. */
+  explainMissingToken() {
+    return this.#tokenFile ? `The token file ${this.#tokenFile} is empty.` : '';
+  }
+
   /**
    * Encrypts a connection. Throws if a file cannot be used.
    * @param {import('node:net').Socket} socket connected
@@ -69,7 +74,8 @@ export class Security {
     return connect({
       socket,
       ca: readFileSync(this.#caFile),
-      allowPartialTrustChain: true, // The file need not have the root, as in curl. Needs Node.js 20.18 or 22.9.
+      // The file need not have the root, as in curl. Needs Node.js 20.18 or 22.9; the types of 18 lack it.
+      ...{ allowPartialTrustChain: true },
       cert: this.#certFile ? readFileSync(this.#certFile) : undefined,
       key: this.#keyFile ? readFileSync(this.#keyFile) : undefined,
       minVersion: 'TLSv1.3',

@@ -44,9 +44,11 @@ export class TestCluster {
     await run(`${root}cluster/local`, [command, '--data', this.directory, ...more], { env });
   }
 
-  async start() {
+  /** @param {string[]} flags options for the nodes */
+  async start(...flags) {
+    const more = flags.length > 0 ? ['--', ...flags] : [];
     for (const last = this.#port + 200; ; this.#port += 20) {
-      const error = await this.#local('start', '--base-port', `${this.#port}`).catch((why) => why);
+      const error = await this.#local('start', '--base-port', `${this.#port}`, ...more).catch((why) => why);
       if (!error) break;
       if (this.#port > last || !/is taken/.test(error.message)) throw error;
     }

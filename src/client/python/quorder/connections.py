@@ -85,6 +85,7 @@ class Connection(asyncio.Protocol, Link):
             host, port = host_and_port(self.node.address)
             security = self.connections.security
             self.token = security.token()
+            self.node.why_no_token = "" if self.token else security.explain_missing_token()
             context = security.context()
             end = await dial(host, port)
             await asyncio.get_running_loop().create_connection(

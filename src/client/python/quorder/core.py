@@ -136,6 +136,7 @@ class Node:
         self.queued = self.written = 0  # Total bytes added to `out`, and total bytes passed to the link.
         self.last_msgid = 0
         self.hello_msgid = 0  # The msgid of the unanswered hello, or 0.
+        self.why_no_token = ""  # If set, replaces the message of the error `unauthorized`.
         self.shows_token = False  # The last hello that was sent contained the token.
         self.asked_at = self.heard_at = 0.0  # Time of the last hello, and of the last bytes received.
 
@@ -497,6 +498,8 @@ class Core:
                 slot = node.slots.get(msgid)
                 if slot is None:
                     raise ValueError("it answered a request that was never sent")
+                if error and node.why_no_token and error[2]["code"] == "unauthorized":
+                    error = (error[0], node.why_no_token, error[2])
                 if slot.call:
                     self.answered(slot.call, node, result, error_of(error) if error else None)
                 else:

@@ -46,6 +46,10 @@ class Security:
         is_utf16 = text.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         return text.decode("utf-16" if is_utf16 else "utf-8-sig").strip()
 
+    def explain_missing_token(self) -> str:
+        """Returns why token() has returned no token, or "" if the client has no token file."""
+        return f"The token file {self._token_file} is empty." if self._token_file else ""
+
     def context(self) -> Optional[ssl.SSLContext]:
         """The settings for TLS, or None for plain connections. Raises OSError for an invalid file."""
         if not self._ca_file:

@@ -140,7 +140,8 @@ class Cancelled(Members):
             self.cluster.resume(followers)
             if refused.exception.number not in quorder.UNSETTLED:  # Otherwise the leader has stepped down.
                 self.assertIn("is being removed: one change at a time", refused.exception.text)
-                quorder.settled(connection, removal, "member.change", {"action": "remove", "id": followers[0]})
+                quorder.settled(connection, removal, "member.change",
+                                {"action": "remove", "id": followers[0]})
 
 
 if __name__ == "__main__":

@@ -190,3 +190,9 @@ tls_context_export(const struct tls_context *context, struct tls_pair *pair_out)
     tls_write_pair(SSL_CTX_get0_certificate(context->ssl), chain,
                    SSL_CTX_get0_privatekey(context->ssl), pair_out);
 }
+
+void
+tls_trust_directory(void *ssl_context, const char *directory)
+{
+    (void)X509_STORE_load_path(SSL_CTX_get_cert_store(ssl_context), directory);
+}

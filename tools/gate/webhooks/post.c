@@ -2,7 +2,6 @@
 #include "webhooks/post.h"
 
 #include <jansson.h>
-#include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "tls/context.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/times.h"
@@ -99,7 +99,7 @@ static CURLcode
 add_authority_directory(CURL *curl, void *ssl_context, void *directory)
 {
     (void)curl;
-    (void)X509_STORE_load_path(SSL_CTX_get_cert_store(ssl_context), directory);
+    tls_trust_directory(ssl_context, directory);
     return CURLE_OK;
 }
 

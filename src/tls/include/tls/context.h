@@ -50,4 +50,8 @@ int64_t tls_context_expiry_s(const struct tls_context *context);
  * them with tls_pair_free() (tls/issue.h). */
 void tls_context_export(const struct tls_context *context, struct tls_pair *pair_out);
 
+/* Makes an SSL_CTX of another library, such as libcurl, also trust the authorities in a directory
+ * that `openssl rehash` has prepared. They are read on demand. */
+void tls_trust_directory(void *ssl_context, const char *directory);
+
 #endif

@@ -53,7 +53,8 @@ set_tests_properties(integration/levels PROPERTIES LABELS "integration;long") # 
 qo_integration_tests(storage backup birth crash disk flips lost_writes memory)
 qo_integration_tests(tools
     consuming examples files flows forms http local log metrics monitoring pages people rights runbooks service shop
-    stock tools unknown usage worker)
+    stock tools unknown usage worker
+    secured)
 # These tests preload a library, which must be loaded first. A sanitizer's library must be first too.
 if(NOT sanitized)
     qo_integration_tests(members clocks)

@@ -1,5 +1,5 @@
 /* Decides whether the creation, transition or amendment (manual correction) of an order is
- * accepted, and computes the resulting change. include/PROTOCOL.md defines which check comes first.
+ * accepted, and computes the resulting change. docs/reference/errors.md has the checks in order.
  * Thread: state. This file writes only to temporary memory, so a refused command changes no order
  * ("Rule" in state.h). */
 #include "state.h"

@@ -49,7 +49,7 @@ static const struct field overloaded[] = {F("retry_after_ms", FIELD_NATURAL_32, 
 static const struct field place[] = {FIELD_OR_NONE(wire_failure, "order", FIELD_TEXT, order),
                                      OPTIONAL("index", FIELD_NATURAL_32, index, has_index)};
 
-/* The keys of each error, in the order of the table in PROTOCOL.md. Other errors have none. */
+/* The keys of each error, as docs/reference/errors.md lists them. Other errors have none. */
 static const struct {
     enum qo_error error;
     struct fields fields;

@@ -7,7 +7,7 @@
 #include "record.h"
 #include "wire/writer.h"
 
-/* -- Tables: the keys in the order of PROTOCOL.md -- */
+/* -- Tables: the keys in the order in which they are sent -- */
 
 #define F(key, kind, member) FIELD(wire_receipt, key, FIELD_##kind, member)
 static const struct field receipt_fields[] = {

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: the gateway delivers events as webhooks, as its README describes.
+Goal: the gateway delivers events as webhooks, as docs/build/webhooks.md describes.
 Method: receivers on this host store the requests, and answer as each case requires. The tests check the
 signatures.
 """
@@ -22,7 +22,7 @@ import time
 import gate
 from gate import quorder
 
-README = (gate.ROOT / "tools" / "gate" / "README.md").read_text()
+PAGE = (gate.ROOT / "docs" / "build" / "webhooks.md").read_text()
 CTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
 KEY = b"a key for the tests of webhooks\n"
 
@@ -92,8 +92,8 @@ def sign(secret, headers, body):
 
 
 def example(language):
-    """Returns the code of the README that verifies a signature."""
-    blocks = re.findall(rf"```{language}\n(.*?)```", README, re.DOTALL)
+    """Returns the code of the page that verifies a signature."""
+    blocks = re.findall(rf"```{language}\n(.*?)```", PAGE, re.DOTALL)
     return next(code for code in blocks if "hmac" in code.lower())
 
 

@@ -1,7 +1,7 @@
 /*
  * problems: converts errors to HTTP response bodies of the type application/problem+json.
  *
- * RFC 9457 defines the keys `title`, `status` and `detail`. PROTOCOL.md defines `code`, `applied`
+ * RFC 9457 defines the keys `title`, `status` and `detail`. The protocol defines `code`, `applied`
  * and the other keys.
  *
  * Thread: any. Memory: the caller owns the returned values.

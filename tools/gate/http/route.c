@@ -225,7 +225,7 @@ param_form(const struct wire_param *param, bool in_body, bool *is_list_out)
 
 /* -- The table of --routes ------------------------------------------------------------------- */
 
-/* The table omits `trace` and `timeout_ms`: every method accepts them, and README.md describes
+/* The table omits `trace` and `timeout_ms`: every method accepts them, and the manual describes
  * them. */
 static bool
 is_common(const struct wire_param *param)

@@ -21,8 +21,8 @@ struct route {
     const char *method, *path; /* `{id}` in a path is the parameter `id`. */
     const char *name;       /* The OpenAPI `operationId`: a function name in generated clients. */
     enum wire_method calls; /* The protocol method, or CALLS_NOTHING. */
-    const char *type;       /* The response: a schema in schemas.json, or a media type. */
-    const char *about;      /* One sentence for documentation. */
+    const char *type;  /* The response: a type of results.txt or schemas.txt, or a media type. */
+    const char *about; /* One sentence for documentation. */
     /* The following fields are optional. */
     exchange_fn begin;     /* Default: named_call(), which calls the method. */
     exchange_fn answer;    /* Responds with the result of named_call(). Default: named_answer(). */

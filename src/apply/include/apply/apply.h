@@ -6,7 +6,7 @@
  * on the state and the entry, not on clocks, random numbers, threads or sockets, so every node gets
  * the same bytes from the same log.
  *
- * The checks of an operation run in the order that include/PROTOCOL.md lists under "Checked in this
+ * The checks of an operation run in the order of docs/reference/errors.md, "Checked in this
  * order". In particular, a repeated request id is recognized before the order's version and state
  * are checked.
  *

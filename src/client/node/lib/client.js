@@ -6,8 +6,9 @@ import { Cluster } from './cluster.js';
 import { Worker } from './consume.js';
 import { follow } from './feed.js';
 import * as limits from './limits.js';
+import { kindOf, paramsOf } from './methods.js';
 import { addressesOf, checkNode, checkOptions, checkRange, settingsOf } from './options.js';
-import { toParams } from './values.js';
+import { fromWire, toParams } from './values.js';
 
 /**
  * An answer with several pages. `await` gives the first page, and `for await` gives the items of all pages.
@@ -59,7 +60,7 @@ export class Client {
    * @param {object} params
    * @param {import('../index.js').CallOptions} options may also contain parameters of `method`
    * @param {{ isWrite?: boolean, wantsLeader?: boolean, ids?: string[], isRecognised?: boolean,
-   *   waitMs?: number }} [kind]
+   *   waitMs?: number, accept?: import('./call.js').Frame['accept'] }} [kind]
    * @returns {Promise<any>}
    */
   async #call(method, params, options, { isWrite = false, wantsLeader = isWrite, ...kind } = {}) {
@@ -101,6 +102,46 @@ export class Client {
    */
   #read(method, params, options) {
     return this.#call(method, params, options, { wantsLeader: options.consistency !== 'local' });
+  }
+
+  /**
+   * @param {string} method
+   * @param {object} [given]
+   * @param {import('../index.js').CallOptions} [options]
+   */
+  async call(method, given = {}, options = {}) {
+    const params = paramsOf(method, given);
+    /** @type {unknown} */
+    let last;
+    const accept = (/** @type {unknown} */ _, /** @type {unknown} */ answer) => void (last = answer);
+    const kind = { ...kindOf(method, params), accept };
+    const result = await this.#call(method, params, checkOptions('call', options), kind);
+    // For a result with the key `results`, the call returns only that list, with its errors as objects.
+    return Array.isArray(result) ? { ...fromWire(last), results: result } : result;
+  }
+
+  /**
+   * Sends a write that has no request id.
+   * @param {string} method
+   * @param {object} params
+   * @param {import('../index.js').CallOptions} options
+   */
+  #change(method, params, options) {
+    return this.#call(method, params, options, { isWrite: true });
+  }
+
+  /**
+   * @param {string} method
+   * @param {object} params
+   * @param {import('../index.js').ReadOptions} options
+   * @param {string} items the key of the items in a page
+   */
+  #listing(method, params, options, items) {
+    return new Pages(
+      (more) => this.#read(method, params, { ...options, ...more }),
+      items,
+      ({ cursor }) => (cursor ? { cursor } : null),
+    );
   }
 
   // -- Orders ----------------------------------------------------------------------------------------
@@ -168,11 +209,7 @@ export class Client {
 
   /** @type {import('../index.js').Client['list']} */
   list(machine, options = {}) {
-    return new Pages(
-      (more) => this.#read('order.list', { machine }, { ...options, ...more }),
-      'orders',
-      ({ cursor }) => (cursor ? { cursor } : null),
-    );
+    return this.#listing('order.list', { machine }, options, 'orders');
   }
 
   /** @type {import('../index.js').Client['count']} */
@@ -188,18 +225,14 @@ export class Client {
 
   /** @type {import('../index.js').Client['listRefusals']} */
   listRefusals(options = {}) {
-    return new Pages(
-      (more) => this.#read('order.refusals', {}, { ...options, ...more }),
-      'refusals',
-      ({ cursor }) => (cursor ? { cursor } : null),
-    );
+    return this.#listing('order.refusals', {}, options, 'refusals');
   }
 
   // -- Resources -------------------------------------------------------------------------------------
 
   /** @type {import('../index.js').Client['putResource']} */
   putResource(kind, name, capacity, options = {}) {
-    return this.#call('resource.put', { kind, name, capacity }, options, { isWrite: true });
+    return this.#change('resource.put', { kind, name, capacity }, options);
   }
 
   /** @type {import('../index.js').Client['getResources']} */
@@ -215,11 +248,7 @@ export class Client {
 
   /** @type {import('../index.js').Client['listResources']} */
   listResources(kind, options = {}) {
-    return new Pages(
-      (more) => this.#read('resource.list', { kind }, { ...options, ...more }),
-      'resources',
-      ({ cursor }) => (cursor ? { cursor } : null),
-    );
+    return this.#listing('resource.list', { kind }, options, 'resources');
   }
 
   // -- The feed --------------------------------------------------------------------------------------
@@ -259,6 +288,111 @@ export class Client {
     const { log } = this.#cluster.options;
     const isClosed = () => this.#cluster.isClosed;
     await new Worker(ask, name, handler, checkOptions('consume', options), log, isClosed).run();
+  }
+
+  // -- Consumers -------------------------------------------------------------------------------------
+
+  /** @type {import('../index.js').Client['putConsumer']} */
+  putConsumer(name, options = {}) {
+    return this.#change('consumer.put', { name }, options);
+  }
+
+  /** @type {import('../index.js').Client['getConsumer']} */
+  async getConsumer(name, options = {}) {
+    return (await this.#read('consumer.list', { name }, options)).consumers[0];
+  }
+
+  /** @type {import('../index.js').Client['listConsumers']} */
+  async listConsumers(options = {}) {
+    return (await this.#read('consumer.list', {}, options)).consumers;
+  }
+
+  /** @type {import('../index.js').Client['listFailedEvents']} */
+  listFailedEvents(name, options = {}) {
+    return this.#listing('consumer.parked', { name }, options, 'parked');
+  }
+
+  /** @type {import('../index.js').Client['retryEvents']} */
+  async retryEvents(name, seqs, options = {}) {
+    return (await this.#change('consumer.retry', { name, seqs }, options)).count;
+  }
+
+  /** @type {import('../index.js').Client['skipEvents']} */
+  async skipEvents(name, seqs, options = {}) {
+    return (await this.#change('consumer.skip', { name, seqs }, options)).count;
+  }
+
+  /** @type {import('../index.js').Client['resetConsumer']} */
+  async resetConsumer(name, fromSeq, options = {}) {
+    await this.#change('consumer.reset', { name, from_seq: fromSeq }, options);
+  }
+
+  /** @type {import('../index.js').Client['stopConsumer']} */
+  async stopConsumer(name, options = {}) {
+    await this.#change('consumer.stop', { name }, options);
+  }
+
+  /** @type {import('../index.js').Client['startConsumer']} */
+  async startConsumer(name, options = {}) {
+    await this.#change('consumer.start', { name }, options);
+  }
+
+  /** @type {import('../index.js').Client['removeConsumer']} */
+  async removeConsumer(name, options = {}) {
+    await this.#change('consumer.remove', { name }, options);
+  }
+
+  // -- Personal data and retention -------------------------------------------------------------------
+
+  /**
+   * @param {object} params
+   * @param {import('../index.js').ForgetOptions} given
+   */
+  async #forget(params, given) {
+    const { dryRun, ...options } = checkOptions('order.forget', given);
+    const kind = { isWrite: !dryRun, wantsLeader: true };
+    // A cluster below level 6 rejects `dry_run`, even if it is false.
+    return this.#call('order.forget', { ...params, dry_run: dryRun || undefined }, options, kind);
+  }
+
+  /** @type {import('../index.js').Client['forget']} */
+  forget(id, reason, options = {}) {
+    return this.#forget({ id, reason }, options);
+  }
+
+  /** @type {import('../index.js').Client['forgetMatching']} */
+  async forgetMatching(machine, match, reason, options = {}) {
+    const params = { machine, match, reason };
+    const total = await this.#forget(params, options);
+    while (total.cursor) {
+      const page = await this.#forget({ ...params, cursor: total.cursor }, options);
+      total.forgotten += page.forgotten;
+      total.waiting += page.waiting;
+      total.cursor = page.cursor;
+      total.erased = [...new Set([total.erased ?? [], page.erased ?? []].flat())].sort();
+      total.waitingOrders = [total.waitingOrders ?? [], page.waitingOrders ?? []].flat();
+    }
+    return total;
+  }
+
+  /** @type {import('../index.js').Client['listForgotten']} */
+  listForgotten(options = {}) {
+    return this.#listing('order.forgotten', {}, options, 'orders');
+  }
+
+  /** @type {import('../index.js').Client['putHold']} */
+  async putHold(name, options = {}) {
+    return (await this.#change('keep.hold', { name }, options)).seq;
+  }
+
+  /** @type {import('../index.js').Client['releaseHold']} */
+  async releaseHold(name, options = {}) {
+    await this.#change('keep.release', { name }, options);
+  }
+
+  /** @type {import('../index.js').Client['retention']} */
+  retention(options = {}) {
+    return this.#call('keep.status', {}, options, { wantsLeader: true });
   }
 
   // -- Machines and the cluster ----------------------------------------------------------------------

@@ -1,4 +1,4 @@
-// All limits of this client. Some are limits of the protocol ("Limits" in PROTOCOL.md). The others are the
+// All limits of this client. Some are limits of the protocol (see the manual). The others are the
 // same as in libquorder, the C client (src/client/README.md). A copy is one transmission of a request. Times
 // are in milliseconds.
 

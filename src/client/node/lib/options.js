@@ -44,9 +44,21 @@ const OPTIONS = {
   'resource.list': PAGE,
   'feed.read': [...CALL, ...FILTER, 'limit', 'waitMs'],
   'feed.subscribe': [...FILTER, 'credit', 'node', 'signal'],
+  'consumer.put': [
+    ...CALL, 'machines', 'states', 'events', 'fromSeq', 'leaseMs', 'retryMs', 'maxLeases', 'maxFailures',
+    'skipDead', 'url', 'secretVersion',
+  ],
+  'consumer.list': READ,
+  'consumer.parked': [...PAGE, 'dead'],
+  'consumer.stop': [...CALL, 'reason'],
+  'order.forget': [...CALL, 'actor', 'dryRun'],
+  'order.forgotten': PAGE,
+  'keep.hold': [...CALL, 'seq', 'machine'],
+  'keep.status': [...CALL, 'machine', 'keep'],
   'machine.get': [...CALL, 'version'],
   hello: [...CALL, 'token'],
-  consume: ['waitMs', 'limit', 'actor', 'signal'], // A method of the client, not of the protocol.
+  call: CALL,
+  consume: ['waitMs', 'limit', 'actor', 'signal'], // These two are methods of the client only.
 };
 
 /** @param {string} key */

@@ -177,7 +177,15 @@ export async function* decodeMessages(stream) {
     maxMapLength: MESSAGE_BYTES,
     maxExtLength: 0,
   });
-  for await (const message of decoder.decodeStream(stream)) yield decodeStrings(message);
+  for await (const message of decoder.decodeStream(stream)) {
+    // The decoder returns strings and binary values alike. Only the key `bytes` of a result can be binary.
+    const result = /** @type {any} */ (message)?.[3];
+    const bytes = result?.bytes instanceof Uint8Array ? Buffer.from(result.bytes) : undefined;
+    if (bytes) delete result.bytes;
+    const decoded = decodeStrings(message);
+    if (bytes) result.bytes = bytes;
+    yield decoded;
+  }
 }
 
 const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'limits', 'store', 'states']);
@@ -215,7 +223,7 @@ export function fromWire(value, isNamed = false) {
     const number = Number(value);
     return Number.isSafeInteger(number) ? number : value;
   }
-  if (value === null || typeof value !== 'object') return value;
+  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map((item) => fromWire(item, isNamed));
   /** @type {Record<string, unknown>} */
   const made = {};

@@ -128,9 +128,9 @@ test('unknown options are rejected by name', async () => {
   }
 });
 
-test('each error of the table in PROTOCOL.md has its class', async () => {
+test('each error of the reference has its class', async () => {
   const { readFile } = await import('node:fs/promises');
-  const text = await readFile(new URL('../../../../include/PROTOCOL.md', import.meta.url), 'utf8');
+  const text = await readFile(new URL('../../../../docs/reference/errors.md', import.meta.url), 'utf8');
   const expected = [...text.matchAll(/^\| (\d{3}) \| `(\w+)` \|/gm)].map(([, number, code]) => `${number} ${code}`);
   const found = Object.values(quorder)
     .map((one) => /** @type {any} */ (one))

@@ -17,14 +17,15 @@ from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insuf
                      NotLeader, NotUnique, Overloaded, PositionLost, ProtocolError, QuorderError, Refused,
                      RequestIdReused, ResourceTaken, Timeout, Unauthorized, Unavailable, UnknownMethod,
                      UnknownOutcome, Unreachable, VersionConflict)
-from .records import Counts, Event, Machine, Order, Receipt, Record, Refusal, Resource, Status
+from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
+                      Resource, Retention, Status)
 
 __all__ = [
-    "AlreadyExists", "AsyncClient", "BadRequest", "Client", "Closed", "Counts", "Event", "Failed",
-    "Forbidden", "Insufficient", "Internal", "InvalidAttribute", "InvalidMachine",
-    "InvalidTransition", "LocalOverloaded", "Machine", "NotFound", "NotLeader", "NotUnique",
-    "Order", "Overloaded", "PositionLost", "ProtocolError", "QuorderError", "Receipt", "Record",
-    "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceTaken", "Status", "Timeout",
-    "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome", "Unreachable",
-    "VersionConflict",
+    "AlreadyExists", "AsyncClient", "BadRequest", "Client", "Closed", "Consumer", "Counts", "Erasure",
+    "Event", "Failed", "FailedEvent", "Forbidden", "Insufficient", "Internal", "InvalidAttribute",
+    "InvalidMachine", "InvalidTransition", "LocalOverloaded", "Machine", "NotFound", "NotLeader",
+    "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError", "QuorderError", "Receipt",
+    "Record", "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceTaken", "Retention",
+    "Status", "Timeout", "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome",
+    "Unreachable", "VersionConflict",
 ]

@@ -12,8 +12,10 @@ from .connections import Connections, host_and_port
 from .consume import Handler, Worker
 from .core import ANY, LEADER, Call
 from .errors import Closed, InvalidAttribute, QuorderError
+from .methods import LOCAL, add_request_ids, check_call, has_effect, new_request_id, with_request_ids
 from .pages import Feed, History, Listing, Pages
-from .records import Counts, Event, Machine, Order, Receipt, Record, Refusal, Resource, Status
+from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
+                      Resource, Retention, Status)
 from .security import Security
 from .wire import Request
 
@@ -62,10 +64,6 @@ def _complete_future(future: "Future[Any]", result: Any, error: Optional[Quorder
         future.set_exception(error)
     else:
         future.set_result(result)
-
-
-def _new_request_id() -> str:
-    return os.urandom(16).hex()
 
 
 def _explains_options(method: Method) -> Method:
@@ -182,9 +180,32 @@ class AsyncClient:
     async def _write(self, method: str, timeout: Optional[float], attributes: Attributes,
                      more: Mapping[str, Any], **params: Any) -> Receipt:
         params["attributes"] = {**(attributes or {}), **more} or None
-        params["request_id"] = params["request_id"] or _new_request_id()
+        params["request_id"] = params["request_id"] or new_request_id()
         return Receipt(await self._call(method, params, timeout=timeout, is_write=True,
                                         request_ids=[params["request_id"]]))
+
+    async def call(self, method: str, params: Optional[Mapping[str, Any]] = None, /, *,
+                   node: Optional[str] = None, timeout: Optional[float] = None) -> Record:
+        """Calls a method of the protocol by its name, and returns its result: `q.call("keep.clean")`.
+        `params` has the protocol's names and units. The call is repeated like any other, and gets a request
+        id if its method has one. With `node` ("host:port"), the request goes only to this node, which methods
+        such as `backup.read` need.
+
+        In the `results` of a batch, each `error` is a QuorderError. For subscriptions, use feed().
+        """
+        sent = {key: one for key, one in (params or {}).items() if one is not None}
+        is_write = has_effect(method, sent)
+        ids = add_request_ids(method, sent) if is_write else []
+        check_call(method, sent)
+        if node is not None:
+            host_and_port(node)
+        to = node or (ANY if method in LOCAL else None)
+        result = await self._call(method, sent, to=to, timeout=timeout, is_write=is_write, request_ids=ids,
+                                  is_recognised=method == "machine.put")
+        if isinstance(result, list):  # The core has judged each operation of a batch that is not atomic.
+            return Record(results=[{"error" if isinstance(one, QuorderError) else "receipt": one}
+                                   for one in result])
+        return Record(result)
 
     # -- Writes ------------------------------------------------------------------------------------
 
@@ -239,14 +260,13 @@ class AsyncClient:
                     request_id: Optional[str] = None, trace: Optional[str] = None,
                     timeout: Optional[float] = None) -> List[Any]:
         """Sends 1 to 1,024 operations in one request: dictionaries with `op` ("create" or "transition") and
-        the parameters of order.create or order.transition (PROTOCOL.md). An atomic batch returns all
-        receipts, or raises the error of the first operation that failed, with its `index`. Without `atomic`,
+        the parameters of order.create or order.transition. An atomic batch returns all receipts,
+        or raises the error of the first operation that failed, with its `index`. Without `atomic`,
         the operations are independent, and the returned list has the receipt or the error of each."""
         if atomic:
-            ids = [request_id or _new_request_id()]
+            ids = [request_id or new_request_id()]
         else:
-            operations = [{**one, "request_id": _new_request_id()} if one.get("request_id") is None else one
-                          for one in operations]
+            operations = with_request_ids(operations)
             ids = [one["request_id"] for one in operations]
         params = {"atomic": atomic, "operations": operations, "trace": trace,
                   "request_id": ids[0] if atomic else request_id}
@@ -288,7 +308,7 @@ class AsyncClient:
         identifies the worker to the cluster's operators.
         """
         await Worker(self._call, name, handler, wait=wait, limit=limit, actor=actor,
-                     new_id=_new_request_id, is_closed=lambda: self._is_closed).run()
+                     new_id=new_request_id, is_closed=lambda: self._is_closed).run()
 
     async def put_machine(self, source: str, *, timeout: Optional[float] = None) -> Machine:
         """Stores a definition in YAML. Storing the same definition again changes nothing."""
@@ -406,3 +426,111 @@ class AsyncClient:
     async def status(self, node: Optional[str] = None, *, timeout: Optional[float] = None) -> Status:
         """Returns the status of the cluster as `node` ("host:port") sees it. By default, any node answers."""
         return Status(await self._call("cluster.status", {}, to=node or ANY, timeout=timeout))
+
+    # -- Consumers ---------------------------------------------------------------------------------
+
+    async def put_consumer(self, name: str, /, *, machines: Optional[Sequence[str]] = None,
+                           states: Optional[Sequence[str]] = None, events: Optional[Sequence[str]] = None,
+                           from_seq: Optional[int] = None, lease_ms: Optional[int] = None,
+                           retry_ms: Optional[Sequence[int]] = None, max_leases: Optional[int] = None,
+                           max_failures: Optional[int] = None, skip_dead: Optional[bool] = None,
+                           url: Optional[str] = None, secret_version: Optional[int] = None,
+                           timeout: Optional[float] = None) -> Record:
+        """Creates a consumer, or replaces its whole definition: omitted options get their defaults. A new
+        consumer starts at `from_seq`, by default with the next event; an existing one keeps its position.
+        With `url`, gateways deliver the events as webhooks. Returns `created` and `changed`."""
+        return await self.call("consumer.put", {
+            "name": name, "machines": machines, "states": states, "events": events, "from_seq": from_seq,
+            "lease_ms": lease_ms, "retry_ms": retry_ms, "max_leases": max_leases,
+            "max_failures": max_failures, "skip_dead": skip_dead, "url": url,
+            "secret_version": secret_version}, timeout=timeout)
+
+    async def get_consumer(self, name: str, /, *, timeout: Optional[float] = None) -> Consumer:
+        """Returns the definition and the state of a consumer."""
+        return Consumer((await self.call("consumer.list", {"name": name}, timeout=timeout)).consumers[0])
+
+    async def consumers(self, *, timeout: Optional[float] = None) -> List[Consumer]:
+        """Returns all consumers."""
+        return [Consumer(one) for one in (await self.call("consumer.list", timeout=timeout)).consumers]
+
+    def failed_events(self, name: str, /, *, dead: bool = False) -> Pages[FailedEvent]:
+        """Iterates over the failed events of a consumer. With `dead`, only over its dead letters: the events
+        whose last retry has failed."""
+        params = {"name": name, "dead": dead or None}
+        return Listing(partial(self._call, "consumer.parked"), params, "parked", FailedEvent)
+
+    async def retry_events(self, name: str, seqs: Optional[Sequence[int]] = None, /, *,
+                           timeout: Optional[float] = None) -> int:
+        """Makes failed events of a consumer due now, by default all. Returns how many it has found."""
+        return int((await self.call("consumer.retry", {"name": name, "seqs": seqs}, timeout=timeout)).count)
+
+    async def skip_events(self, name: str, seqs: Sequence[int], /, *, timeout: Optional[float] = None) -> int:
+        """Discards failed events of a consumer, so that their orders continue. Returns how many it has
+        found."""
+        return int((await self.call("consumer.skip", {"name": name, "seqs": seqs}, timeout=timeout)).count)
+
+    async def reset_consumer(self, name: str, from_seq: int, /, *, timeout: Optional[float] = None) -> None:
+        """Moves a consumer to the event `from_seq`, ends its leases and discards its failed events."""
+        await self.call("consumer.reset", {"name": name, "from_seq": from_seq}, timeout=timeout)
+
+    async def stop_consumer(self, name: str, /, *, reason: Optional[str] = None,
+                            timeout: Optional[float] = None) -> None:
+        """Ends the leases of a consumer. Its workers get no events until start_consumer()."""
+        await self.call("consumer.stop", {"name": name, "reason": reason}, timeout=timeout)
+
+    async def start_consumer(self, name: str, /, *, timeout: Optional[float] = None) -> None:
+        """Lets a stopped consumer continue at its position."""
+        await self.call("consumer.start", {"name": name}, timeout=timeout)
+
+    async def remove_consumer(self, name: str, /, *, timeout: Optional[float] = None) -> None:
+        """Removes a consumer with its position and its failed events."""
+        await self.call("consumer.remove", {"name": name}, timeout=timeout)
+
+    # -- Personal data and retention ---------------------------------------------------------------
+
+    async def forget(self, order: str, reason: str, /, *, actor: Optional[str] = None, dry_run: bool = False,
+                     timeout: Optional[float] = None) -> Erasure:
+        """Erases the personal data of an order and its history. A live order is erased when it has ended, and
+        counts as `waiting`. Only attributes that the machine marks as `personal` are erased; `erased` names
+        those that had a value. A repeat is harmless. With `dry_run`, changes nothing."""
+        params = {"id": order, "reason": reason, "actor": actor, "dry_run": dry_run or None}
+        return Erasure(await self.call("order.forget", params, timeout=timeout))
+
+    async def forget_matching(self, machine: str, match: Mapping[str, Any], reason: str, /, *,
+                              actor: Optional[str] = None, dry_run: bool = False,
+                              timeout: Optional[float] = None) -> Erasure:
+        """Like forget(), for all orders of a machine with these values of indexed attributes. Makes a request
+        for each page of orders, each with its own `timeout`, and returns the sum of their results. After an
+        error, some orders may already be erased: repeat the call."""
+        params = {"machine": machine, "match": match, "reason": reason, "actor": actor,
+                  "dry_run": dry_run or None}
+        total = Erasure(await self.call("order.forget", params, timeout=timeout))
+        while total.cursor is not None:
+            params["cursor"] = total.cursor
+            page = Erasure(await self.call("order.forget", params, timeout=timeout))
+            total.update(forgotten=total.forgotten + page.forgotten, waiting=total.waiting + page.waiting,
+                         cursor=page.cursor, erased=sorted({*(total.erased or ()), *(page.erased or ())}),
+                         waiting_orders=[*(total.waiting_orders or ()), *(page.waiting_orders or ())])
+        return total
+
+    def forgotten(self) -> Pages[str]:
+        """Iterates over the ids of the forgotten orders that still exist."""
+        return Listing(partial(self._call, "order.forgotten"), {}, "orders", str)
+
+    async def put_hold(self, name: str, /, *, seq: Optional[int] = None, machine: Optional[str] = None,
+                       timeout: Optional[float] = None) -> int:
+        """Keeps the events after `seq`, and the orders that ended after it, until release_hold(). By default,
+        the hold keeps all data that still exists, of all machines. It replaces a hold of the same name.
+        Returns the seq after which all events are kept."""
+        params = {"name": name, "seq": seq, "machine": machine}
+        return int((await self.call("keep.hold", params, timeout=timeout)).seq)
+
+    async def release_hold(self, name: str, /, *, timeout: Optional[float] = None) -> None:
+        """Ends a hold, so that data whose period is over can be removed."""
+        await self.call("keep.release", {"name": name}, timeout=timeout)
+
+    async def retention(self, machine: Optional[str] = None, /, *, keep: Optional[str] = None,
+                        timeout: Optional[float] = None) -> Retention:
+        """Returns how long machines keep their data, and the holds. With a period in `keep`, such as "30d",
+        counts the orders that this period would remove now."""
+        return Retention(await self.call("keep.status", {"machine": machine, "keep": keep}, timeout=timeout))

@@ -1,7 +1,8 @@
 """Answers of a cluster: dictionaries with the protocol's keys. Each key is also a Python attribute.
 
-`event.seq` is `event["seq"]`. Since `from` is a keyword of Python, use `event["from"]`. Keys that this
-client does not know yet are included too. Times are microseconds since the Unix epoch, UTC.
+`event.seq` is `event["seq"]`. Since `from` is a keyword of Python, use `event["from"]`, which is
+None for a creation. Keys that this client does not know yet are included too. Times are microseconds since
+the Unix epoch, UTC.
 """
 
 from typing import Any, ClassVar, Dict, FrozenSet, List, Optional
@@ -22,123 +23,195 @@ class Record(Dict[str, Any]):
             raise AttributeError(f"{type(self).__name__} has no {name}") from None
 
 
+# generated: results (tests/reference/update, from src/wire/results.txt)
 class Receipt(Record):
-    """The result of a successful creation or transition. `from` is None for a creation."""
+    """The effect of a command."""
 
-    id: str
-    machine: str
-    machine_version: int
-    event: str
-    to: str
-    version: int
-    seq: int
-    at: int
-    epoch: int
-    replayed: bool  # True if the request was a repeat, and this is the receipt of the original.
-    # If the request offered several values in `first_of`, the one that the cluster chose: a string, a list
-    # or a map of counts. Otherwise None.
-    chosen: Any
+    id: str  # The id of the order.
+    machine: str  # The name of the machine.
+    machine_version: int  # The version of the machine.
+    event: str  # The event that was sent, `create`, `@import`, `@amend` or `@forget`.
+    to: str  # The state after.
+    version: int  # The version of the order after the event.
+    seq: int  # The number of the event in the cluster.
+    at: int  # The time of the event.
+    epoch: int  # The epoch of the feed.
+    replayed: bool  # True if the request was a repeat. This is then the receipt of the first request.
+    chosen: Any  # With `first_of`: the value that was set, which is a string, a list or a map of counts.
     may_lack = frozenset({"chosen"})
 
 
 class Order(Record):
     """An order, in its present state or an earlier one."""
 
-    id: str
-    machine: str
-    machine_version: int
-    state: str
-    version: int
-    attributes: Dict[str, Any]
-    created_at: int
-    updated_at: int
-    entered_at: int
-    seq: int
-    final: bool
-    allowed: List[str]
-    deadline: Optional[Dict[str, Any]]  # `at` and `event`.
+    id: str  # The id of the order.
+    machine: str  # The name of the machine.
+    machine_version: int  # The version of the machine.
+    state: str  # The name of its state.
+    version: int  # The version of its last event.
+    attributes: Dict[str, Any]  # All its attributes.
+    created_at: int  # When it was created.
+    updated_at: int  # The time of its last event.
+    entered_at: int  # When it entered its state.
+    seq: int  # The number of its last event in the cluster.
+    final: bool  # True if the order has ended.
+    allowed: List[str]  # The events that its state accepts, sorted.
+    deadline: Optional[Dict[str, Any]]  # The timeout of its state. Keys: at, event.
+    applied_seq: Optional[int]  # Only from `order.get`: the last event that the read could see.
+    may_lack = frozenset({"applied_seq"})
 
 
 class Event(Record):
-    """One change of an order. `from` is None for a creation."""
+    """One change of an order."""
 
-    seq: int
-    kind: str  # "order". Skip events of other kinds.
-    epoch: int
-    id: str
-    machine: str
-    machine_version: int
-    shard: int
-    version: int
-    event: str
-    to: str
-    at: int
-    actor: Optional[str]
-    reason: Optional[str]
-    request_id: Optional[str]
-    trace: Optional[str]
-    attributes: Dict[str, Any]  # The attributes that this event has changed.
-    cause: Optional[Dict[str, Any]]  # The event of another order that caused this one: `id` and `seq`.
-    resources: Optional[Dict[str, Dict[str, int]]]  # The change in free resources, by kind and name.
-    not_done: Optional[List[Dict[str, str]]]  # Optional changes to other orders that were refused.
-    attempt: Optional[int]  # Only for consumers: the number of this delivery, from 1.
-    may_lack = frozenset({"cause", "resources", "not_done", "attempt"})
+    seq: int  # The number of the event in the cluster.
+    kind: str  # `order`. Skip events of other kinds.
+    epoch: int  # The epoch of the feed.
+    id: str  # The id of the order.
+    machine: str  # The name of the machine.
+    machine_version: int  # The version of the machine.
+    shard: int  # The shard of the order.
+    version: int  # The number of the event in the history of its order, from 1.
+    event: str  # The event that was sent, `create`, `@import`, `@amend` or `@forget`.
+    to: str  # The state after.
+    at: int  # The time of the event.
+    actor: Optional[str]  # The person or program that sent the command; `timer` for a timeout.
+    reason: Optional[str]  # The `reason` of the command.
+    request_id: Optional[str]  # The `request_id` of the command.
+    trace: Optional[str]  # The `trace` of the command.
+    attributes: Dict[str, Any]  # The attributes that the event set, with None for removed ones.
+    # If this event is an effect of another order's event: that event. Keys: id, seq.
+    cause: Optional[Dict[str, Any]]
+    # The changes in free resources, such as `{"stock": {"soup": -2}}`.
+    resources: Optional[Dict[str, Dict[str, int]]]
+    # The first 16 optional effects that were refused. Keys: order, event, code.
+    not_done: Optional[List[Dict[str, Any]]]
+    principal: Optional[str]  # The client's principal, if it is not the actor.
+    attempt: Optional[int]  # Only from a consumer: the number of this delivery, from 1.
+    may_lack = frozenset({"cause", "resources", "not_done", "principal", "attempt"})
 
 
 class Counts(Record):
-    """The number of orders in each state. States without orders are omitted."""
+    """The result of order.count."""
 
-    states: Dict[str, int]
-    total: int
-    complete: bool  # False if counting stopped at its limit, so the true numbers may be higher.
+    states: Dict[str, int]  # The numbers of orders. States without orders are omitted.
+    total: int  # Their sum.
+    complete: bool  # False if the true numbers may be higher, which happens only with `match`.
+    applied_seq: int  # The last event that the read could see.
 
 
 class Refusal(Record):
     """An operation that the cluster has refused."""
 
-    at: int
-    id: str
-    event: str
-    code: str
-    details: Dict[str, Any]
-    actor: Optional[str]
-    request_id: Optional[str]
+    at: int  # The time of the refusal.
+    id: str  # The id of the order.
+    event: str  # The event that was refused.
+    code: str  # The code of the error.
+    details: Dict[str, Any]  # The details of the error.
+    actor: Optional[str]  # The `actor` of the command.
+    request_id: Optional[str]  # The `request_id` of the command.
 
 
 class Resource(Record):
-    """Something that orders use and that has a limited capacity, such as a table or an item in stock."""
+    """Something that orders use and that has a limited capacity."""
 
-    name: str
-    capacity: int
-    held: int
-    available: int
-    # The first order that holds it. Always None for a resource that orders use in quantities, such as stock.
-    held_by: Optional[str]
+    name: str  # The name of the resource.
+    capacity: int  # The number of units that exist.
+    held: int  # The number of units that orders hold.
+    available: int  # The number of free units, at least 0.
+    held_by: Optional[str]  # The first order that holds it. Missing in a kind with counts.
     may_lack = frozenset({"held_by"})
 
 
 class Machine(Record):
-    """One version of a definition."""
+    """The result of machine.get or machine.put."""
 
-    machine: str
-    version: int
-    checksum: str
-    changed: bool  # From put_machine(): the version is new.
-    warnings: Optional[List[Dict[str, Any]]]  # From put_machine(): `line`, `column`, `why`.
-    source: str  # From get_machine().
+    machine: str  # The name of the machine.
+    version: int  # The version of the machine.
+    checksum: str  # The checksum of the definition, in hex.
+    source: str  # Only from machine.get. The definition, in YAML.
+    changed: bool  # Only from machine.put. False if there was nothing to change.
+    # Only from machine.put. Valid parts of the definition that may be mistakes. Keys: line, column, why.
+    warnings: Optional[List[Dict[str, Any]]]
     may_lack = frozenset({"warnings"})
 
 
 class Status(Record):
-    """The cluster as one node sees it."""
+    """The result of cluster.status."""
 
-    cluster_id: str
-    node_id: int
-    leader: Optional[str]
-    term: int
-    epoch: int
-    shards: int
+    cluster_id: str  # The id of the cluster.
+    node_id: int  # The node that answered.
+    leader: Optional[str]  # The address of the leader, if the node knows it.
+    term: int  # The term of Raft, which each election raises.
+    epoch: int  # The epoch of the feed.
+    shards: int  # The number of shards of the feed.
+    # All members. Keys: id, address, role, state, applied_index, committed_index, lag, version, disk,
+    # disk_reserve, clock, fetched, fetching, fetch_rate.
     members: List[Dict[str, Any]]
-    digest: Dict[str, Any]
-    store: Dict[str, int]
-    uptime_s: int
+    digest: Dict[str, Any]  # A hash of all results so far. Keys: index, value.
+    store: Dict[str, int]  # Figures about the node's store. Their names may change between releases.
+    uptime_s: int  # Seconds since the node started.
+    # The level that this node has executed. A node that is not ready may report a lower one than the cluster
+    # has.
+    level: int
+    # How far the time of the log is ahead of the clocks of a majority; 0 except on the leader.
+    time_ahead_ms: int
+    # Only on the leader: the pending `member.change`. Keys: action, id, address, client.
+    change: Optional[Dict[str, Any]]
+    may_lack = frozenset({"change"})
+
+
+class Consumer(Record):
+    """A named position in the feed, whose events workers share."""
+
+    name: str  # The name of the consumer.
+    machines: Optional[List[str]]  # Only events of these machines; None: all.
+    states: Optional[List[str]]  # Only events that lead to these states; None: all.
+    events: Optional[List[str]]  # Only events with these names; None: all.
+    lease_ms: int  # The length of a lease.
+    retry_ms: List[int]  # The delay before each retry.
+    max_leases: int  # The number of leases at a time.
+    max_failures: int  # Failures in a row until it is blocked.
+    skip_dead: bool  # True if orders continue after dead letters.
+    url: Optional[str]  # The address of the webhook.
+    secret_version: int  # The version of the webhook's secret.
+    stopped: Optional[str]  # The reason, if the consumer is stopped.
+    blocked: bool  # True if it is blocked after too many failures.
+    lag: int  # Events that are not done, up to 10,000, except those of orders that wait for a failed event.
+    oldest_at: Optional[int]  # The time of the first of these events.
+    parked: int  # The number of orders that wait for a retry.
+    dead: int  # The number of dead letters.
+    leases: List[Dict[str, Any]]  # The leases of its workers. Keys: shard, lease, actor, until.
+
+
+class FailedEvent(Record):
+    """An event that a worker could not process."""
+
+    seq: int  # The number of the event.
+    id: str  # The id of the order.
+    attempts: int  # The number of failed deliveries.
+    error: Optional[str]  # The reason that the worker gave.
+    retry_at: Optional[int]  # When the event is delivered again; None for a dead letter.
+
+
+class Erasure(Record):
+    """The result of order.forget."""
+
+    forgotten: int  # The number of ended orders, whose data is now erased.
+    waiting: int  # The number of live orders, which are forgotten when they have ended.
+    cursor: Optional[str]  # Requests the next page; None on the last page.
+    # The attributes of which this call erased a value. If it is empty, no attribute was erased.
+    erased: Optional[List[str]]
+    personal: Optional[List[str]]  # The attributes that the machine marks as personal. All others remain.
+    # The live orders, which still have all their data. Keys: id, state.
+    waiting_orders: Optional[List[Dict[str, Any]]]
+    dry_run: Optional[bool]  # If true, the result is a prediction, and nothing has changed.
+    may_lack = frozenset({"erased", "personal", "waiting_orders", "dry_run"})
+
+
+class Retention(Record):
+    """The result of keep.status."""
+
+    machines: List[Dict[str, Any]]  # The machines. Keys: machine, keep, first_seq, orders, complete.
+    holds: List[Dict[str, Any]]  # The holds. Keys: name, seq, machine.
+# end

@@ -9,6 +9,7 @@ from .errors import BadRequest
 
 MESSAGE_MAX = 1_048_576  # Bytes, in both directions.
 MSGID_MAX = 2**32 - 1
+PARAMS_MAX = 14  # Parameters of one request besides `timeout_ms`: see Request.copy().
 _LONGEST_HEAD = 64  # The most bytes that a message needs in addition to its parameters.
 _TIMEOUT_KEY = msgpack.packb("timeout_ms")
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)

@@ -1,5 +1,5 @@
 /*
- * error: the errors of the protocol (include/PROTOCOL.md). Thread: any.
+ * error: the errors of the protocol (docs/reference/errors.md). Thread: any.
  */
 #ifndef COMMON_ERROR_H
 #define COMMON_ERROR_H

@@ -41,7 +41,7 @@ struct sha256 hash_hmac_sha256(struct bytes key, const struct bytes *parts, size
 bool hash_equal_secret(const struct sha256 *a, const struct sha256 *b);
 
 /* Returns the shard of an order, which is the partition of the event feed that has the order's
- * events (PROTOCOL.md): XXH64(id, seed 0) modulo `shards`. */
+ * events (docs/reference/types.md): XXH64(id, seed 0) modulo `shards`. */
 static inline uint32_t
 hash_shard(struct bytes id, uint32_t shards)
 {

@@ -3,7 +3,7 @@
  * token.
  *
  * The store keeps the mask of each principal, so the values of the bits must never change.
- * include/PROTOCOL.md, "Rights", lists the methods that each right allows.
+ * docs/reference/methods/access.md lists the methods that each right allows.
  *
  * Thread: any; constants.
  */

@@ -2,14 +2,12 @@
  * methods: the methods of the protocol and their parameters, in one table.
  *
  * This table drives the decoder and the encoder of requests, the gateway (routes, OpenAPI) and the
- * test of include/PROTOCOL.md.
+ * manual's reference. src/wire/results.txt describes the results.
  *
  * To add a method:
  *   Table    Add a line to WIRE_METHOD_MAP. A new parameter also needs a #define in
  *            src/wire/methods.c and a field in struct wire_request (request.h).
- *   Docs     Add the method, its parameters and its level to the tables of PROTOCOL.md. Until then,
- *            `ctest -R wire/protocol` fails and prints the missing rows. Also describe the result
- *            there, and add an example in hex if the result has a new form.
+ *   Result   Describe its result and its errors in src/wire/results.txt.
  *   Node     Handle the method in each `switch` that the compiler reports. route() in
  *            server/methods.c passes a request to the leader or to a reader thread, depending on
  *            its enum wire_class. A write becomes a struct command (apply/entry.h), which apply/
@@ -20,11 +18,12 @@
  *            cluster level for it (common/level.h). A cluster reaches that level only after all
  *            members run the new release, so no member receives a command that it cannot execute.
  *            To test this, add a row to NEWER in tests/integration/members/levels_test.py.
- *   HTTP     Add a row to tools/gate/routes.c, and the schema of the answer to
- *            tools/gate/schemas.json.
- *   Clients  libquorder can call any method by its name (qo_request_new()). If the result needs a
- *            struct, add it in client/results/result.c. The commands of quorderctl are in the table
- *            in tools/ctl/commands.c.
+ *   HTTP     Add a row to tools/gate/routes.c.
+ *   Docs     Add a section to a page in docs/reference/methods/, and a call to
+ *            tests/reference/tour.py. Build, and run tests/reference/update, which fills the
+ *            section and writes the schemas of OpenAPI and the clients' types.
+ *   Clients  All clients can call any method by its name. If libquorder needs a struct for the
+ *            result, add it in client/results/result.c. quorderctl has tools/ctl/commands.c.
  *
  * Thread: any; constants.
  */

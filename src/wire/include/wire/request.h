@@ -1,7 +1,7 @@
 /*
  * request: decodes and encodes requests.
  *
- * wire_decode_request() checks everything that include/PROTOCOL.md calls shape and limits:
+ * wire_decode_request() checks everything that docs/reference/errors.md calls shape and limits:
  * envelope, keys, types, ranges and strings. No other module checks these again. The function also
  * converts attributes to their canonical form (common/attributes.h), and computes the content: a
  * hash that identifies repeats of a request. For an invalid request it returns the error to answer.
@@ -89,7 +89,7 @@ struct wire_shards {
     uint64_t bits[4];
 };
 
-/* A decoded request. include/PROTOCOL.md describes the parameters, and the comments below name the
+/* A decoded request. src/wire/methods.c describes the parameters, and the comments below name the
  * methods that have them. Fields that the method does not have are zero. Missing strings are
  * BYTES_NONE. */
 struct wire_request {

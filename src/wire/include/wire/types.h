@@ -2,7 +2,7 @@
  * types: the contents of responses as structs.
  *
  * A node fills and encodes these structs, and a client decodes them (wire/response.h). The fields
- * have the names of the keys in include/PROTOCOL.md, which also describes them.
+ * have the names of the keys in src/wire/results.txt, which also describes them.
  *
  * Strings are borrowed. BYTES_NONE is nil, which differs from an empty string. For the encoder,
  * `attributes` is in the internal format of common/attributes.h, or BYTES_NONE if there are none.
@@ -161,7 +161,7 @@ struct wire_resource {
 
 /*
  * An error: `[number, message, details]`. The comments below name the errors that use each field.
- * PROTOCOL.md has a table with the keys of each error. The encoder writes only these keys, and
+ * docs/reference/errors.md has the keys of each error. The encoder writes only these keys, and
  * ignores the other fields. After decoding, missing fields are zero.
  */
 struct wire_failure {

@@ -1,6 +1,6 @@
 /*
  * results: converts the structures of libquorder to JSON with the same keys as in
- * include/PROTOCOL.md.
+ * src/wire/results.txt.
  *
  * Thread: any. Memory: the caller owns each json_t that is returned.
  */

@@ -1,0 +1,197 @@
+"""Generates the blocks of the manual's reference pages and of include/PROTOCOL.md."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import re
+from typing import Any, Iterable, Iterator
+
+import blocks
+import examples
+from description import BASIC, ROOT, Description, Record, Type
+from tour import Answer
+
+REFERENCE = ROOT / "docs" / "reference"
+SHARED = ("Receipt", "Order", "Event", "Resource")  # The records that types.md describes.
+EVERYWHERE = ("trace", "timeout_ms")  # The parameters that methods.md describes.
+KINDS = {"write": "Write", "read": "Read", "local": "Local"}
+WORDS = {"int": "integer", "bool": "boolean", "bin": "binary", "attributes": "map of attributes",
+         "choice": "string, list or map"}
+
+
+def table(head: str, rows: Iterable[Iterable[object]]) -> str:
+    lines = [head.split(", "), ["---"] * len(head.split(", ")), *rows]
+    return "".join("|" + "".join(f" {cell} |" if cell != "" else " |" for cell in line) + "\n"
+                   for line in lines)
+
+
+def quoted(names: Iterable[str]) -> str:
+    return ", ".join(f"`{name}`" for name in names)
+
+
+def last_cells(present: str, column: int) -> dict[str, str]:
+    """Returns the hand-written last cell of each row of a table, by the name in another cell."""
+    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in present.splitlines()[2:]]
+    return {row[column].strip("`"): row[-1] for row in rows}
+
+
+def from_level(about: str, level: int, otherwise: int) -> str:
+    return f"{about} From level {level} on." if level > otherwise else about
+
+
+def type_of_param(param: dict[str, Any]) -> str:
+    if param["words"]:
+        return quoted(param["words"].split())
+    if not param["limits"]:
+        return str(param["type"])
+    least, most = param["limits"]
+    return f"{param['type']}, {least:,} to {most:,}" + (" bytes" if param["type"] == "string" else "")
+
+
+def table_of_params(params: list[dict[str, Any]], level: int) -> str:
+    return table("parameter, type, meaning", (
+        (f"`{one['name']}`" + ("" if one["required"] else "?"), type_of_param(one),
+         from_level(one["about"], one["level"], level))
+        for one in sorted(params, key=lambda one: not one["required"])))
+
+
+class Pages:
+    """The pages, and the sources from which their blocks are made."""
+
+    def __init__(self, description: Description, tables: dict[str, Any], answers: list[Answer],
+                 routes: str) -> None:
+        self._description = description
+        self._methods = {one["name"]: one for one in tables["methods"]}
+        self._errors = tables["errors"]
+        self._examples = {one.method: one for one in answers if one.is_example}
+        self._routes = routes
+        self._path = REFERENCE  # The page that is being filled.
+        others = ("methods", "types", "errors", "limits", "routes")
+        self.paths = [ROOT / "include" / "PROTOCOL.md", *sorted(REFERENCE.glob("methods/*.md")),
+                      *(REFERENCE / f"{name}.md" for name in others)]
+        self.homes = {method: path for path in self.paths
+                      for method in blocks.arguments(path.read_text(), "method")}
+
+    def filled(self, path: pathlib.Path) -> str:
+        self._path = path
+        return blocks.filled(path.read_text(), {
+            "method": self._method, "example": self._example, "index": self._index, "type": self._type,
+            "everywhere": self._everywhere, "errors": self._errors_table, "limits": self._limits,
+            "rights": self._rights, "recorded": self._recorded, "levels": self._levels,
+            "routes": lambda *_: self._routes})
+
+    def _link(self, text: str, page: pathlib.Path, anchor: str = "") -> str:
+        target = "" if page == self._path else os.path.relpath(page, self._path.parent)
+        return f"[{text}]({target}{'#' if anchor else ''}{anchor})"
+
+    def _link_to_method(self, name: str) -> str:
+        return self._link(f"`{name}`", self.homes[name], name.replace(".", ""))
+
+    # -- Results -----------------------------------------------------------------------------------
+
+    def _in_words(self, kind: Type) -> str:
+        parts = [self._in_words(part) for part in kind.parts]
+        if kind.form == "any":
+            return " or ".join(parts)
+        if kind.form == "list":
+            one, _, other = parts[0].partition(" or ")
+            return "list of " + re.sub(r"(\]|$)", r"s\1", one, count=1) + (other and f" or {other}")
+        if kind.form == "map":
+            return f"map of {kind.name} to {parts[0]}"
+        if kind.name in SHARED:
+            return self._link(kind.name.lower(), REFERENCE / "types.md", kind.name.lower())
+        if kind.name == "error":
+            return self._link("error", REFERENCE / "errors.md")
+        return WORDS.get(kind.name, kind.name) if kind.name in BASIC else "map"
+
+    def _rows(self, record: Record, prefix: str, level: int) -> Iterator[tuple[str, str, str]]:
+        """Yields a row for each key, followed by the keys of the records inside it."""
+        for key in record.keys:
+            yield (f"`{prefix}{key.name}`" + "?" * key.optional, self._in_words(key.type),
+                   from_level(key.about, key.level, level))
+            for name in key.type.names():
+                if name not in (*BASIC, *SHARED):
+                    inner = f"{prefix}{key.name}{'[]' if key.type.form == 'list' else ''}."
+                    yield from self._rows(self._description.records[name], inner, level)
+
+    def _type(self, name: str, _: str) -> str:
+        record = self._description.records[name]
+        return f"{record.about}\n\n" + table("key, type, meaning", self._rows(record, "", 1))
+
+    def _result(self, record: Record, level: int) -> str:
+        if record.name in SHARED or record.alias:
+            return f"**Result:** {self._in_words(record.alias or Type('name', record.name))}.\n"
+        if not record.keys:
+            return "**Result:** an empty map.\n"
+        return table("result, type, meaning", self._rows(record, "", level))
+
+    # -- Methods -----------------------------------------------------------------------------------
+
+    def _method(self, name: str, _: str) -> str:
+        method, result = self._methods[name], self._description.methods[name]
+        facts = [self._link(KINDS[method["kind"]], REFERENCE / "methods.md", "kinds-of-methods"),
+                 f"right `{method['right']}`" if method["right"] else "no right needed",
+                 *[f"from level {method['level']} on"] * (method["level"] > 1),
+                 *["leaves an audit record"] * method["recorded"]]
+        params = [one for one in method["params"] if one["name"] not in EVERYWHERE]
+        errors = self._link("Errors", REFERENCE / "errors.md")
+        return "\n".join((
+            f"{result.summary}\n", "; ".join(facts) + ".\n",
+            table_of_params(params, method["level"]) if params else "**Parameters:** none.\n",
+            self._result(self._description.records[result.record], method["level"]),
+            f"**{errors}:** {quoted(result.errors) or 'only those of every method'}.\n"))
+
+    def _example(self, name: str, present: str) -> str:
+        return examples.example(self._description, self._examples[name], present)
+
+    def _index(self, *_: str) -> str:
+        return table("method, kind, right, level, purpose", (
+            (self._link_to_method(name), method["kind"], f"`{method['right']}`" if method["right"] else "",
+             method["level"], self._description.methods[name].summary)
+            for name, method in self._methods.items()))
+
+    def _everywhere(self, *_: str) -> str:
+        return table_of_params(self._methods["ping"]["params"], 1)
+
+    def _rights(self, *_: str) -> str:
+        rights = dict.fromkeys(one["right"] for one in self._methods.values())
+        return table("right, methods", (
+            (f"`{right}`" if right else "none",
+             quoted(name for name, one in self._methods.items() if one["right"] == right))
+            for right in rights))
+
+    def _recorded(self, *_: str) -> str:
+        names = quoted(name for name, one in self._methods.items() if one["recorded"])
+        return f"These methods leave a record for each success: {names}.\n"
+
+    def _levels(self, *_: str) -> str:
+        methods = self._methods.values()
+        params = [(one["name"], param) for one in methods for param in one["params"]]
+        rows = []
+        for level in sorted({one["level"] for one in (*methods, *(param for _, param in params))} - {0, 1}):
+            added: dict[str, list[str]] = {}
+            for name, param in params:
+                if param["level"] == level:
+                    added.setdefault(name, []).append(param["name"])
+            rows.append((level, quoted(one["name"] for one in methods if one["level"] == level),
+                         "; ".join(f"{quoted(names)} in `{name}`" for name, names in added.items())))
+        return table("level, new methods, new parameters", rows)
+
+    # -- Tables whose last column is written by hand -----------------------------------------------
+
+    def _errors_table(self, _: str, present: str) -> str:
+        meanings = last_cells(present, 1)
+        return table("number, code, keys, when", (
+            (error["number"], f"`{error['code']}`",
+             ", ".join(f"`{key}`" + "?" * (key not in error["required"])
+                       for key in error["keys"] if key not in ("code", "applied")),
+             meanings.get(error["code"], "")) for error in self._errors))
+
+    def _limits(self, _: str, present: str) -> str:
+        meanings, rows = last_cells(present, 0), []
+        for name, limit in self._examples["hello"].result["limits"].items():
+            inner = {f"{name}.{key}": one for key, one in limit.items()} if isinstance(limit, dict) else {}
+            rows += [(f"`{key}`", f"{one:,}", meanings.get(key, ""))
+                     for key, one in (inner or {name: limit}).items()]
+        return table("name, maximum, of", rows)

@@ -1,0 +1,107 @@
+#!/usr/bin/python3
+"""
+Goal: src/wire/results.txt describes exactly what nodes answer, and everything that is generated from it is
+current.
+Method: tour.py calls every method on a real node. Each answer must fit its description, and each described
+key and error must occur in some answer.
+"""
+
+import difflib
+import re
+import unittest
+
+import blocks
+from description import ROOT
+from generated import Sources
+from pages import REFERENCE
+
+# A member reports these keys only during the moments in which it fetches the state of another one.
+RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate"}
+# This error needs a log that is long enough to be truncated.
+RARE_ERRORS = {("backup.log", "not_found")}
+
+# The functions of tools/common/results.c, each with the records that it writes and the keys that it omits.
+TOOLS = {
+    "json_of_receipt": (["Receipt"], set()),
+    "json_of_order": (["Order", "deadline"], {"applied_seq"}),
+    "json_of_event": (["Event"], {"attempt", "principal"}),
+    "json_of_machine": (["Machine"], {"source"}),
+    "json_of_status": (["Status", "member", "digest"], {
+        "level", "time_ahead_ms", "change", "version", "disk", "disk_reserve", "clock", "fetched", "fetching",
+        "fetch_rate"})}
+
+
+class Reference(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.sources = Sources()
+        cls.description = cls.sources.description
+        cls.results = [one for one in cls.sources.answers if not one.error]
+
+    def test_every_method_has_a_description_a_section_and_an_example(self):
+        self.assertEqual(self.sources.incomplete_methods(), [])
+        for method, path in self.sources.pages.homes.items():
+            self.assertIn(f"\n## {method}\n", path.read_text())
+            self.assertIn(method, blocks.arguments(path.read_text(), "example"))
+
+    def test_answers_fit_their_description(self):
+        found = {one for answer in self.results
+                 for one in self.description.check(answer.method, answer.result)}
+        self.assertEqual(found, set())
+
+    def test_every_described_key_occurs(self):
+        seen = set()
+        for answer in self.results:
+            self.description.check(answer.method, answer.result, seen)
+        described = {f"{record.name}.{key.name}" for record in self.description.records.values()
+                     for key in record.keys if record.name != "common"}
+        self.assertEqual(described - seen - RARE_KEYS, set())
+
+    def test_every_key_of_the_encoders_is_described(self):
+        """Finds optional keys that the tour does not provoke."""
+        described = {key.name for record in self.description.records.values() for key in record.keys}
+        source = "".join((ROOT / "src" / "wire" / name).read_text() for name in ("response.c", "answers.c"))
+        written = set(re.findall(r'\b[A-Z][A-Z_0-9]*\((?:wire_\w+, )?"(\w+)"', source))
+        self.assertEqual(written - described, set())
+        self.assertEqual({one.split(".")[1] for one in RARE_KEYS} - written, set())
+
+    def test_the_listed_errors_are_those_that_occur(self):
+        listed = {(method, code) for method, one in self.description.methods.items() for code in one.errors}
+        self.assertEqual({(one.method, one.error) for one in self.sources.answers if one.error},
+                         listed - RARE_ERRORS)
+
+    def test_the_comparison_finds_differences(self):
+        order = next(one.result for one in self.results if one.method == "order.get")
+        changed = {**order, "colour": "red", "final": 0, "allowed": [1], "deadline": {"at": 1}}
+        del changed["state"]
+        self.assertEqual(self.description.check("order.get", changed), [
+            "order.get.colour is not described", "order.get.state is missing",
+            "order.get.final has the wrong type: 0", "order.get.allowed[] has the wrong type: 1",
+            "order.get.deadline.event is missing"])
+
+    def test_the_tools_write_the_described_keys(self):
+        source = (ROOT / "tools" / "common" / "results.c").read_text()
+        functions = dict(re.findall(r"^(\w+)\(.*?^{$(.*?)^}$", source, re.M | re.S))
+        for name, (records, omitted) in TOOLS.items():
+            called = [functions[one] for one in re.findall(r"\b(set_\w+)\(", functions[name])]
+            written = set(re.findall(r'"(\w+)"', "".join([functions[name], *called])))
+            described = {key.name for one in records for key in self.description.records[one].keys}
+            self.assertEqual(written, described - omitted, name)
+
+    def test_every_error_and_limit_is_explained(self):
+        for page in ("errors.md", "limits.md"):
+            rows = self.sources.pages.filled(REFERENCE / page).splitlines()
+            self.assertEqual([row for row in rows if row.endswith("| |")], [], f"empty cells in {page}")
+
+    def test_generated_files_are_current(self):
+        changes = []
+        for path, text in self.sources.outdated_files().items():
+            changes += difflib.unified_diff(path.read_text().splitlines(True), text.splitlines(True),
+                                            str(path), n=0)
+        self.assertFalse(bool(changes), "run tests/reference/update:\n" + "".join(changes[:100]))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, warnings="ignore")

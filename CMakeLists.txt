@@ -70,12 +70,13 @@ add_subdirectory(tools)
 # The installed pages and the files that they link to are in one folder.
 foreach(name README.md security.md)
     file(READ "cluster/${name}" page)
-    string(REPLACE "](../include/PROTOCOL.md" "](PROTOCOL.md" page "${page}")
+    string(REGEX REPLACE "\\]\\(\\.\\./(include|docs)/" "](\\1/" page "${page}")
     file(WRITE "${PROJECT_BINARY_DIR}/installed/${name}" "${page}")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "cluster/${name}")
     install(FILES "${PROJECT_BINARY_DIR}/installed/${name}" DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
 endforeach()
-install(FILES include/PROTOCOL.md
+install(FILES include/PROTOCOL.md DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder/include")
+install(FILES
     cluster/quorderd.service cluster/quorder-gate.service cluster/quorderd.yaml
     cluster/Containerfile cluster/kubernetes.yaml
     DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")

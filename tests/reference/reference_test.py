@@ -64,6 +64,7 @@ class Reference(unittest.TestCase):
         described = {key.name for record in self.description.records.values() for key in record.keys}
         source = "".join((ROOT / "src" / "wire" / name).read_text() for name in ("response.c", "answers.c"))
         written = set(re.findall(r'\b[A-Z][A-Z_0-9]*\((?:wire_\w+, )?"(\w+)"', source))
+        written |= set(re.findall(r'\bput_\w+\(buf, "(\w+)"', source))
         self.assertEqual(written - described, set())
         self.assertEqual({one.split(".")[1] for one in RARE_KEYS} - written, set())
 

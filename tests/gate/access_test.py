@@ -130,6 +130,13 @@ class Access(page.PageTest):
         answer = self.gate.ask("POST", "/login", {"token": self.writer}, X_Forwarded_Proto="https")
         self.assertIn("; Secure", answer.headers["Set-Cookie"])
 
+    def test_a_403_names_the_roles(self):
+        self.assertEqual(self.ask(self.administrator, "PUT", "/machines", TICKET).status, 200)
+        order = {"id": "r-1", "machine": "ticket"}
+        self.assertEqual(self.ask(self.writer, "POST", "/orders", order).status, 201)
+        answer = self.ask(self.writer, "POST", "/orders/r-1/events/lose")
+        self.assertEqual((answer.status, answer.json["needs"], answer.json["roles"]), (403, "role", ["boss"]))
+
     def test_forms_of_a_bearer_token(self):
         self.assertEqual(self.ask(f" {self.reader}", "GET", "/machines").status, 200)
         answer = self.ask("x" * 2000, "GET", "/machines")

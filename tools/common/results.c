@@ -212,6 +212,13 @@ json_of_failure(const struct qo_failure *failure)
     }
     set_text(object, "method", failure->method);
     set_text(object, "needs", failure->needs);
+    if (failure->needs != NULL && strcmp(failure->needs, "role") == 0) {
+        json_t *roles = json_array();
+        for (size_t i = 0; i < failure->roles_count; i++) {
+            json_add(roles, json_text(failure->roles[i]));
+        }
+        json_set(object, "roles", roles);
+    }
     set_text(object, "what", failure->what);
     set_natural(object, "version", failure->version,
                 code == QO_CODE_ALREADY_EXISTS ||

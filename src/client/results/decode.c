@@ -138,6 +138,8 @@ decode_failure(struct arena *arena, struct wire_reader *reader, bool *unknown_ef
         .has_index = from.has_index,
         .index = from.index,
         .when = decode_text(arena, from.when),
+        .roles = from.roles.count > 0 ? copy_texts(arena, from.roles) : NULL,
+        .roles_count = from.roles.count,
         .order = decode_text(arena, from.order),
         .has_capacity = from.has_capacity,
         .capacity = from.capacity,

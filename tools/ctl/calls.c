@@ -8,6 +8,8 @@
 
 #include "common/assert.h"
 #include "common/hash.h"
+#include "common/level.h"
+#include "tools/results.h"
 
 /* The time limit of one attempt; --timeout limits all attempts together. */
 enum { ATTEMPT_TIMEOUT_MS = 5000 };
@@ -82,6 +84,23 @@ ctl_look_up(struct ctl *ctl, struct qo_request *request)
         result = NULL;
     }
     return result;
+}
+
+int64_t
+ctl_confirm_level(struct ctl *ctl, const struct qo_result *status)
+{
+    int64_t level = integer_of_key(status, "level");
+    if (level >= LEVEL_5) {
+        return level;
+    }
+    struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
+    struct qo_result *result = ctl_call(ctl, request);
+    /* Only a cluster with level 5 has this method, or access control. */
+    bool has_level_5 = result != NULL && (qo_result_outcome(result) == QO_OUTCOME_OK ||
+                                          qo_result_failure(result)->code == QO_CODE_FORBIDDEN);
+    qo_result_free(result);
+    qo_request_free(request);
+    return has_level_5 ? LEVEL_5 : level;
 }
 
 bool

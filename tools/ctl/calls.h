@@ -22,6 +22,11 @@ struct qo_result *ctl_call(struct ctl *ctl, struct qo_request *request);
  * fails, returns NULL without printing a message. */
 struct qo_result *ctl_look_up(struct ctl *ctl, struct qo_request *request);
 
+/* Returns the cluster's level, given a successful result of cluster.status. That result has the
+ * level that one node has seen, which is too low if the node is behind. So a level below LEVEL_5 is
+ * checked with a request that the leader decides. */
+int64_t ctl_confirm_level(struct ctl *ctl, const struct qo_result *status);
+
 /* Stores the request's order, machine and version in `subject_id`, `subject_machine` and
  * `subject_version` (ctl.h), so that error messages can name them. ctl_call() does this, except for
  * requests that qo_request_new() has made. For these, the caller sets the three fields itself. */

@@ -88,6 +88,14 @@ class Levels(updates.Updates):
 class Behind(updates.Updates):
     release = RELEASE
     flags = quorder.CALM
+    machines = (TABLES,)
+
+    def import_guest(self):
+        """Imports an order, and returns the messages of quorderctl."""
+        file = self.cluster.directory / "guests.csv"
+        file.write_text("id,state,guest\nann,ASKED,Ann\n")
+        return updates.run(BUILD / "tools/ctl/quorderctl", "-e", self.cluster.address(1), "order", "import",
+                           file, "--machine", "table", text=True).stderr
 
     def test_follower_that_has_missed_the_upgrade(self):
         newer = (("feed.read", {"skip_imported": True}), ("keep.hold", {"name": "archive"}),
@@ -98,6 +106,7 @@ class Behind(updates.Updates):
             for (method, params), number in zip(newer, (100, 101, 101)):
                 self.assertEqual(self.refused(number, self.cluster.call, n, method, **params)["reason"],
                                  "level")
+        self.assertIn("only after `quorderctl cluster upgrade`", self.import_guest())
         leader = self.cluster.leader()
         behind, down = self.cluster.others(leader)
 

@@ -120,7 +120,7 @@ read_level(struct import *import)
     struct qo_request request = {.method = QO_METHOD_STATUS};
     struct qo_result *result = ctl_call(import->ctl, &request);
     int status = ctl_check_result(import->ctl, result);
-    import->level = integer_of_key(result, "level");
+    import->level = status == EXIT_OK ? ctl_confirm_level(import->ctl, result) : 0;
     bool wants_events = (import->ctl->given & OWN(KEY_EVENTS)) != 0;
     import->places_orders = !wants_events && import->level >= LEVEL_5;
     if (status == EXIT_OK && !wants_events && !import->places_orders) {

@@ -409,7 +409,7 @@ try_file(struct sending *sending)
 {
     struct qo_request request = {.method = QO_METHOD_STATUS};
     struct qo_result *result = ctl_look_up(sending->ctl, &request);
-    int64_t level = result != NULL ? integer_of_key(result, "level") : LEVEL_NEWEST;
+    int64_t level = result != NULL ? ctl_confirm_level(sending->ctl, result) : LEVEL_NEWEST;
     qo_result_free(result);
     sending->forecast = forecast_open(sending->ctl, level);
     int status = send_file(sending);

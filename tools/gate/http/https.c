@@ -57,6 +57,7 @@ parse_pair(const struct tls_pair *pair, struct parsed *out)
     return error < 0 ? error : 0;
 }
 
+/* NOLINTBEGIN(readability-function-size): GnuTLS defines the parameters. */
 int
 https_choose_certificate(gnutls_session_t session, const struct gnutls_cert_retr_st *info,
                          gnutls_pcert_st **chain_out, unsigned *count_out,
@@ -80,6 +81,7 @@ https_choose_certificate(gnutls_session_t session, const struct gnutls_cert_retr
     *flags_out = GNUTLS_CERT_RETR_DEINIT_ALL;
     return 0;
 }
+/* NOLINTEND(readability-function-size) */
 
 static void
 replace_current(struct tls_pair pair, int64_t expiry_s)

@@ -4,7 +4,7 @@
  * A browser sends the origin of the page in the header `Origin`; other programs do not send it. The
  * gateway allows its own page and the origins given with --allow-origin.
  * A page is its own if the
- * browser says so, or if the origin has the name in the header `Host`.
+ * browser reports that, or if the origin has the name in the header `Host`.
  *
  * There is one exception. Any web site can point its name at 127.0.0.1 (DNS rebinding), and its
  * page then looks like the gateway's own. So a gateway on loopback, without TLS and without access

@@ -6,7 +6,6 @@ that release, and repairs its store again after the next update.
 Method: build the release from the project's history, and make it leave erased values in two ways.
 """
 
-import quorder
 import updates
 from quorder import BUILD, Refused, eventually
 from updates import Updates, old_build

@@ -48,7 +48,7 @@ qo_integration_tests(orders
     resources takes timers)
 qo_integration_tests(members
     addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
-    rebuild recover restart rolling secret tls tls_update update)
+    rebuild recover repair restart rolling secret tls tls_update update)
 qo_integration_tests(members first_entry guarded_update late_transfer)
 set_tests_properties(integration/levels PROPERTIES LABELS "integration;long") # Also builds a release.
 qo_integration_tests(storage backup birth crash disk flips lost_writes memory)

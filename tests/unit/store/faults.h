@@ -50,10 +50,11 @@ skip_fdatasync(int fd)
 
 /* The test waits for compactions, which would hardly run with a low priority on a busy host. */
 __typeof__(rocksdb_env_lower_thread_pool_cpu_priority)
-    __wrap_rocksdb_env_lower_thread_pool_cpu_priority;
+    wrap_rocksdb_env_lower_thread_pool_cpu_priority __asm__(
+        "__wrap_rocksdb_env_lower_thread_pool_cpu_priority");
 
 void
-__wrap_rocksdb_env_lower_thread_pool_cpu_priority(rocksdb_env_t *env)
+wrap_rocksdb_env_lower_thread_pool_cpu_priority(rocksdb_env_t *env)
 {
     (void)env;
 }
@@ -83,17 +84,19 @@ write_unless_full(int fd, const void *data, size_t size)
     return syscall(SYS_write, fd, data, size);
 }
 
-__typeof__(rocksdb_compact_range_cf_opt) __real_rocksdb_compact_range_cf_opt,
-    __wrap_rocksdb_compact_range_cf_opt;
+__typeof__(rocksdb_compact_range_cf_opt)
+    real_rocksdb_compact_range_cf_opt __asm__("__real_rocksdb_compact_range_cf_opt");
+__typeof__(rocksdb_compact_range_cf_opt)
+    wrap_rocksdb_compact_range_cf_opt __asm__("__wrap_rocksdb_compact_range_cf_opt");
 
 void
-__wrap_rocksdb_compact_range_cf_opt(rocksdb_t *db, rocksdb_column_family_handle_t *family,
-                                    rocksdb_compactoptions_t *options, const char *from,
-                                    size_t from_size, const char *end, size_t end_size)
+wrap_rocksdb_compact_range_cf_opt(rocksdb_t *db, rocksdb_column_family_handle_t *family,
+                                  rocksdb_compactoptions_t *options, const char *from,
+                                  size_t from_size, const char *end, size_t end_size)
 {
     uint32_t failed_writes = atomic_load(&faults.failed_writes);
     atomic_store(&faults.disk_is_full, faults.fills_disk);
-    __real_rocksdb_compact_range_cf_opt(db, family, options, from, from_size, end, end_size);
+    real_rocksdb_compact_range_cf_opt(db, family, options, from, from_size, end, end_size);
     atomic_store(&faults.disk_is_full, false);
     faults.fills_disk = faults.fills_disk && atomic_load(&faults.failed_writes) == failed_writes;
 }

@@ -72,21 +72,23 @@ one_in(uint64_t count)
 
 /* -- The log, and restarts ----------------------------------------------------------------- */
 
-__typeof__(apply_execute) __real_apply_execute, __wrap_apply_execute;
-__typeof__(store_get_event) __real_store_get_event, __wrap_store_get_event;
+__typeof__(apply_execute) real_apply_execute __asm__("__real_apply_execute");
+__typeof__(apply_execute) wrap_apply_execute __asm__("__wrap_apply_execute");
+__typeof__(store_get_event) real_store_get_event __asm__("__real_store_get_event");
+__typeof__(store_get_event) wrap_store_get_event __asm__("__wrap_store_get_event");
 
 void
-__wrap_apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
-                     struct arena *arena, struct apply_results *results)
+wrap_apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
+                   struct arena *arena, struct apply_results *results)
 {
     buf_put_bytes32(&test.log, entry);
-    __real_apply_execute(apply, index, term, entry, arena, results);
+    real_apply_execute(apply, index, term, entry, arena, results);
 }
 
 bool
-__wrap_store_get_event(struct store *store, uint64_t seq, struct buf *out)
+wrap_store_get_event(struct store *store, uint64_t seq, struct buf *out)
 {
-    bool found = __real_store_get_event(store, seq, out);
+    bool found = real_store_get_event(store, seq, out);
     if (found && test.drops_event && seq < store_first_kept(store, 0)) {
         test.drops_event = false;
         test.dropped_events++;
@@ -116,7 +118,7 @@ start_store(void)
         struct bytes entry = cursor_bytes32(&log);
         struct apply_results results;
         if (index > store_applied(world->store)->index) {
-            __real_apply_execute(world->apply, index, world->term, entry, &world->arena, &results);
+            real_apply_execute(world->apply, index, world->term, entry, &world->arena, &results);
             apply_commit(world->apply);
         }
     }

@@ -167,7 +167,7 @@ static const struct fields caller_fields = FIELDS(caller_table);
 
 static const struct field keep_table[] = {
     FIELD(keep, U8, action),    FIELD(keep, BYTES8, name),     FIELD(keep, BYTES8, machine),
-    FIELD_HAS(keep, LE64, seq), FIELD(keep, LE32, definition),
+    FIELD_HAS(keep, LE64, seq), FIELD(keep, LE32, definition), FIELD(keep, LE64, from),
 };
 
 /* The fields of each kind of command. A kind without fields is unknown. */
@@ -340,10 +340,11 @@ consumer_valid(const struct command *command)
 static bool
 keep_valid(const struct keep *keep)
 {
-    bool removes = keep->action == KEEP_REMOVE;
-    return keep->action >= KEEP_REMOVE && keep->action <= KEEP_RELEASE &&
-           removes == (keep->name.data == NULL) && (removes || is_valid_name(keep->name)) &&
-           (!removes || keep->has_seq) && (!removes || keep->machine.data != NULL) &&
+    bool of_hold = keep->action == KEEP_HOLD || keep->action == KEEP_RELEASE;
+    bool of_machine = keep->action == KEEP_REMOVE || keep->action == KEEP_LOWER;
+    return keep->action >= KEEP_REMOVE && keep->action <= KEEP_REPAIR &&
+           (of_hold ? is_valid_name(keep->name) : keep->name.data == NULL && keep->has_seq) &&
+           (!of_machine || keep->machine.data != NULL) &&
            (keep->machine.data == NULL || is_valid_name(keep->machine));
 }
 

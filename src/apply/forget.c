@@ -5,7 +5,8 @@
  * and `trace`. Hashes from which a value could be guessed are erased, too: the digest of each
  * request's content, and the chain hashes. An event's chain hash covers the event and all earlier
  * ones of its order, so these hashes are computed again from the first version on. Then the order
- * gets the event `@forget`.
+ * gets the event `@forget`. From level 6 on, the errors that workers of consumers have reported for
+ * these events are erased as well.
  *
  * One log entry rewrites at most QO_FORGET_EVENTS_MAX events. If an order has more, a row (struct
  * store_waiting) stores the first version that is not rewritten yet, and a later command continues
@@ -17,6 +18,7 @@
 #include "apply/personal.h"
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "common/level.h"
 #include "state.h"
 
 struct forgetting {
@@ -27,6 +29,12 @@ struct forgetting {
     struct bytes actor, reason;
     bool waits; /* The order has a struct store_waiting, which contains `next_version`. */
     uint64_t next_version;
+};
+
+/* An order of which the current entry has erased events. */
+struct erased_order {
+    const struct erased_order *next;
+    struct bytes id;
 };
 
 /* Reports whether the leader has proposed the command for an order that no longer waits. The order
@@ -134,14 +142,16 @@ erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t 
 /* Writes an event again without personal data. `chain` must contain the chain hash of the order's
  * previous event, and receives that of this event. Also deletes the index rows of personal values
  * that the order no longer has. Index rows of the current values remain until add_forget_event()
- * removes these values from the record. */
+ * removes these values from the record. `record` is NULL if the order was removed. */
 static void
 erase_event(struct apply *apply, const struct forgetting *forgetting,
             const struct order_record *record, uint64_t seq, struct sha256 *chain)
 {
     struct event_record event;
     event_read(apply, seq, &event);
-    erase_indexed(apply, forgetting, record->created_at, event.attributes, record->attributes);
+    if (record != NULL) {
+        erase_indexed(apply, forgetting, record->created_at, event.attributes, record->attributes);
+    }
     if (!event.timer) {
         event.actor = BYTES_NONE;
     }
@@ -175,8 +185,11 @@ erase_versions(struct apply *apply, const struct forgetting *forgetting,
     if (before > 0 && exists) {
         chain = event.chain;
     }
+    const struct failing_consumer *failing =
+        apply->applied.level >= LEVEL_6 ? consumers_list_failing(apply) : NULL;
     for (uint32_t i = left; i < count; i++) {
         erase_event(apply, forgetting, record, seqs[i], &chain);
+        consumers_erase_error(apply, failing, seqs[i]);
     }
     return chain;
 }
@@ -227,6 +240,15 @@ add_forget_event(struct apply *apply, const struct forgetting *forgetting,
     return change.seq;
 }
 
+static void
+note_erased(struct apply *apply, struct bytes id, uint32_t events)
+{
+    struct erased_order *order = arena_alloc(&apply->scratch, sizeof *order);
+    *order = (struct erased_order){apply->erased > 0 ? apply->erased_orders : NULL, id};
+    apply->erased_orders = order;
+    apply->erased += events;
+}
+
 /* Erases the personal data from as many events as this log entry may still rewrite. After the
  * order's last event, adds the event `@forget` and sets `seq_out` to its seq. */
 static enum forget_progress
@@ -244,7 +266,7 @@ erase_order(struct apply *apply, struct forgetting *forgetting, struct order_rec
     }
     uint32_t count = left < room ? (uint32_t)left : room;
     struct sha256 chain = erase_versions(apply, forgetting, record, count);
-    apply->erased += count;
+    note_erased(apply, forgetting->id, count);
     if (count < left) {
         const struct store_waiting waiting = {.next_version = forgetting->next_version + count,
                                               .actor = forgetting->actor,
@@ -304,6 +326,19 @@ may_forget(struct apply *apply, struct forgetting *forgetting, struct outcome *o
     return machine_is_covered(apply, &cause, forgetting->definition, outcome);
 }
 
+/* Deletes the row of a forgotten order of which nothing is left: retention has removed the order,
+ * and its event `@forget`. */
+static void
+drop_forgotten(struct apply *apply, struct bytes id)
+{
+    struct store_forgotten forgotten;
+    struct event_record event;
+    if (store_get_forgotten(apply->store, id, &forgotten) &&
+        !event_find(apply, forgotten.seq, &event)) {
+        store_delete_forgotten(apply->store, id);
+    }
+}
+
 void
 forget_execute(struct apply *apply, uint32_t number, const struct command *command,
                struct command_result *result)
@@ -327,6 +362,9 @@ forget_execute(struct apply *apply, uint32_t number, const struct command *comma
         if (forgetting.waits) {
             store_delete_waiting(apply->store, forget->id);
         }
+        if (apply->applied.level >= LEVEL_6) {
+            drop_forgotten(apply, forget->id);
+        }
         outcome->error = QO_NOT_FOUND;
         outcome->what = "order";
     } else if (may_forget(apply, &forgetting, outcome)) {
@@ -338,4 +376,67 @@ forget_execute(struct apply *apply, uint32_t number, const struct command *comma
     }
     result->failed = true;
     trail_refusal(apply, number, 0, outcome);
+}
+
+bool
+forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq)
+{
+    struct store_forgotten forgotten;
+    struct store_waiting waiting;
+    for (const struct erased_order *order = apply->erased > 0 ? apply->erased_orders : NULL;
+         order != NULL; order = order->next) {
+        if (bytes_equal(order->id, id)) {
+            return true;
+        }
+    }
+    return (store_get_forgotten(apply->store, id, &forgotten) && seq < forgotten.seq) ||
+           (store_get_waiting(apply->store, id, &apply->fetched, &waiting) &&
+            waiting.next_version > 1);
+}
+
+/* -- Data that level 5 has left ------------------------------------------------------------ */
+
+void
+forget_begin_repair(struct apply *apply)
+{
+    consumers_erase_old_errors(apply);
+    if (apply->keep.machines_count > 0) {
+        const struct store_repair repair = {.next_seq = 1, .end_seq = apply->first_seq};
+        store_put_repair(apply->store, &repair);
+    }
+}
+
+/* Erases the personal data of an event whose order was removed. */
+static void
+erase_orphan(struct apply *apply, uint64_t seq)
+{
+    struct event_record event;
+    if (!event_find(apply, seq, &event)) {
+        return;
+    }
+    const struct definition *definition =
+        registry_get(apply->registry, REGISTRY_STATE, event.definition);
+    struct personal personal =
+        personal_list(apply->registry, REGISTRY_STATE, definition->machine_number, &apply->scratch);
+    const struct forgetting forgetting = {.definition = definition, .personal = &personal};
+    struct sha256 chain = {{0}};
+    erase_event(apply, &forgetting, NULL, seq, &chain);
+    consumers_erase_error(apply, consumers_list_failing(apply), seq);
+    store_needs_cleaning(apply->store);
+}
+
+uint64_t
+forget_repair(struct apply *apply, const struct keep *command)
+{
+    struct store_repair repair;
+    if (!store_get_repair(apply->store, NULL, &repair) || command->seq <= repair.next_seq ||
+        command->from >= repair.end_seq) {
+        return 0;
+    }
+    if (command->from != 0) {
+        erase_orphan(apply, command->from);
+    }
+    repair.next_seq = command->seq;
+    store_put_repair(apply->store, &repair);
+    return repair.next_seq;
 }

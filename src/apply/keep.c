@@ -11,7 +11,9 @@
  * Orders are deleted after all other commands of the entry. The store keeps the record of a deleted
  * order until the results of the entry are written. So if the order were deleted earlier, a later
  * command of the same entry would still find it there. */
+#include "apply/personal.h"
 #include "common/assert.h"
+#include "common/level.h"
 #include "state.h"
 #include "store/forget.h"
 
@@ -141,17 +143,44 @@ remove_waiting(struct apply *apply, struct bytes id)
     }
 }
 
+/* Reports whether the events after the order's end may have personal data. */
+static bool
+has_personal_amendments(struct apply *apply, const struct order_record *record)
+{
+    struct event_record event;
+    event_read(apply, record->seq, &event);
+    if (event.event == RECORD_FORGET) {
+        return false;
+    }
+    const struct arena_mark mark = arena_mark(&apply->scratch);
+    uint16_t machine = order_definition(apply, record)->machine_number;
+    uint32_t count = personal_list(apply->registry, REGISTRY_STATE, machine, &apply->scratch).count;
+    arena_rewind(&apply->scratch, mark);
+    return count > 0;
+}
+
 /* Reports whether the order must be forgotten before it is removed. Events that followed its end,
  * such as `@amend`, outlive the order, and cannot be erased without its record. If this entry has
  * reached its limit of erased events, it may have written a row that the store does not return
- * yet. */
+ * yet. From level 6 on, this function itself requests the erasure of such events, because a later
+ * order.forget would not find them. */
 static bool
 must_be_forgotten_first(struct apply *apply, struct bytes id, const struct order_record *record)
 {
     struct store_waiting waiting;
-    return record->seq > record->entered_seq &&
-           (apply->erased == store_replaced_max() ||
-            store_get_waiting(apply->store, id, &apply->fetched, &waiting));
+    if (record->seq == record->entered_seq) {
+        return false;
+    }
+    if (apply->erased == store_replaced_max() ||
+        store_get_waiting(apply->store, id, &apply->fetched, &waiting)) {
+        return true;
+    }
+    if (apply->applied.level < LEVEL_6 || !has_personal_amendments(apply, record)) {
+        return false;
+    }
+    waiting = (struct store_waiting){.next_version = 1, .reason = bytes_text("retention")};
+    store_put_waiting(apply->store, id, &waiting);
+    return true;
 }
 
 /* Deletes an ended order. It has no unique values, resources or timeout that must be released. */
@@ -174,7 +203,10 @@ remove_order(struct apply *apply, const struct definition *definition, struct by
  * the seq before which no ended order remains. The store's list of ended orders may also have stale
  * rows, of orders that have left their final state or were deleted since. Each member deletes stale
  * rows at a different time. Stale rows do not count towards the limit, so the result is the same on
- * every member. */
+ * every member.
+ *
+ * If an order cannot be deleted yet, the later ones remain too. They are still examined, so that
+ * all orders that must be forgotten first wait at the same time. */
 static uint64_t
 remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
 {
@@ -182,6 +214,7 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
     struct order_record record;
     struct bytes id, encoded;
     uint32_t looked = 0;
+    uint64_t blocked = 0; /* The next removal starts with the order that ended at this seq. */
     while (looked < QO_KEEP_ORDERS_MAX && store_list_next(list, &id, &encoded)) {
         bool decoded = order_record_decode(encoded, &record);
         QO_ASSERT(decoded);
@@ -198,11 +231,10 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
         bool ended = machine_state_final(definition->machine, record.state);
         bool changed = record.seq >= apply->first_seq; /* By the current entry. */
         if (changed || (ended && must_be_forgotten_first(apply, id, &record))) {
-            end = entered_seq; /* The next removal starts with this order. */
-            break;
+            blocked = blocked == 0 ? entered_seq : blocked;
         }
         looked++;
-        if (ended) {
+        if (ended && blocked == 0) {
             remove_order(apply, definition, id, &record);
         }
         if (looked == QO_KEEP_ORDERS_MAX) {
@@ -210,7 +242,7 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
         }
     }
     store_list_end(list);
-    return end;
+    return blocked == 0 ? end : blocked;
 }
 
 static void
@@ -227,12 +259,26 @@ remove_data(struct apply *apply, uint32_t number, const struct keep *command)
         end = apply->first_seq < end ? apply->first_seq : end;
         if (end > first) {
             first = remove_ended(apply, machine, first, end);
-            consumers_before_removal(apply, machine, first);
+            consumers_before_removal(apply, machine, command->from, first);
             keep_set_first(&apply->keep, machine, first);
             store_put_keep(apply->store, &apply->keep);
         }
     }
     trail_add(apply, number, 0, TRAIL_KEPT, first);
+}
+
+/* Executes KEEP_LOWER. Returns the new first kept seq, or 0 if it has not changed. */
+static uint64_t
+lower_first(struct apply *apply, const struct keep *command)
+{
+    int32_t machine = registry_machine(apply->registry, REGISTRY_STATE, command->machine);
+    if (machine < 0 || keep_first(&apply->keep, (uint16_t)machine) != command->seq ||
+        command->from == 0 || command->from >= command->seq) {
+        return 0;
+    }
+    keep_lower_first(&apply->keep, (uint16_t)machine, command->from);
+    store_put_keep(apply->store, &apply->keep);
+    return command->from;
 }
 
 void
@@ -250,6 +296,12 @@ keep_execute(struct apply *apply, uint32_t number, const struct command *command
         break;
     case KEEP_RELEASE:
         release_hold(apply, number, command->keep, result);
+        break;
+    case KEEP_LOWER:
+        trail_add(apply, number, 0, TRAIL_KEPT, lower_first(apply, command->keep));
+        break;
+    case KEEP_REPAIR:
+        trail_add(apply, number, 0, TRAIL_KEPT, forget_repair(apply, command->keep));
         break;
     }
 }

@@ -30,6 +30,9 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
     result->outcomes = outcome;
     result->outcomes_count = 1;
     outcome->changed = command->level > applied->level;
+    if (applied->level == LEVEL_5 && command->level >= LEVEL_6) {
+        forget_begin_repair(apply);
+    }
     if (outcome->changed) {
         applied->level = command->level;
     }

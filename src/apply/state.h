@@ -202,8 +202,9 @@ struct apply {
     struct buf trail;             /* Input of the digest: digest.c. */
     struct overlay consumer_rows; /* See consumers/rows.c. */
     struct consumer_written *consumer_written;
-    uint64_t consumer_digest; /* A hash of the rows that the command has written. */
-    uint32_t erased;          /* Events that COMMAND_FORGET has rewritten. */
+    uint64_t consumer_digest;                 /* A hash of the rows that the command has written. */
+    uint32_t erased;                          /* Events that COMMAND_FORGET has rewritten. */
+    const struct erased_order *erased_orders; /* Their orders. Valid only if `erased` is not 0. */
     bool members_changed;
     /* The entry has a command that removes old data: see keep_remove(). */
     bool removes;
@@ -552,8 +553,17 @@ bool group_repeat(struct apply *apply, uint32_t number, const struct prepared_co
 
 /* Called before the events of a machine with a seq below `end` are removed. A consumer skips a
  * removed event that it has tried and failed to process. If any other event is removed before the
- * consumer has processed it, the consumer is stopped. */
-void consumers_before_removal(struct apply *apply, uint16_t machine, uint64_t end);
+ * consumer has processed it, the consumer is stopped. None of the events precedes `from`. */
+void consumers_before_removal(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end);
+/* A worker's error text may quote personal data, so it is erased with the failed event.
+ * consumers_list_failing() returns the consumers that have failed events, in scratch memory.
+ * consumers_erase_error() erases their errors for one event. */
+struct failing_consumer;
+const struct failing_consumer *consumers_list_failing(struct apply *apply);
+void consumers_erase_error(struct apply *apply, const struct failing_consumer *failing,
+                           uint64_t seq);
+/* Erases the errors that order.forget has left at level 5. */
+void consumers_erase_old_errors(struct apply *apply);
 /* Stops all consumers and ends their leases. */
 void consumers_stop_all(struct apply *apply, const char *reason);
 
@@ -582,6 +592,12 @@ void forget_execute(struct apply *apply, uint32_t number, const struct command *
  * QO_DECLARED_ATTRIBUTES_MAX distinct personal attributes. The event `@forget` lists them all. */
 bool forget_personal_fits(struct apply *apply, const struct definition *latest,
                           const struct machine *machine);
+/* Reports whether order.forget has erased, or is erasing, this event of the order. */
+bool forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq);
+/* Called when the cluster reaches level 6. Begins to erase the data that level 5 has left. */
+void forget_begin_repair(struct apply *apply);
+/* Executes KEEP_REPAIR. Returns the seq of the next event to examine, or 0 if nothing was done. */
+uint64_t forget_repair(struct apply *apply, const struct keep *command);
 void keep_execute(struct apply *apply, uint32_t number, const struct command *command,
                   struct command_result *result);
 /* Executes the commands that remove data, after all others of the entry. */

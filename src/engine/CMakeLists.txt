@@ -3,4 +3,4 @@ qo_module(engine
         spread.c timers.c writes.c
     HEADERS include/engine/engine.h include/engine/tally.h
     USES_IN_HEADERS common store apply consensus
-    USES machine)
+    USES feed machine)

@@ -1,23 +1,28 @@
 /* See forgets.h. Thread: loop; run_scan() runs on a background thread. */
 #include "forgets.h"
 
+#include "apply/personal.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/limits.h"
+#include "feed/feed.h"
 #include "machine/machine.h"
 #include "parts.h"
 #include "store/forget.h"
+#include "store/keep.h"
 
 struct forgets {
     int64_t next_us; /* When the next scan starts. */
     bool busy;       /* True during a scan, and until its commands are executed. */
-    /* The id of the last order that a scan has examined. If it is empty, the next scan starts with
-     * the first order. */
-    struct buf last;
+    uint32_t level;  /* The cluster's level when the scan began. */
+    /* For each enum store_forget_kind: the id of the last order that a scan has examined. If it is
+     * empty, the next scan starts with the first order. */
+    struct buf last[STORE_FORGOTTEN + 1];
     struct host_work work;
     struct arena arena; /* Holds the ids in `orders`. */
     uint32_t count;
     struct forget orders[QO_FORGETS_PER_ENTRY_MAX];
+    struct keep repairs[QO_FORGETS_PER_ENTRY_MAX];
     struct command commands[QO_FORGETS_PER_ENTRY_MAX];
 };
 
@@ -47,35 +52,139 @@ has_ended(struct store_view *view, struct bytes id, struct buf *bytes)
     return machine_state_final(definition->machine, record.state);
 }
 
+/* Reports whether an event still counts, which means that retention has not removed it. */
+static bool
+is_kept(struct store_view *view, uint64_t seq, struct bytes event)
+{
+    const struct definition *definition = registry_get(
+        store_registry(store_view_store(view)), REGISTRY_PUBLISHED, event_record_definition(event));
+    QO_ASSERT(definition != NULL);
+    return seq >= keep_first(store_view_keep(view), definition->machine_number);
+}
+
+/* Reports whether retention has removed a forgotten order and its event `@forget`. */
+static bool
+is_removed(struct store_view *view, struct bytes id, struct buf *bytes)
+{
+    struct store_forgotten forgotten;
+    buf_clear(bytes);
+    if (!store_view_get_forgotten(view, id, &forgotten) ||
+        forgotten.seq >= store_first_kept(store_view_store(view), UINT16_MAX) ||
+        store_view_get_order(view, id, bytes)) {
+        return false;
+    }
+    return !store_view_get_event(view, forgotten.seq, bytes) || bytes->size == 0 ||
+           !is_kept(view, forgotten.seq, buf_bytes(bytes));
+}
+
+/* Examines the next rows of one kind, and adds a COMMAND_FORGET for each order that needs one. */
+static void
+scan_rows(struct forgets *forgets, struct store_view *view, enum store_forget_kind kind,
+          uint32_t looks)
+{
+    struct buf *last = &forgets->last[kind], bytes = {0};
+    struct store_forgets *rows =
+        store_forgets_begin(view, kind, last->size > 0 ? buf_bytes(last) : BYTES_NONE);
+    struct bytes id;
+    for (; looks > 0 && forgets->count < QO_FORGETS_PER_ENTRY_MAX; looks--) {
+        buf_clear(last);
+        if (!store_forgets_next(rows, &id)) {
+            break;
+        }
+        buf_append(last, id.data, id.size);
+        if (kind == STORE_WAITING ? has_ended(view, id, &bytes) : is_removed(view, id, &bytes)) {
+            struct forget *order = &forgets->orders[forgets->count];
+            order->id = arena_copy(&forgets->arena, id);
+            forgets->commands[forgets->count++] =
+                (struct command){.kind = COMMAND_FORGET, .forget = order};
+        }
+    }
+    buf_free(&bytes);
+    store_forgets_end(rows);
+}
+
+static bool
+note_seq(void *context, const struct event_record *event, const struct definition *definition)
+{
+    (void)definition;
+    *(uint64_t *)context = event->seq;
+    return true;
+}
+
+/* Reports whether the event is an amendment that may have personal data, and whose order was
+ * removed. Another order may have the same id by now. An erased amendment has no reason. */
+static bool
+is_orphan(struct forgets *forgets, struct store_view *view, uint64_t seq, struct bytes encoded)
+{
+    const struct registry *registry = store_registry(store_view_store(view));
+    struct event_record event;
+    if (!event_record_decode(seq, encoded, &event)) {
+        qo_fatal(FATAL_CORRUPT, "event %llu does not decode", (unsigned long long)seq);
+    }
+    if (event.event != RECORD_AMEND || event.reason.data == NULL || !is_kept(view, seq, encoded)) {
+        return false;
+    }
+    uint16_t machine = registry_get(registry, REGISTRY_PUBLISHED, event.definition)->machine_number;
+    const struct arena_mark mark = arena_mark(&forgets->arena);
+    uint32_t personal = personal_list(registry, REGISTRY_PUBLISHED, machine, &forgets->arena).count;
+    arena_rewind(&forgets->arena, mark);
+    const struct feed_history history = {.id = event.id, .from_version = event.version, .limit = 1};
+    struct feed_history_page page;
+    uint64_t of_order = 0;
+    return personal > 0 &&
+           (!feed_read_history(view, &history, note_seq, &of_order, &page) || of_order != seq);
+}
+
+static void
+add_repair(struct forgets *forgets, uint64_t orphan, uint64_t next_seq)
+{
+    struct keep *repair = &forgets->repairs[forgets->count];
+    *repair =
+        (struct keep){.action = KEEP_REPAIR, .has_seq = true, .seq = next_seq, .from = orphan};
+    forgets->commands[forgets->count++] = (struct command){.kind = COMMAND_KEEP, .keep = repair};
+}
+
+/* Continues the search that struct store_repair describes. */
+static void
+scan_events(struct forgets *forgets, struct store_view *view)
+{
+    struct store_repair repair;
+    if (!store_get_repair(store_view_store(view), view, &repair)) {
+        return;
+    }
+    struct store_events *events = store_events_begin(view, repair.next_seq, true);
+    struct bytes event;
+    uint64_t seq;
+    for (uint32_t looks = QO_REPAIR_LOOK_MAX;
+         looks > 0 && forgets->count < QO_FORGETS_PER_ENTRY_MAX - 1; looks--) {
+        if (!store_events_next(events, &seq, &event) || seq >= repair.end_seq) {
+            repair.next_seq = repair.end_seq;
+            break;
+        }
+        repair.next_seq = seq + 1;
+        if (is_orphan(forgets, view, seq, event)) {
+            add_repair(forgets, seq, repair.next_seq);
+        }
+    }
+    store_events_end(events);
+    add_repair(forgets, 0, repair.next_seq);
+}
+
 static void
 run_scan(struct host_work *work)
 {
     struct engine *engine = work->owner;
     struct forgets *forgets = engine->forgets;
     struct store_view *view = store_view_begin(engine->store);
-    struct bytes id, last = forgets->last.size > 0 ? buf_bytes(&forgets->last) : BYTES_NONE;
-    struct store_forgets *waiting = store_forgets_begin(view, STORE_WAITING, last);
-    struct buf record = {0};
-    bool more = true;
     arena_reset(&forgets->arena);
     forgets->count = 0;
-    for (uint32_t looked = 0;
-         looked < QO_FORGET_LOOK_MAX && forgets->count < QO_FORGETS_PER_ENTRY_MAX; looked++) {
-        more = store_forgets_next(waiting, &id);
-        if (!more) {
-            break;
-        }
-        buf_clear(&forgets->last);
-        buf_append(&forgets->last, id.data, id.size);
-        if (has_ended(view, id, &record)) {
-            forgets->orders[forgets->count++].id = arena_copy(&forgets->arena, id);
+    scan_rows(forgets, view, STORE_WAITING, QO_FORGET_LOOK_MAX);
+    if (forgets->level >= LEVEL_6 && store_view_keep(view)->machines_count > 0) {
+        scan_rows(forgets, view, STORE_FORGOTTEN, QO_FORGOTTEN_LOOK_MAX);
+        if (forgets->count == 0) {
+            scan_events(forgets, view);
         }
     }
-    if (!more) {
-        buf_clear(&forgets->last);
-    }
-    buf_free(&record);
-    store_forgets_end(waiting);
     store_view_end(view);
 }
 
@@ -100,10 +209,6 @@ scan_done(struct host_work *work)
         forgets->busy = false;
         return;
     }
-    for (uint32_t i = 0; i < forgets->count; i++) {
-        forgets->commands[i] =
-            (struct command){.kind = COMMAND_FORGET, .forget = &forgets->orders[i]};
-    }
     writes_add_own(engine, forgets->commands, forgets->count, forgets_executed);
 }
 
@@ -117,7 +222,15 @@ forgets_tick(struct engine *engine)
         return;
     }
     forgets->busy = true;
+    forgets->level = engine->view.level;
     forgets->next_us = now_us + (int64_t)QO_FORGET_SCAN_MS * 1000;
     forgets->work = (struct host_work){.run = run_scan, .done = scan_done, .owner = engine};
     engine->host->work(engine->host->context, &forgets->work);
+}
+
+void
+forgets_scan_now(struct engine *engine)
+{
+    engine->forgets->next_us = 0;
+    forgets_tick(engine);
 }

@@ -9,6 +9,10 @@
  * So an order is forgotten a few seconds after it ends, even if the leader has changed. A command
  * that comes too early or twice does no harm.
  *
+ * From level 6 on, the scan has two more jobs. It finds the rows of forgotten orders that retention
+ * has removed; a COMMAND_FORGET deletes such a row. And after the upgrade, it finds the amendments
+ * that have outlived their orders (struct store_repair).
+ *
  * Thread: loop.
  */
 #ifndef ENGINE_FORGETS_H
@@ -19,5 +23,7 @@
 struct forgets *forgets_open(void);
 /* Called on every tick. */
 void forgets_tick(struct engine *engine);
+/* Starts the next scan without delay, unless one is in progress. */
+void forgets_scan_now(struct engine *engine);
 
 #endif

@@ -4,9 +4,15 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/limits.h"
+#include "forgets.h"
 #include "parts.h"
 #include "spread.h"
 #include "store/keep.h"
+
+/* A range of seqs, without `end`, in which a machine has no events. */
+struct quiet {
+    uint64_t from, end;
+};
 
 struct keeping {
     int64_t next_us; /* When the next round starts. A round searches all machines for old data. */
@@ -23,8 +29,10 @@ struct keeping {
      * it has found are executed. The fields from `leads` to `spread` are valid during this time.
      * `leads` is true if this node was the leader when the search began. */
     bool busy, leads;
+    uint32_t level; /* The cluster's level when the search began. */
     struct host_work work;
     bool found;
+    bool is_repeat; /* The previous search has found the same removal. */
     /* All removals of one search are the same command, which is proposed `count` times. Each
      * execution continues where the previous one ended. */
     struct keep keep;
@@ -32,12 +40,14 @@ struct keeping {
     struct spread spread;
     /* For each machine: see overdue_us(). It is -1 if the machine has no `keep`. */
     int64_t overdue_us[QO_DEFINITIONS_MAX];
-    /* For each machine, a seq before which it has no events. While a hold (store/keep.h) delays the
-     * removal, overdue_us() searches for the machine's oldest event. It starts at this seq, so that
-     * it does not read the same events in every round. */
+    /* For each machine, a seq before which it has no events. Searches start at this seq, so that
+     * they do not read the same events in every round. */
     uint64_t oldest_seq[QO_DEFINITIONS_MAX];
     /* How many more events the round may read to find the oldest event of each machine. */
     uint32_t looks;
+    /* For each machine, the result of the last search for its last expired event. */
+    struct quiet quiet[QO_DEFINITIONS_MAX];
+    uint64_t backlog_looks; /* The rest of QO_KEEP_BACKLOG_MAX in this round. */
 };
 
 struct keeping *
@@ -75,31 +85,93 @@ first_defined_at(const struct registry *registry, uint32_t machine)
 }
 
 /* Returns how long ago the machine's oldest data should have been removed. Data older than `time`
- * is due for removal, and `end` is the seq of the first event that is not due yet. `oldest` is the
- * time of the first event that still exists, of any machine. */
+ * is due for removal, and `end` is the seq of the first event that is not due yet. Returns 0
+ * while the search has not reached the machine's oldest event. */
 static int64_t
 overdue_us(struct keeping *keeping, struct store_view *view, uint16_t machine, uint64_t end,
-           int64_t time, int64_t oldest)
+           int64_t time)
 {
-    const struct store_keep *keep = store_view_keep(view);
-    const struct registry *registry = store_registry(store_view_store(view));
-    if (keep_limit(keep, machine) < end) {
-        uint64_t *from = &keeping->oldest_seq[machine], first = keep_first(keep, machine);
-        *from = *from < first ? first : *from;
-        oldest = keep_find_oldest(view, machine, from, end, &keeping->looks);
-    } else {
-        /* No hold delays the removal, so the data will soon be gone. An estimate of its age is
-         * enough. */
-        int64_t defined_at = first_defined_at(registry, machine);
-        oldest = defined_at > oldest ? defined_at : oldest;
-    }
+    int64_t oldest =
+        keep_find_oldest(view, machine, &keeping->oldest_seq[machine], end, &keeping->looks);
     return time > oldest ? time - oldest : 0;
+}
+
+/* Returns a seq before which the machine has no events that are still kept. */
+static uint64_t
+search_start(struct keeping *keeping, struct store_view *view, uint16_t machine)
+{
+    uint64_t *start = &keeping->oldest_seq[machine];
+    uint64_t first = keep_first(store_view_keep(view), machine);
+    if (*start == 0) {
+        const struct registry *registry = store_registry(store_view_store(view));
+        int64_t oldest;
+        *start = keep_find_time(view, first, first_defined_at(registry, machine), &oldest);
+    }
+    *start = *start < first ? first : *start;
+    return *start;
+}
+
+/* Returns the seq after the machine's last event in [start, end), or 0 if none was found. A removal
+ * must not go further than this seq: readers of the feed could not continue at the positions in
+ * between, although they have missed nothing. */
+static uint64_t
+end_of_expired(struct keeping *keeping, struct store_view *view, uint16_t machine, uint64_t start,
+               uint64_t end)
+{
+    struct quiet *quiet = &keeping->quiet[machine];
+    if (quiet->end == 0 || end < quiet->from || end > quiet->end + QO_KEEP_RECENT_MAX) {
+        *quiet = (struct quiet){end, end};
+    }
+    uint64_t recent = end, recent_looks = QO_KEEP_RECENT_MAX;
+    if (keep_find_last(view, machine, false, start > quiet->end ? start : quiet->end, &recent,
+                       &recent_looks)) {
+        *quiet = (struct quiet){recent, end};
+        return recent;
+    }
+    quiet->end = end > quiet->end ? end : quiet->end;
+    /* The event that an earlier search has found may still exist. Finding it again is cheap, and
+     * must not depend on the work for other machines. */
+    uint64_t one_look = 1;
+    if (keep_find_last(view, machine, false, start, &quiet->from, &one_look) ||
+        keep_find_last(view, machine, false, start, &quiet->from, &keeping->backlog_looks)) {
+        return quiet->from;
+    }
+    if (quiet->from <= start && quiet->end > keeping->oldest_seq[machine]) {
+        keeping->oldest_seq[machine] = quiet->end;
+    }
+    return 0;
+}
+
+/* At level 5, removals went further than the machine's last expired event. Returns whether the
+ * events before the first kept seq prove this. If so, fills keeping->keep, the command that makes
+ * these positions of the feed valid again. */
+static bool
+search_lowering(struct keeping *keeping, struct store_view *view, uint16_t machine)
+{
+    const struct registry *registry = store_registry(store_view_store(view));
+    uint64_t first = keep_first(store_view_keep(view), machine), lower = first;
+    if (!keeping->leads || keeping->level < LEVEL_6) {
+        return false;
+    }
+    (void)keep_find_last(view, machine, true, 1, &lower, &keeping->backlog_looks);
+    if (lower == first) {
+        return false;
+    }
+    const struct definition *latest = latest_definition(registry, machine);
+    QO_ASSERT(latest != NULL);
+    keeping->count = 1;
+    keeping->keep = (struct keep){.action = KEEP_LOWER,
+                                  .machine = machine_name(latest->machine),
+                                  .has_seq = true,
+                                  .seq = first,
+                                  .from = lower};
+    return true;
 }
 
 /* Returns whether data of the machine is too old and no hold keeps it. If so, fills keeping->keep,
  * the command that removes it. */
 static bool
-search_machine(struct keeping *keeping, struct store_view *view, uint16_t machine)
+search_removal(struct keeping *keeping, struct store_view *view, uint16_t machine)
 {
     const struct registry *registry = store_registry(store_view_store(view));
     int64_t period = keep_period(registry, REGISTRY_PUBLISHED, machine, keeping->until);
@@ -107,16 +179,16 @@ search_machine(struct keeping *keeping, struct store_view *view, uint16_t machin
     if (period == 0) {
         return false;
     }
-    const struct store_keep *keep = store_view_keep(view);
-    uint64_t first = keep_first(keep, machine), limit = keep_limit(keep, machine);
+    uint64_t start = search_start(keeping, view, machine);
+    uint64_t limit = keep_limit(store_view_keep(view), machine);
     int64_t time = keeping->until - period, oldest;
-    uint64_t end = keep_find_time(view, first, time, &oldest);
-    if (end <= first || (first == 0 && end == 1)) {
-        return false;
+    uint64_t expired = keep_find_time(view, start, time, &oldest);
+    uint64_t end = limit < expired ? limit : expired;
+    end = end <= start ? 0 : end_of_expired(keeping, view, machine, start, end);
+    if (expired > start && (end != 0 || limit < expired)) {
+        keeping->overdue_us[machine] = overdue_us(keeping, view, machine, expired, time);
     }
-    keeping->overdue_us[machine] = overdue_us(keeping, view, machine, end, time, oldest);
-    end = limit < end ? limit : end;
-    if (end <= first) {
+    if (end == 0) {
         return false;
     }
     bool complete;
@@ -129,7 +201,8 @@ search_machine(struct keeping *keeping, struct store_view *view, uint16_t machin
                                   .machine = machine_name(latest->machine),
                                   .has_seq = true,
                                   .seq = end,
-                                  .definition = latest->number};
+                                  .definition = latest->number,
+                                  .from = keeping->level >= LEVEL_6 ? start : 0};
     return true;
 }
 
@@ -140,13 +213,17 @@ search_store(struct host_work *work)
     struct keeping *keeping = engine->keeping;
     struct store_view *view = store_view_begin(engine->store);
     uint32_t machines = registry_machines_count(store_registry(engine->store), REGISTRY_PUBLISHED);
+    const struct keep before = keeping->keep;
     keeping->found = false;
     while (keeping->machine < machines && !(keeping->found && keeping->leads)) {
-        keeping->found = search_machine(keeping, view, (uint16_t)keeping->machine);
+        keeping->found = search_removal(keeping, view, (uint16_t)keeping->machine) ||
+                         search_lowering(keeping, view, (uint16_t)keeping->machine);
         /* A machine with old data is visited again: each search is limited to QO_KEEP_REMOVALS_MAX
          * removals, and there may be more. */
         keeping->machine += keeping->found && keeping->leads ? 0 : 1;
     }
+    keeping->is_repeat =
+        before.seq == keeping->keep.seq && before.definition == keeping->keep.definition;
     store_view_end(view);
 }
 
@@ -160,6 +237,7 @@ search(struct engine *engine)
     struct keeping *keeping = engine->keeping;
     keeping->busy = true;
     keeping->leads = engine->view.ready;
+    keeping->level = engine->view.level;
     keeping->work = (struct host_work){.run = search_store, .done = search_done, .owner = engine};
     engine->host->work(engine->host->context, &keeping->work);
 }
@@ -226,6 +304,9 @@ search_done(struct host_work *work)
         return;
     }
     spread_begin(&keeping->spread, keeping->count);
+    if (keeping->is_repeat) {
+        forgets_scan_now(engine); /* The removal may wait until an order is forgotten. */
+    }
 }
 
 /* Reports whether any definition has `keep`. */
@@ -261,6 +342,7 @@ keeping_tick(struct engine *engine)
         keeping->in_round = true;
         keeping->machine = 0;
         keeping->looks = QO_KEEP_LOOK_MAX;
+        keeping->backlog_looks = QO_KEEP_BACKLOG_MAX;
         keeping->next_us = now_us + (int64_t)QO_KEEP_EVERY_MS * 1000;
         keeping->until =
             engine->view.ready ? writes_time(engine) : engine->host->wall_us(engine->host->context);

@@ -6,6 +6,7 @@
  *
  *   'G' 0 id   next_version:le64 actor:bytes16 reason:bytes16
  *   'G' 1 id   version:le64 seq:le64 at:le64 refusals:le64
+ *   'G' 2      next_seq:le64 end_seq:le64 (struct store_repair)
  */
 #include "store/forget.h"
 
@@ -191,13 +192,27 @@ store_put_forgotten(struct store *store, struct bytes id, const struct store_for
     row_put(store, FAMILY_INDEX, &key, buf_bytes(&store->scratch));
 }
 
-bool
-store_view_get_forgotten(struct store_view *view, struct bytes id,
-                         struct store_forgotten *forgotten)
+void
+store_delete_forgotten(struct store *store, struct bytes id)
+{
+    struct key key = key_forget(STORE_FORGOTTEN, id);
+    row_delete(store, &key);
+    store_needs_cleaning(store); /* The id is still in the files. */
+}
+
+void
+store_needs_cleaning(struct store *store)
+{
+    store->removes_more = true; /* Unlike `erases`, this is stored with the commit. */
+}
+
+static bool
+get_forgotten(struct store *store, const struct rocks_snapshot *snapshot, struct bytes id,
+              struct store_forgotten *forgotten)
 {
     struct key key = key_forget(STORE_FORGOTTEN, id);
     struct buf bytes = {0};
-    bool found = row_get(view->store->rocks, view->snapshot, FAMILY_INDEX, &key, &bytes);
+    bool found = row_get(store->rocks, snapshot, FAMILY_INDEX, &key, &bytes);
     if (found) {
         struct cursor cursor = cursor_of(buf_bytes(&bytes));
         forgotten->version = cursor_le64(&cursor);
@@ -205,6 +220,56 @@ store_view_get_forgotten(struct store_view *view, struct bytes id,
         forgotten->at = (int64_t)cursor_le64(&cursor);
         forgotten->refusals = cursor_le64(&cursor);
         check_decoded(&cursor, id);
+    }
+    buf_free(&bytes);
+    return found;
+}
+
+bool
+store_get_forgotten(struct store *store, struct bytes id, struct store_forgotten *forgotten)
+{
+    return get_forgotten(store, NULL, id, forgotten);
+}
+
+bool
+store_view_get_forgotten(struct store_view *view, struct bytes id,
+                         struct store_forgotten *forgotten)
+{
+    return get_forgotten(view->store, view->snapshot, id, forgotten);
+}
+
+/* -- The repair ---------------------------------------------------------------------------- */
+
+enum { ROW_REPAIR = STORE_FORGOTTEN + 1 };
+
+void
+store_put_repair(struct store *store, const struct store_repair *repair)
+{
+    struct key key = key_forget(ROW_REPAIR, BYTES_NONE);
+    uint8_t value[1 + 8 + 8] = {KEY_FORMAT};
+    if (repair->next_seq >= repair->end_seq) {
+        row_delete(store, &key);
+        return;
+    }
+    put_le64(value + 1, repair->next_seq);
+    put_le64(value + 9, repair->end_seq);
+    row_put(store, FAMILY_INDEX, &key, bytes_make(value, sizeof value));
+}
+
+bool
+store_get_repair(struct store *store, struct store_view *view, struct store_repair *repair)
+{
+    struct key key = key_forget(ROW_REPAIR, BYTES_NONE);
+    struct buf bytes = {0};
+    bool found =
+        row_get(store->rocks, view == NULL ? NULL : view->snapshot, FAMILY_INDEX, &key, &bytes);
+    if (found) {
+        struct cursor cursor = cursor_of(buf_bytes(&bytes));
+        repair->next_seq = cursor_le64(&cursor);
+        repair->end_seq = cursor_le64(&cursor);
+        if (!cursor_done(&cursor)) {
+            qo_fatal(FATAL_CORRUPT, "store: the row of the repair does not decode");
+        }
     }
     buf_free(&bytes);
     return found;

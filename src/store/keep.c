@@ -29,6 +29,13 @@ keep_set_first(struct store_keep *keep, uint16_t machine, uint64_t first)
     keep->first[machine] = first;
 }
 
+void
+keep_lower_first(struct store_keep *keep, uint16_t machine, uint64_t first)
+{
+    QO_PRE(first >= 1 && first < keep_first(keep, machine));
+    keep->first[machine] = first;
+}
+
 uint64_t
 keep_limit(const struct store_keep *keep, uint16_t machine)
 {
@@ -362,6 +369,54 @@ keep_find_oldest(struct store_view *view, uint16_t machine, uint64_t *from, uint
     }
     store_events_end(events);
     return oldest;
+}
+
+/* Returns the seq after the machine's last event in [from, end), or `from` if there is none. */
+static uint64_t
+end_of_events(struct store_view *view, uint16_t machine, bool missing_count, uint64_t from,
+              uint64_t end)
+{
+    struct store_events *events = store_events_begin(view, from, true);
+    uint64_t found = from, expected = from, seq;
+    struct bytes event;
+    while (store_events_next(events, &seq, &event) && seq < end) {
+        const struct definition *definition =
+            registry_get(view->store->registry, REGISTRY_PUBLISHED, event_record_definition(event));
+        if (definition == NULL) {
+            qo_fatal(FATAL_CORRUPT, "event %llu does not decode", (unsigned long long)seq);
+        }
+        if (definition->machine_number == machine) {
+            found = seq + 1;
+        } else if (missing_count && seq > expected) {
+            found = seq;
+        }
+        expected = seq + 1;
+    }
+    store_events_end(events);
+    return missing_count && expected < end ? end : found;
+}
+
+bool
+keep_find_last(struct store_view *view, uint16_t machine, bool missing_count, uint64_t from,
+               uint64_t *end, uint64_t *looks)
+{
+    /* Events can only be read forwards, so the search goes back in steps. The first step is short,
+     * because it is the only one for a busy machine. */
+    enum { FIRST_STEP = 64, LONGEST_STEP = 16384 };
+    QO_PRE(from >= 1);
+    uint64_t step = FIRST_STEP;
+    while (from<*end && * looks> 0) {
+        uint64_t count = *end - from < step ? *end - from : step;
+        count = count < *looks ? count : *looks;
+        uint64_t start = *end - count;
+        *end = end_of_events(view, machine, missing_count, start, *end);
+        *looks -= count;
+        if (*end > start) {
+            return true;
+        }
+        step = step < LONGEST_STEP ? step * 2 : step;
+    }
+    return false;
 }
 
 uint32_t

@@ -18,9 +18,10 @@ publish_droppable(struct removal *removal, const struct store_keep *keep)
 {
     uint64_t highest = 0;
     for (uint32_t i = 0; i < keep->machines_count; i++) {
-        QO_ASSERT(keep->first[i] >= atomic_load(&removal->droppable[i]));
-        atomic_store(&removal->droppable[i], keep->first[i]);
-        highest = keep->first[i] > highest ? keep->first[i] : highest;
+        uint64_t droppable = atomic_load(&removal->droppable[i]); /* See keep_lower_first(). */
+        droppable = keep->first[i] > droppable ? keep->first[i] : droppable;
+        atomic_store(&removal->droppable[i], droppable);
+        highest = droppable > highest ? droppable : highest;
     }
     atomic_store(&removal->highest, highest);
 }
@@ -30,7 +31,10 @@ read_cleaned(struct store *store, uint32_t machines)
 {
     for (uint32_t i = 0; i < machines; i++) {
         struct key key = key_cleaned((uint16_t)i);
-        store->removal.cleaned[i] = row_get_number(store->rocks, NULL, &key);
+        uint64_t cleaned = row_get_number(store->rocks, NULL, &key);
+        uint64_t droppable =
+            atomic_load(&store->removal.droppable[i]); /* See keep_lower_first(). */
+        store->removal.cleaned[i] = cleaned < droppable ? cleaned : droppable;
     }
 }
 

@@ -86,9 +86,11 @@ const struct command commands[] = {
      "  quorderctl order refusals --machine order --code not_unique --code insufficient\n",
      run_order_refusals},
     {"order", "forget", "[ID|-]", 0, 1,
-     OWN(KEY_REASON) | OWN(KEY_ACTOR) | OWN(KEY_MACHINE) | OWN(KEY_MATCH) | OWN(KEY_TRACE),
+     OWN(KEY_REASON) | OWN(KEY_ACTOR) | OWN(KEY_MACHINE) | OWN(KEY_MATCH) | OWN(KEY_TRACE) |
+         OWN(KEY_DRY_RUN),
      "Erase a person's data from orders and their history.",
      "  quorderctl order forget o-1 --reason 'request of 3 May'\n"
+     "  quorderctl order forget --machine order --match customer_id=c-7 --dry-run\n"
      "  quorderctl order forget --machine order --match customer_id=c-7 --reason 'request of 3 "
      "May'\n"
      "  quorderctl order forget - --reason restored < forgotten.txt\n\n"

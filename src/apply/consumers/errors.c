@@ -67,7 +67,7 @@ consumers_erase_old_errors(struct apply *apply)
             }
             if (failed.error.size > 0 && forget_has_erased(apply, failed.id, seq)) {
                 put_without_error(apply, consumer, seq, failed);
-                store_erased_anywhere(apply->store);
+                store_needs_cleaning(apply->store);
             }
         }
     }

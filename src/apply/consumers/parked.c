@@ -13,6 +13,7 @@
  * without the event. Such dead letters are numbered, and only the newest QO_CONSUMER_LETTERS_MAX of
  * them are kept. */
 #include "common/assert.h"
+#include "common/level.h"
 #include "consumers/consumers.h"
 
 /* -- Rows ---------------------------------------------------------------------------------- */
@@ -296,6 +297,11 @@ fail_event(struct consumer *consumer, const struct reported *event,
         .id = event->id,
         .error = failure->error,
     };
+    /* The worker may have received the event before its personal data was erased. */
+    if (consumer->apply->applied.level >= LEVEL_6 &&
+        forget_has_erased(consumer->apply, event->id, event->seq)) {
+        failed.error = BYTES_NONE;
+    }
     struct consumer_order order = {.shard = event->shard,
                                    .seq = event->seq,
                                    .version = event->version,

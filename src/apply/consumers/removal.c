@@ -222,7 +222,7 @@ covers_machine(const struct apply *apply, const struct consumer_names *machines,
  * that the consumer still has to process. Stops the consumer if it has not processed a removed
  * event. */
 static void
-move_positions(struct consumer *consumer, uint16_t machine, uint64_t end)
+move_positions(struct consumer *consumer, uint16_t machine, uint64_t from, uint64_t end)
 {
     struct apply *apply = consumer->apply;
     struct consumer_names filters[CONSUMER_FILTERS_COUNT];
@@ -231,12 +231,18 @@ move_positions(struct consumer *consumer, uint16_t machine, uint64_t end)
     if (!covers_machine(apply, &filters[CONSUMER_MACHINES], machine)) {
         return;
     }
+    /* After a quiet time of the machine, the positions may be too far behind to check all events.
+     * Those before `from` are not removed, so it is enough to check the others. */
+    bool skips = end - positions.lowest > QO_CONSUMER_REMOVED_MAX && from > positions.lowest;
+    if (skips) {
+        positions.lowest = from < end ? from : end;
+    }
     if ((positions.lowest < end && !find_positions(consumer, filters, machine, end, &positions)) ||
         misses_parked_event(consumer, filters, machine, end)) {
         consumer_stop(consumer, bytes_text(CONSUMER_POSITION_LOST));
         return;
     }
-    for (uint32_t i = 0; i < apply->shards; i++) {
+    for (uint32_t i = 0; i < apply->shards && !skips; i++) {
         if (positions.before[i] != positions.after[i]) {
             struct consumer_shard shard = consumer_shard_load(consumer, (uint8_t)i);
             shard.position = positions.after[i];
@@ -246,7 +252,7 @@ move_positions(struct consumer *consumer, uint16_t machine, uint64_t end)
 }
 
 void
-consumers_before_removal(struct apply *apply, uint16_t machine, uint64_t end)
+consumers_before_removal(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
 {
     struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
     for (const struct consumer_listed *row = consumer_rows_list(apply, &prefix); row != NULL;
@@ -256,7 +262,7 @@ consumers_before_removal(struct apply *apply, uint16_t machine, uint64_t end)
         QO_ASSERT(found);
         pass_failed_events(&consumer, machine, end);
         if (!consumer_has_lost_position(&consumer)) {
-            move_positions(&consumer, machine, end);
+            move_positions(&consumer, machine, from, end);
         }
         consumer_save(&consumer);
     }

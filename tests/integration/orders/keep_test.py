@@ -227,5 +227,91 @@ class Keep(quorder.Test):
         return max([hold["seq"] for hold in holds if hold["name"] == name], default=-1)
 
 
+class Quiet(quorder.Test):
+    """Positions of the feed stay valid unless an event that the reader needs is removed."""
+    nodes = 1
+    machines = (source("unused", keep="keep: 1s"), source("refund", keep="keep: 1s"), source("paper", keep=""))
+
+    def call(self, method, **params):
+        with self.cluster.client() as client:
+            return client.call(method, **params)
+
+    def serve(self, order, machine):
+        self.call("order.create", id=order, machine=machine)
+        return self.call("order.transition", id=order, event="see")["seq"]
+
+    def first_seqs(self):
+        return {kept["machine"]: kept["first_seq"] for kept in self.call("keep.status")["machines"]}
+
+    def test_only_removed_events_move_first_seq(self):
+        self.call("keep.hold", name="test")
+        position = self.serve("r-1", "refund") + 1
+        self.serve("p-1", "paper")
+        self.call("consumer.put", name="mail", from_seq=position)
+        eventually(lambda: self.call("keep.status", machine="paper", keep="1s")["machines"][0]["orders"],
+                   what="events that are older than the period")
+        self.call("keep.release", name="test")
+        eventually(lambda: self.first_seqs()["refund"] > 1, what="a removal")
+        self.cluster.kill(1)
+        self.cluster.restart(1)
+        self.assertEqual(self.first_seqs(), {"unused": 1, "refund": position, "paper": 1})
+        self.assertEqual(self.call("keep.hold", name="archive", seq=position - 1)["seq"], position - 1)
+        self.serve("r-2", "refund")
+        for machines, ids in ((None, ["p-1", "r-2"]), (["refund"], ["r-2"]), (["unused", "paper"], ["p-1"])):
+            for from_seq in (1, position):
+                events = self.call("feed.read", from_seq=from_seq, machines=machines, states=["SEEN"])["events"]
+                self.assertEqual([event["id"] for event in events], ids)
+        self.assertEqual(self.call("feed.subscribe", from_seq=position, credit=1)["next_seq"], position)
+        self.assertEqual(self.call("consumer.take", name="mail")["events"][0]["seq"], position)
+        self.call("feed.read", from_seq=2, machines=["unused"])
+        self.refused(210, self.call, "feed.read", from_seq=position - 1, machines=["refund"])
+
+        # The next removal has to search the events that the restarted node has not read yet.
+        last = self.call("order.get", id="r-2")["seq"]
+        self.serve("p-2", "paper")
+        self.call("keep.release", name="archive")
+        eventually(lambda: self.first_seqs()["refund"] > last, what="the next removal")
+        self.assertEqual(self.first_seqs(), {"unused": 1, "refund": last + 1, "paper": 1})
+
+
+class Personal(quorder.Test):
+    nodes = 1
+    machines = (source("notice", keep="keep: 1s").replace("indexed: true", "indexed: true, personal: true"),)
+
+    def test_nothing_of_an_amended_order_outlives_it(self):
+        order, value = (f"{self.rng.getrandbits(64):016x}" for _ in range(2))
+        with self.cluster.client() as client:
+            client.call("keep.hold", name="test")
+            client.call("order.create", id=order, machine="notice")
+            seq = client.call("order.transition", id=order, event="see")["seq"]
+            client.call("order.amend", id=order, attributes={"who": value}, reason="corrected")
+            client.call("keep.hold", name="test", seq=seq)  # Only the end of the order is old enough.
+            eventually(lambda: client.call("order.get_many", ids=[order])["orders"] == [None], what="the removal")
+            events = client.call("feed.read", from_seq=seq + 1)["events"]
+            self.assertEqual([(event["event"], event["attributes"], event["reason"]) for event in events],
+                             [("@amend", {}, None), ("@forget", {"who": None}, "retention")])
+            client.call("keep.clean", timeout_ms=60000)
+            self.assertEqual(files_with(self.cluster, 1, [value]), [])
+            client.call("keep.release", name="test")
+
+    def test_the_id_of_a_forgotten_order_leaves_the_files(self):
+        order = f"{self.rng.getrandbits(64):016x}"
+        with self.cluster.client() as client:
+            client.call("order.create", id=order, machine="notice", attributes={"who": "ada"})
+            # The audit log would keep an `id`.
+            client.call("order.forget", machine="notice", match={"who": "ada"}, reason="request")
+            client.call("keep.hold", name="test")
+            client.call("order.transition", id=order, event="see")
+            eventually(lambda: client.call("order.forgotten")["orders"] == [order], what="the erasure")
+            client.call("keep.release", name="test")
+            eventually(lambda: client.call("order.get_many", ids=[order])["orders"] == [None], what="the removal")
+
+            def is_gone():
+                client.call("keep.clean", timeout_ms=60000)
+                return not files_with(self.cluster, 1, [order])
+
+            eventually(is_gone, what="files without the id")
+
+
 if __name__ == "__main__":
     quorder.main()

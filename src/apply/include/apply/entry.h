@@ -165,6 +165,13 @@ enum keep_action {
     KEEP_REMOVE = 1,  /* Removes a machine's events before `seq`, and old ended orders. */
     KEEP_HOLD = 2,    /* Adds a hold, or changes its `seq`. */
     KEEP_RELEASE = 3, /* Removes a hold. */
+    /* The next two repair the data of clusters that have run at level 5. They need LEVEL_6. */
+    /* Lowers the machine's first kept seq from `seq` to `from`. The machine has had no event in
+     * between. Does nothing if the first kept seq is not `seq`. */
+    KEEP_LOWER = 4,
+    /* Erases the personal data of event `from`, an amendment whose order was removed, unless `from`
+     * is 0. Records that no other such event precedes `seq` (struct store_repair). */
+    KEEP_REPAIR = 5,
 };
 
 /* Removes data whose retention period is over, or changes a hold. A hold has a name, and prevents
@@ -181,6 +188,8 @@ struct keep {
      * the machine has a newer definition when the command is executed, nothing is removed, because
      * the new retention period may be longer. */
     uint32_t definition;
+    /* LEVEL_6. KEEP_REMOVE: none of the removed events precedes this seq; 0 if that is unknown. */
+    uint64_t from;
 };
 
 /* A decoded command points to structs in the arena that was passed to entry_next(). */

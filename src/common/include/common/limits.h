@@ -229,6 +229,10 @@
 #define QO_FORGET_SCAN_MS 1000u
 #define QO_FORGET_LOOK_MAX 20000u
 #define QO_FORGETS_PER_ENTRY_MAX 64u
+/* The same scan examines this many rows of forgotten orders, to find those of removed orders. */
+#define QO_FORGOTTEN_LOOK_MAX 2000u
+/* Events that one scan examines after the upgrade to level 6 (struct store_repair). */
+#define QO_REPAIR_LOOK_MAX 100000u
 /* A node starts to remove erased data from its files this long after the erasure
  * (src/server/cleans.h). Documentation promises that the data is gone after 24 hours. */
 #define QO_CLEAN_AFTER_MS (12ll * 3600 * 1000)
@@ -329,6 +333,12 @@
  * finds the age of the oldest data that is held in this way. To reach the machine's oldest event,
  * the search skips up to this many events of other machines, which takes about 10 ms. */
 #define QO_KEEP_LOOK_MAX 20000u
+/* Before a removal, a node searches for the machine's last expired event. It reads the events that
+ * have expired since its last search, unless they are more than QO_KEEP_RECENT_MAX. Of older
+ * events, which it has not read since its start, it reads QO_KEEP_BACKLOG_MAX in each round. Both
+ * are guessed. */
+#define QO_KEEP_RECENT_MAX 16000000u
+#define QO_KEEP_BACKLOG_MAX 500000u
 /* Files are compacted once this many events of a machine were removed. One compaction covers the
  * same number of events at most: some 100 MB. Guessed. */
 #define QO_CLEAN_EVENTS (1u << 18)

@@ -5,8 +5,9 @@
  * order.forget erases the personal data of an order. The erasure has to wait if the order has not
  * reached a final state, or if it has more events than one log entry may rewrite. The store has one
  * row for an order while its erasure waits, and another row once the order is forgotten. The second
- * row remains when the order is removed, and a new order may then get the same id. So readers must
- * check in the order's record that this row belongs to the current order.
+ * row remains until retention has removed both the order and its event `@forget`. A new order may
+ * get the same id before that. So readers must check in the order's record that this row belongs to
+ * the current order.
  *
  * Thread: see each function.
  */
@@ -34,6 +35,13 @@ struct store_forgotten {
     uint64_t refusals;
 };
 
+/* At level 5, retention removed orders whose amendments still had personal data. A cluster that
+ * has removed data at that level searches its events once for such amendments. The row with the
+ * progress of this search exists from the upgrade until the search has ended. */
+struct store_repair {
+    uint64_t next_seq, end_seq; /* The events that are left to examine, without `end_seq`. */
+};
+
 /* -- Writing: the state thread ------------------------------------------------------------- */
 
 /* The number of events that one entry may replace, at most QO_FORGET_EVENTS_MAX. */
@@ -52,6 +60,20 @@ bool store_get_waiting(struct store *store, struct bytes id, struct buf *bytes,
                        struct store_waiting *waiting_out);
 void store_put_forgotten(struct store *store, struct bytes id,
                          const struct store_forgotten *forgotten);
+/* Reads the row as of the last store_commit(). Returns false if there is none. */
+bool store_get_forgotten(struct store *store, struct bytes id,
+                         struct store_forgotten *forgotten_out);
+void store_delete_forgotten(struct store *store, struct bytes id);
+
+/* Writes the row, or deletes it if no events are left. */
+void store_put_repair(struct store *store, const struct store_repair *repair);
+/* Returns false if there is nothing to repair. The state thread passes NULL as `view`, and reads
+ * the row as of the last store_commit(). */
+bool store_get_repair(struct store *store, struct store_view *view,
+                      struct store_repair *repair_out);
+/* Records that the entry erases data that no row of a forgotten order shows. The next cleaning
+ * compacts the rewritten events, the indexes and the orders. */
+void store_needs_cleaning(struct store *store);
 
 /* -- Reading: the view's thread ------------------------------------------------------------ */
 

@@ -40,6 +40,8 @@ struct store_keep {
 /* The seq of the machine's first event that may still exist; 0 if nothing was removed. */
 uint64_t keep_first(const struct store_keep *keep, uint16_t machine);
 void keep_set_first(struct store_keep *keep, uint16_t machine, uint64_t first);
+/* Lowers the first kept seq. The machine must have had no event between the new and the old one. */
+void keep_lower_first(struct store_keep *keep, uint16_t machine, uint64_t first);
 /* Returns the highest value to which the current holds allow keep_first() to be raised. */
 uint64_t keep_limit(const struct store_keep *keep, uint16_t machine);
 void keep_free(struct store_keep *keep);
@@ -93,6 +95,13 @@ uint64_t keep_find_time(struct store_view *view, uint64_t from, int64_t time, in
  * past them. Thread: the view's. */
 int64_t keep_find_oldest(struct store_view *view, uint16_t machine, uint64_t *from, uint64_t end,
                          uint32_t *looks);
+/* Searches backwards for the machine's last event with a seq in [`from`, `*end`). Returns true and
+ * sets `*end` to the seq after this event if there is one. Otherwise lowers `*end` past the events
+ * that were examined: to `from`, unless `*looks` runs out. Subtracts the number of examined seqs
+ * from `*looks`. If `missing_count` is set, an event that is no longer in the files counts as one
+ * of the machine. Thread: the view's. */
+bool keep_find_last(struct store_view *view, uint16_t machine, bool missing_count, uint64_t from,
+                    uint64_t *end, uint64_t *looks);
 /* Counts the ended orders that would be deleted if `first` became the machine's first kept seq.
  * Stops at `max`. `complete_out` reports whether all such orders were counted. Also loads their
  * records into RocksDB's block cache. Thread: the view's. */

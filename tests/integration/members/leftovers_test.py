@@ -1,0 +1,86 @@
+#!/usr/bin/python3
+"""
+Goal: the upgrade to level 6 repairs what retention and `order.forget` have left at level 5: positions of the
+feed that are invalid without need, amendments of removed orders, and errors of consumers.
+Method: create these states with the release 2556c6c0, update all nodes, and upgrade the cluster.
+"""
+
+import updates
+from quorder import BUILD, eventually
+
+RELEASE = "2556c6c0"
+VISIT = """
+machine: visit
+version: 1
+keep: 1s
+initial: OPEN
+attributes: {phone: {type: string, personal: true}}
+states: {OPEN: {}, DONE: {final: true}}
+events: {end: {from: OPEN, to: DONE}}
+"""
+
+
+class Leftovers(updates.Updates):
+    release = RELEASE
+    machines = (VISIT, VISIT.replace("visit", "unused"), VISIT.replace("visit", "paper").replace("keep: 1s", ""))
+
+    def call(self, method, **params):
+        with self.cluster.client() as client:
+            return client.call(method, **params)
+
+    def serve(self, order, machine):
+        self.call("order.create", id=order, machine=machine)
+        return self.call("order.transition", id=order, event="end")["seq"]
+
+    def first_seqs(self):
+        return {kept["machine"]: kept["first_seq"] for kept in self.call("keep.status")["machines"]}
+
+    def visible(self):
+        return repr((self.call("feed.read", from_seq=1, machines=["visit"]), self.call("consumer.parked", name="mail")))
+
+    def in_files(self, values):
+        self.cluster.caught_up()
+        for n in self.cluster.all():
+            self.cluster.call(n, "keep.clean", timeout_ms=60000)
+        try:
+            contents = [path.read_bytes() for n in self.cluster.all()
+                        for path in self.cluster.data(n).rglob("*") if path.is_file()]
+        except FileNotFoundError:  # A node has just deleted a file.
+            return values
+        return [value for value in values if any(value.encode() in content for content in contents)]
+
+    def test_the_upgrade_repairs_them(self):
+        phone, error, kept = (f"{self.rng.getrandbits(64):016x}" for _ in range(3))
+        self.call("keep.hold", name="test")
+        self.call("consumer.put", name="mail", machines=["paper"], from_seq=1)
+        self.serve("forgotten", "visit")
+        self.call("order.forget", id="forgotten", reason="request")
+        position = self.serve("amended", "visit") + 1
+        last = self.serve("mailed", "paper")
+        taken = self.call("consumer.take", name="mail")
+        self.call("consumer.done", name="mail", lease=taken["lease"],
+                  failed=[{"seq": position, "error": error, "final": True}])
+        self.call("order.amend", id="amended", attributes={"phone": phone}, reason="corrected")
+        self.call("order.forget", id="mailed", reason="request")
+        self.call("keep.hold", name="test", seq=last)
+        eventually(lambda: self.first_seqs() == {"visit": last + 1, "unused": last + 1, "paper": 1}, what="removals")
+        self.serve("amended", "visit")  # Another order with the same id, which must keep its data.
+        self.call("order.amend", id="amended", attributes={"phone": kept}, reason="corrected")
+        for value in (phone, error):
+            self.assertIn(value, self.visible())
+
+        for n in self.cluster.all():
+            self.restart_with(n, BUILD)
+        eventually(self.upgrade, what="the upgrade")
+        eventually(lambda: max(self.first_seqs().values()) == position, what="valid positions")
+        self.cluster.caught_up()
+        self.assertEqual(self.call("feed.read", from_seq=position)["events"][0]["id"], "mailed")
+        eventually(lambda: phone not in self.visible(), what="the erasure of the amendment")
+        self.assertNotIn(error, self.visible())
+        self.assertIn(kept, self.visible())
+        eventually(lambda: not self.in_files([phone, error]), what="clean files")
+        self.cluster.digests()
+
+
+if __name__ == "__main__":
+    updates.main(RELEASE)

@@ -221,6 +221,9 @@ serves_many_clients_a_few_at_a_time(void **state)
     for (uint32_t i = 0; i < CLIENTS; i++) {
         connect_client(&clients[i], context);
     }
+    while (sessions_count(&node) < CLIENTS) {
+        run_iteration(); /* Since 1.45, libuv accepts only one connection in each iteration. */
+    }
     for (uint32_t n = 0; answered < CLIENTS && n < ITERATIONS_MAX; n++) {
         answered = 0;
         for (uint32_t i = 0; i < CLIENTS; i++) {

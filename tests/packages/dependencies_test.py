@@ -113,9 +113,9 @@ class Libraft(Base):
 
 class RocksDB(Base):
     def test_versions(self):
-        for version in "7.8.3", "9.10.0", "10.8.3":
+        for version in "7.8.3", "9.10.0", "10.2.1":
             self.expect(self.configure("rocksdb", f"rocksdb {version}"), 0, "Configuring done")
-        for version in "7.7.8", "10.9.0", "10.10.1", "11.0.0":
+        for version in "7.7.8", "10.3.0", "10.9.0", "10.10.1", "11.0.0":
             self.expect(self.configure("rocksdb", f"rocksdb {version}"), 1,
                         f"RocksDB {version} is not supported")
 

@@ -49,8 +49,9 @@ qo_integration_tests(orders
 qo_integration_tests(members
     addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
     rebuild recover repair restart rolling secret tls tls_update update)
-qo_integration_tests(members first_entry guarded_update late_transfer)
-set_tests_properties(integration/levels PROPERTIES LABELS "integration;long") # Also builds a release.
+qo_integration_tests(members first_entry guarded_update late_transfer leftovers)
+# These also build a release.
+set_tests_properties(integration/levels integration/leftovers PROPERTIES LABELS "integration;long")
 qo_integration_tests(storage backup birth crash disk flips lost_writes memory)
 qo_integration_tests(tools
     consuming examples files flows forms http local log metrics monitoring pages people rights runbooks service shop

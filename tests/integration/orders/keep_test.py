@@ -294,24 +294,6 @@ class Personal(quorder.Test):
             self.assertEqual(files_with(self.cluster, 1, [value]), [])
             client.call("keep.release", name="test")
 
-    def test_the_id_of_a_forgotten_order_leaves_the_files(self):
-        order = f"{self.rng.getrandbits(64):016x}"
-        with self.cluster.client() as client:
-            client.call("order.create", id=order, machine="notice", attributes={"who": "ada"})
-            # The audit log would keep an `id`.
-            client.call("order.forget", machine="notice", match={"who": "ada"}, reason="request")
-            client.call("keep.hold", name="test")
-            client.call("order.transition", id=order, event="see")
-            eventually(lambda: client.call("order.forgotten")["orders"] == [order], what="the erasure")
-            client.call("keep.release", name="test")
-            eventually(lambda: client.call("order.get_many", ids=[order])["orders"] == [None], what="the removal")
-
-            def is_gone():
-                client.call("keep.clean", timeout_ms=60000)
-                return not files_with(self.cluster, 1, [order])
-
-            eventually(is_gone, what="files without the id")
-
 
 if __name__ == "__main__":
     quorder.main()

@@ -114,6 +114,30 @@ class Flows(unittest.TestCase):
                                      timeout=quorder.HANG, check=True)
             self.assertEqual(checked.stderr, "", "warnings")
 
+    def test_newest_versions_can_be_forgotten(self):
+        """Personal data is marked, and an order to which nothing unusual happens reaches a final state."""
+        newest = {}
+        for path in (quorder.ROOT / "cluster/machines").rglob("*.yaml"):
+            machine = yaml.safe_load(path.read_text())
+            if machine["version"] > newest.get(machine["machine"], {}).get("version", 0):
+                newest[machine["machine"]] = machine
+        # Orders of `bench` never end, and the other two stand for a person and a company.
+        endless = {"bench", "guest", "provider"}
+        personal = re.compile("address|name|street|email|phone|location|received_by|cancel_reason")
+        for name, machine in newest.items():
+            for attribute, body in machine["attributes"].items():
+                if personal.search(attribute) and body["type"] != "enum":
+                    self.assertTrue(body.get("personal"), f"{name}: {attribute}")
+            states = machine["states"]
+            ends = {state for state, body in states.items() if body.get("final")}
+            ways = [(way["from"] if isinstance(way["from"], list) else [way["from"]], way["to"])
+                    for event, body in machine["events"].items() if event not in ("cancel", "return")
+                    for way in (body if isinstance(body, list) else [body]) if "to" in way]
+            for _ in states:
+                ends.update(state for sources, to in ways if to in ends for state in sources)
+            if name not in endless:
+                self.assertEqual(ends, set(states), name)
+
     def test_new_versions_accept_old_creations(self):
         for path in (quorder.ROOT / "cluster/machines").glob("*@2.yaml"):
             new = yaml.safe_load(path.read_text())["attributes"]

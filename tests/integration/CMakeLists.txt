@@ -36,9 +36,15 @@ endif()
 # Adds the tests of one folder. The interpreter finds quorder.py through a link in the folder.
 function(qo_integration_tests folder)
     foreach(name IN LISTS ARGN)
-        add_test(NAME integration/${name}
-            COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${name}_test.py")
-        set_tests_properties(integration/${name} PROPERTIES LABELS integration
+        set(file "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${name}_test.py")
+        # A test that builds an earlier release gets the label `updates`, and runs in .ci/run.
+        file(STRINGS "${file}" builds_release REGEX "updates\\.(main|make_build)\\(")
+        set(labels integration)
+        if(builds_release)
+            list(APPEND labels updates)
+        endif()
+        add_test(NAME integration/${name} COMMAND "${QO_PYTHON}" "${file}")
+        set_tests_properties(integration/${name} PROPERTIES LABELS "${labels}" SKIP_RETURN_CODE 77
             TIMEOUT 7200 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
     endforeach()
 endfunction()
@@ -50,8 +56,6 @@ qo_integration_tests(members
     addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
     rebuild recover repair restart rolling secret tls tls_update update)
 qo_integration_tests(members first_entry guarded_update late_transfer leftovers)
-# These also build a release.
-set_tests_properties(integration/levels integration/leftovers PROPERTIES LABELS "integration;long")
 qo_integration_tests(storage backup birth crash disk flips lost_writes memory)
 qo_integration_tests(tools
     consuming examples files flows forms http local log metrics monitoring pages people rights runbooks service shop

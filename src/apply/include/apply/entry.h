@@ -114,7 +114,7 @@ struct take {
     uint32_t limit;
 };
 
-/* A principal is a service or a person with rights ("Access control" in include/PROTOCOL.md).
+/* A principal is a service or a person with rights (docs/reference/methods/access.md).
  * Clients that know the cluster's secret have the principal `root`, which is not in the store. */
 #define ACCESS_ROOT "root"
 

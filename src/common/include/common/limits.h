@@ -1,7 +1,7 @@
 /*
  * limits: every limit of a node, with its unit and reason.
  *
- * Clients may rely on the limits that include/PROTOCOL.md lists, which are in the first section.
+ * Clients may rely on the limits of docs/reference/limits.md, which are in the first section.
  * All others are internal. "Derived", "Measured" and "Guessed" in a comment tell how the number was
  * chosen. A comment that begins with "Between" describes an interval. In src/README.md, the section
  * "Terms" explains words such as entry and command, and the section "Threads" describes the loop

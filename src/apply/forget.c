@@ -296,6 +296,21 @@ read_waiting(struct apply *apply, struct forgetting *forgetting)
     }
 }
 
+/* From level 6 on, a repeated request also erases the refusals since the event `@forget`. */
+static void
+erase_later_refusals(struct apply *apply, const struct forgetting *forgetting,
+                     const struct order_record *record)
+{
+    struct store_forgotten forgotten;
+    if (apply->applied.level >= LEVEL_6 && !is_outdated(forgetting) &&
+        store_get_forgotten(apply->store, forgetting->id, &forgotten) &&
+        forgotten.seq == record->seq && forgotten.refusals < apply->refusals) {
+        forgotten.refusals = apply->refusals;
+        store_put_forgotten(apply->store, forgetting->id, &forgotten);
+        store_needs_cleaning(apply->store);
+    }
+}
+
 static enum forget_progress
 forget_order(struct apply *apply, struct forgetting *forgetting, uint64_t *seq_out)
 {
@@ -312,6 +327,7 @@ forget_order(struct apply *apply, struct forgetting *forgetting, uint64_t *seq_o
         return FORGET_WAITS;
     }
     if (is_unchanged(apply, forgetting, record)) {
+        erase_later_refusals(apply, forgetting, record);
         return FORGET_DONE;
     }
     return erase_order(apply, forgetting, record, seq_out);

@@ -62,6 +62,30 @@ waits_for_a_reader_that_keeps_a_replaced_file(void **state)
     world_close(&world);
 }
 
+static void
+erases_later_refusals_when_an_order_is_forgotten_again(void **state)
+{
+    struct world world;
+    uint64_t seed = seed_init();
+    (void)state;
+    open_visits(&world, LEVEL_NEWEST);
+    (void)create_ended(&world, &seed, "o");
+    assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
+    struct marker *actor = marker_add(&markers, &seed, 0, "actor");
+    struct operation refused = transition_of("o", "change", BYTES_NONE);
+    refused.actor = bytes_text(actor->text);
+    assert_true(submit_group(&world, &refused, 1, NULL).failed);
+    clean_store(&world);
+    assert_true(is_in_files(&world, &markers, actor));
+
+    assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
+    world_reopen(&world);
+    assert_true(store_unclean_since(world.store) != 0);
+    clean_store(&world);
+    assert_false(is_in_files(&world, &markers, actor));
+    world_close(&world);
+}
+
 /* One entry writes all events into one run. Each removal takes one more event of it. */
 static void
 drops_removed_events_from_the_middle_of_a_run(void **state)
@@ -96,6 +120,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(waits_for_a_copy_that_has_the_old_files),
         cmocka_unit_test(waits_for_a_reader_that_keeps_a_replaced_file),
+        cmocka_unit_test(erases_later_refusals_when_an_order_is_forgotten_again),
         cmocka_unit_test(drops_removed_events_from_the_middle_of_a_run),
     };
     return cmocka_run_group_tests_name("store/clean", tests, NULL, NULL);

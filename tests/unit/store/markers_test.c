@@ -302,18 +302,44 @@ amend_ended_order(void)
     }
 }
 
+/* Retention stops a consumer whose failed events it removes. */
+static void
+reset_consumer(void)
+{
+    const struct consumer_command reset = {.action = CONSUMER_RESET,
+                                           .name = bytes_text("mail"),
+                                           .from_seq = store_applied(test.world.store)->seq};
+    assert_false(world_consume(&test.world, &reset, NULL, 0).failed);
+    assert_false(world_act(&test.world, CONSUMER_START, "mail").failed);
+}
+
+static bool
+is_forget_event(uint64_t seq)
+{
+    struct buf encoded = {0};
+    struct event_record event;
+    world_event(&test.world, seq, &encoded, &event);
+    buf_free(&encoded);
+    return event.event == RECORD_FORGET;
+}
+
 /* A worker takes events, and reports that the first one has failed. */
 static void
 fail_delivery(void)
 {
     struct taken taken = world_take(&test.world, "mail", TAKEN_MAX);
+    if (taken.stopped[0] != '\0' && one_in(20)) {
+        reset_consumer();
+    }
     if (taken.count == 0) {
         return;
     }
     const struct order *order = &test.orders[strtoul(taken.events[0].id + 2, NULL, 10)];
+    /* The event `@forget` has no personal data that a worker could quote. */
+    bool quotes = !is_forget_event(taken.events[0].seq);
     const struct consumer_failure failure = {
         .seq = taken.events[0].seq,
-        .error = bytes_text(new_marker(order, "error of a consumer")->text),
+        .error = bytes_text(quotes ? new_marker(order, "error of a consumer")->text : "no route"),
         .final = one_in(2)};
     struct buf failed = {0};
     consumer_failure_put(&failed, &failure);
@@ -452,6 +478,21 @@ clean_files(void)
     finish_cleaning();
 }
 
+/* On a quiet node, no other row of `index` takes the deletion markers down to the last level. */
+static void
+forget_account_alone(void)
+{
+    clean_files();
+    use_account();
+    struct order *account = &test.orders[test.orders_count - 1];
+    assert_int_equal(forget(&test.world, account->id, "request").forget, FORGET_DONE);
+    erase_markers_of(account);
+    markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
+    while (!store_clean(test.world.store, is_of_removed)) {
+    }
+    finish_cleaning();
+}
+
 static void
 write_before_flush(void)
 {
@@ -560,15 +601,16 @@ static const struct {
     {end_visit, 170},
     {use_account, 30},
     {send_refused_event, 30},
-    {amend_ended_order, 0},
-    {fail_delivery, 0},
+    {amend_ended_order, 30},
+    {fail_delivery, 150},
     {forget_order, 70},
     {remove_expired_data, 50},
     {take_checkpoint, 5},
     {search_files_and_backup, 10},
     {restart, 5},
     {kill_node, 5},
-    {clean_files, 10},
+    {clean_files, 6},
+    {forget_account_alone, 3},
     {kill_during_cleaning, 3},
     {clean_on_full_disk, 2},
 };
@@ -628,19 +670,21 @@ create_store(void)
 static void
 check_coverage(void)
 {
-    uint32_t gone = 0, values = 0, found = 0;
+    uint32_t gone = 0, values = 0, found = 0, errors = 0;
     for (uint32_t i = 0; i < test.markers.count; i++) {
         const struct marker *marker = &test.markers.list[i];
         bool is_value = test.orders[marker->order].value == marker;
         gone += marker->state == MARKER_GONE;
+        errors += marker->state == MARKER_GONE && strstr(marker->field, "consumer") != NULL;
         values += is_value;
         found += is_value && marker->found;
     }
-    print_message("%u markers, %u gone; %u cleanings, %u failed; %u interrupted flushes, "
-                  "%u events dropped after a read\n",
-                  test.markers.count, gone, test.cleanings, test.failed_cleanings,
-                  test.interrupted_flushes, test.dropped_events);
-    assert_true(gone > test.markers.count / 2);
+    print_message(
+        "%u markers, %u gone, %u of them errors; %u cleanings, %u failed; %u interrupted flushes, "
+        "%u events dropped after a read\n",
+        test.markers.count, gone, errors, test.cleanings, test.failed_cleanings,
+        test.interrupted_flushes, test.dropped_events);
+    assert_true(gone > test.markers.count / 2 && errors > 0);
     assert_true(values > 0 && found >= values * 9 / 10);
     assert_true(test.failed_cleanings > 0 && atomic_load(&faults.failed_writes) > 0);
     assert_true(test.interrupted_flushes > 0 || real_atomic_flush() == NULL);
@@ -660,6 +704,7 @@ erased_data_is_in_no_file(void **state)
     use_account();
     test.world.time += 11 * SECOND;
     remove_expired_data();
+    remove_expired_data(); /* Amended orders are forgotten first. */
     kill_during_cleaning();
     clean_on_full_disk();
     clean_files();

@@ -60,15 +60,18 @@ iconv_t
 __wrap_iconv_open(const char *to, const char *from)
 {
     static bool is_ready;
+    static bool has_warned;
     char directory[PATH_MAX];
     /* Converters need the shared C library. If it is already loaded, the host is not searched. */
     is_ready = is_ready || (load_bundled("ld.so") && load_bundled("libc.so.6") &&
                             find_bundled("gconv", directory) && register_converters(directory));
     if (!is_ready) {
-        (void)fprintf(stderr,
-                      "cannot convert from %s: this program needs the directory lib/quorder of its "
-                      "archive, next to its directory bin\n",
-                      from);
+        if (!has_warned) {
+            (void)fputs("cannot convert encodings: this program needs the directory lib/quorder of "
+                        "its archive, next to its directory bin\n",
+                        stderr);
+        }
+        has_warned = true;
         errno = ENOENT;
         return (iconv_t)-1; /* NOLINT(performance-no-int-to-ptr): the interface of iconv_open(). */
     }

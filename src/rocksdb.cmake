@@ -15,3 +15,7 @@ if(rocksdb_version VERSION_LESS rocksdb_oldest OR
         "could write files that other members cannot read, or keep erased data. Set PKG_CONFIG_PATH "
         "to a supported version, or use an archive that cluster/archive has built on Debian.")
 endif()
+
+# RocksDB's own header with the version is C++.
+string(REGEX MATCH "^[0-9]+" rocksdb_major "${rocksdb_version}")
+target_compile_definitions(PkgConfig::ROCKSDB INTERFACE QO_ROCKSDB_MAJOR=${rocksdb_major})

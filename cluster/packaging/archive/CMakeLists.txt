@@ -14,6 +14,14 @@ if(UV_ARCHIVE)
     list(TRANSFORM UV_STATIC_LIBRARIES REPLACE "^uv$" "${UV_ARCHIVE}")
 endif()
 
+# Newer versions of OpenSSL have an internal function tls_free(), like src/tls. A static link would see
+# both, so the programs use a copy of the library in which it has another name.
+set(ssl_original "${SSL_LIBDIR}/libssl.a")
+set(ssl_copy "${CMAKE_CURRENT_BINARY_DIR}/libssl_renamed.a")
+add_custom_command(OUTPUT "${ssl_copy}" DEPENDS "${ssl_original}" VERBATIM
+    COMMAND ${CMAKE_OBJCOPY} --redefine-sym tls_free=openssl_tls_free "${ssl_original}" "${ssl_copy}")
+add_custom_target(archive_ssl DEPENDS "${ssl_copy}")
+
 # Adds everything that `target` links, directly or not, to the list `libraries`. The libraries of the
 # system are added by name, so that the linker chooses their static versions.
 function(collect_static_libraries target)
@@ -51,7 +59,9 @@ foreach(program quorderd quorderctl quorder-bench quorder-replay)
     collect_static_libraries(${program})
     list(REMOVE_DUPLICATES libraries)
     list(REMOVE_ITEM libraries isal)
+    list(TRANSFORM libraries REPLACE "^ssl$" "${ssl_copy}")
     add_archive_program(${program} crc32c.c encodings.c)
+    add_dependencies(archive_${program} archive_ssl)
     target_include_directories(archive_${program} SYSTEM PRIVATE ${ISAL_INCLUDE_DIRS})
     target_link_libraries(archive_${program} PRIVATE -Wl,--start-group ${libraries} -Wl,--end-group)
     # The map lists the static libraries, whose licence notices cluster/archive collects.

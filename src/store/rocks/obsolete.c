@@ -43,6 +43,16 @@ count_table(void *context, const char *name)
     tables->count += number != 0 && number <= tables->newest;
 }
 
+void
+rocks_enable_deletions(struct rocks *rocks, char **error)
+{
+#if QO_ROCKSDB_MAJOR >= 9
+    rocksdb_enable_file_deletions(rocks->db, error);
+#else
+    rocksdb_enable_file_deletions(rocks->db, 0, error); /* 0: not by force. */
+#endif
+}
+
 /* RocksDB looks for obsolete files after flushes and compactions, which an idle node may not have
  * for days. It also does so when deletions are allowed again. */
 static void
@@ -51,7 +61,7 @@ delete_obsolete_files(struct rocks *rocks)
     char *error = NULL;
     rocksdb_disable_file_deletions(rocks->db, &error);
     if (error == NULL) {
-        rocksdb_enable_file_deletions(rocks->db, 0, &error);
+        rocks_enable_deletions(rocks, &error);
     }
     if (error != NULL) {
         qo_fatal(FATAL_STORAGE, "deleting old files of the store: %s", error);

@@ -51,6 +51,9 @@ bool rocks_compact_family(struct rocks *rocks, enum family family);
 uint64_t rocks_newest_table(const char *directory);
 bool rocks_has_obsolete_tables(struct rocks *rocks, const char *directory, uint64_t newest);
 
+/* Undoes one rocksdb_disable_file_deletions(). RocksDB's function differs between versions. */
+void rocks_enable_deletions(struct rocks *rocks, char **error);
+
 /* Implemented in rocks_options.c. rocks_cache() creates a block cache of `bytes`, or of the default
  * size if `bytes` is 0. rocks_options_of() creates the options of a family. The options of
  * FAMILY_META also contain the options of the whole database. */

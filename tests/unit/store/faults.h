@@ -167,7 +167,7 @@ image_save(struct store *store)
     link_into_image(store->directory, "CURRENT");
     checkpoint_path(path, store->directory, STORE_DATABASE);
     directory_names(path, link_into_image, store->directory);
-    rocksdb_enable_file_deletions(store->rocks->db, 0, &error);
+    rocks_enable_deletions(store->rocks, &error);
     assert_null(error);
 }
 

@@ -25,7 +25,7 @@ enum {
     STEPS = SEED_ROUNDS(2500),
     ORDERS_MAX = 4096,
     MEMTABLE_BYTES = 64 * 1024, /* RocksDB's minimum, and the size of the first level of `index`. */
-    PARCELS = 6000,             /* Enough for two levels of `index`. */
+    PARCELS = 6500,             /* Enough for two levels of `index`. */
     RECENT = 40,                /* Actions choose among this many of the newest orders. */
     FULL_DISKS = 3,             /* RocksDB pauses for a second after each failed compaction. */
 };
@@ -664,6 +664,9 @@ create_store(void)
     }
     create_parcels();
     assert_false(world_put_consumer(&test.world, "mail", &mail, "visit").failed);
+    /* Afterwards a file of the last level spans the keys of unique values, without having any.
+     * With 6,000 parcels, a file would end exactly before these keys. */
+    assert_true(rocks_compact_family(test.world.store->rocks, FAMILY_INDEX));
 }
 
 /* Checks that the run has reached its rare moments, and that the search is not blind. */
@@ -696,6 +699,7 @@ erased_data_is_in_no_file(void **state)
     (void)state;
     test.seed = seed_init();
     create_store();
+    forget_account_alone();
     for (uint32_t step = 0; step < STEPS; step++) {
         test.world.time += SECOND / 10;
         run_random_action();

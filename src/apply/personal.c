@@ -98,6 +98,7 @@ personal_merge(struct personal *sum, const struct personal *more, struct arena *
     if (sum->names == NULL) {
         *sum = empty_list(arena);
     }
+    QO_ASSERT(sum->names != NULL);
     for (uint32_t i = 0; i < more->count; i++) {
         uint32_t place = add_name(sum, more->names[i]);
         sum->found[place] = sum->found[place] || more->found[i];

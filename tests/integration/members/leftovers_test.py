@@ -22,7 +22,8 @@ events: {end: {from: OPEN, to: DONE}}
 
 class Leftovers(updates.Updates):
     release = RELEASE
-    machines = (VISIT, VISIT.replace("visit", "unused"), VISIT.replace("visit", "paper").replace("keep: 1s", ""))
+    machines = (VISIT, VISIT.replace("visit", "unused"),
+                VISIT.replace("visit", "paper").replace("keep: 1s", ""))
 
     def call(self, method, **params):
         with self.cluster.client() as client:
@@ -36,7 +37,8 @@ class Leftovers(updates.Updates):
         return {kept["machine"]: kept["first_seq"] for kept in self.call("keep.status")["machines"]}
 
     def visible(self):
-        return repr((self.call("feed.read", from_seq=1, machines=["visit"]), self.call("consumer.parked", name="mail")))
+        return repr((self.call("feed.read", from_seq=1, machines=["visit"]),
+                     self.call("consumer.parked", name="mail")))
 
     def in_files(self, values):
         self.cluster.caught_up()
@@ -63,7 +65,8 @@ class Leftovers(updates.Updates):
         self.call("order.amend", id="amended", attributes={"phone": phone}, reason="corrected")
         self.call("order.forget", id="mailed", reason="request")
         self.call("keep.hold", name="test", seq=last)
-        eventually(lambda: self.first_seqs() == {"visit": last + 1, "unused": last + 1, "paper": 1}, what="removals")
+        eventually(lambda: self.first_seqs() == {"visit": last + 1, "unused": last + 1, "paper": 1},
+                   what="removals")
         self.serve("amended", "visit")  # Another order with the same id, which must keep its data.
         self.call("order.amend", id="amended", attributes={"phone": kept}, reason="corrected")
         for value in (phone, error):

@@ -424,8 +424,10 @@ take_messages(struct node *node)
         at += size;
     }
     QO_ASSERT(at <= node->in.size);
-    node->in.size -= at;
-    memmove(node->in.data, node->in.data + at, node->in.size);
+    if (at > 0) { /* Without any input, `data` may be NULL. */
+        node->in.size -= at;
+        memmove(node->in.data, node->in.data + at, node->in.size);
+    }
     return NULL;
 }
 

@@ -119,12 +119,14 @@ class Birth(quorder.Test):
         self.mount()
         self.create_node()
         self.check_node_runs()
-        subprocess.run(["mount", "-o", "remount,ro", self.data], check=True)
+        # The current options name the owner's uid, which is invalid in a user namespace.
+        remount = ["mount", "--options-mode", "ignore", "-o"]
+        subprocess.run([*remount, "remount,ro", self.data], check=True)
         done = subprocess.run([SERVER, "--data", self.data], capture_output=True, text=True,
                               timeout=quorder.HANG, check=False)
         self.assertEqual(done.returncode, STORAGE, done.stderr)
         self.assertIn("Read-only file system", done.stderr)
-        subprocess.run(["mount", "-o", "remount,rw", self.data], check=True)
+        subprocess.run([*remount, "remount,rw", self.data], check=True)
         self.check_node_runs()
 
 

@@ -454,7 +454,6 @@ engine_tick(struct engine *engine)
     executor_hurry(engine->executor);
     expire_requests(engine);
     writes_expire(engine);
-    reads_review(engine);
     forward_tick(engine);
     report_time_ahead(engine);
     if (!engine->disk_low) {

@@ -2,7 +2,6 @@
 #include "reads.h"
 
 #include "common/assert.h"
-#include "common/limits.h"
 #include "parts.h"
 
 static void
@@ -34,70 +33,21 @@ reads_open(struct reads *reads)
 {
     *reads = (struct reads){0};
     queue_init(&reads->arrived);
-    queue_init(&reads->waiting);
 }
 
-static void
-fail_read(struct engine *engine, struct engine_read *read, enum qo_error error)
-{
-    engine_fail(engine, read->request, error);
-    engine->client.dropped(engine->client.context, read);
-}
-
-/* Passes each read to engine_wait(), or fails it if `error` is not QO_OK. */
+/* Runs each read, or fails it if `error` is not QO_OK. */
 static void
 continue_reads(struct engine *engine, struct engine_read *first, enum qo_error error)
 {
     struct engine_read *next;
     for (struct engine_read *read = first; read != NULL; read = next) {
         next = read->next;
-        if (error == QO_OK) {
-            engine_wait(engine, read);
-        } else {
-            fail_read(engine, read, error);
+        if (error != QO_OK) {
+            engine_fail(engine, read->request, error);
         }
+        bool wanted = engine_wanted(engine, read->request);
+        (wanted ? engine->client.read : engine->client.dropped)(engine->client.context, read);
     }
-}
-
-/* -- Waiting for the watermark ----------------------------------------------------------------- */
-
-static void
-wait_for_seq(struct engine *engine, struct engine_read *read)
-{
-    struct reads *reads = &engine->reads;
-    if (reads->waiting_count == QO_READS_QUEUED_MAX / 2 ||
-        reads->waiting_bytes + read->bytes > QO_READS_BYTES_MAX / 2) {
-        fail_read(engine, read, QO_OVERLOADED);
-        return;
-    }
-    if (reads->waiting_count == 0 || read->min_seq < reads->waiting_seq) {
-        reads->waiting_seq = read->min_seq;
-    }
-    reads->waiting_count++;
-    reads->waiting_bytes += read->bytes;
-    queue_add(&reads->waiting, read);
-}
-
-void
-engine_wait(struct engine *engine, struct engine_read *read)
-{
-    bool over = read->until_us != 0 && engine_now_us(engine) >= read->until_us;
-    if (!engine_wanted(engine, read->request)) {
-        engine->client.dropped(engine->client.context, read);
-    } else if (read->min_seq > engine->view.seq && !over) {
-        wait_for_seq(engine, read);
-    } else {
-        engine->client.read(engine->client.context, read);
-    }
-}
-
-void
-reads_review(struct engine *engine)
-{
-    struct reads *reads = &engine->reads;
-    reads->waiting_count = 0;
-    reads->waiting_bytes = 0;
-    continue_reads(engine, queue_take_all(&reads->waiting), QO_OK);
 }
 
 /* -- Waiting for a read point ------------------------------------------------------------------ */
@@ -106,7 +56,8 @@ void
 engine_read(struct engine *engine, struct engine_read *read)
 {
 #if defined(QO_MUTANT_FOLLOWER_READ)
-    engine_wait(engine, read);
+    read->next = NULL;
+    continue_reads(engine, read, QO_OK);
 #else
     queue_add(&engine->reads.arrived, read);
 #endif
@@ -172,7 +123,7 @@ reads_may_begin(const struct engine *engine)
 bool
 reads_wait(const struct engine *engine)
 {
-    bool any = engine->reads.waiting_count > 0;
+    bool any = false;
     for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
         any = any || engine->reads.rounds[i].first != NULL;
     }
@@ -187,8 +138,5 @@ reads_progress(struct engine *engine)
         if (may_begin(engine, &reads->rounds[i])) {
             end_round(&reads->rounds[i], QO_OK);
         }
-    }
-    if (reads->waiting_count > 0 && reads->waiting_seq <= engine->view.seq) {
-        reads_review(engine);
     }
 }

@@ -3,12 +3,9 @@
  *
  * A linearizable read needs a read point: the log index that this node must have executed before
  * the read may run. One round of messages to the other members provides the read point for all
- * reads that arrived before the round started (consensus.h). A read with `min_seq` waits until the
- * watermark, the last event in this node's store, reaches that seq.
+ * reads that arrived before the round started (consensus.h).
  *
- * Limits: ROUNDS_MAX rounds. Reads that wait for the watermark can use half of QO_READS_QUEUED_MAX
- * and of QO_READS_BYTES_MAX, so that other reads have the other half. A read that would exceed its
- * half fails with `overloaded`.
+ * Limit: ROUNDS_MAX rounds.
  *
  * Thread: loop.
  */
@@ -35,23 +32,17 @@ struct round {
 struct reads {
     struct read_queue arrived; /* Linearizable reads that need the next round. */
     struct round rounds[ROUNDS_MAX];
-    struct read_queue waiting; /* Reads that wait for the watermark. */
-    uint64_t waiting_seq;      /* The lowest event number that any of them needs. */
-    uint32_t waiting_count;
-    uint64_t waiting_bytes;
 };
 
 void reads_open(struct reads *reads);
 /* Starts a round for the reads in `arrived`. Called at the end of each turn of the loop. */
 void reads_flush(struct engine *engine);
-/* Runs the reads whose read point or event has been reached. Called in each turn. */
+/* Runs the reads whose read point has been reached. Called in each turn. */
 void reads_progress(struct engine *engine);
 /* Returns whether this node has executed the log up to the read point of a round whose reads have
  * not run yet. */
 bool reads_may_begin(const struct engine *engine);
 /* Returns whether any read waits for an entry that this node has not executed yet. */
 bool reads_wait(const struct engine *engine);
-/* Runs, expires or drops the reads that wait for the watermark. Called on every tick. */
-void reads_review(struct engine *engine);
 
 #endif

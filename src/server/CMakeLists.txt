@@ -1,19 +1,7 @@
+# A feature needs only its folder: see README.md.
+file(GLOB folders CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*.c)
 qo_module(server
-    SOURCES
-        answers.c cleans.c definitions.c forgets.c loop.c methods.c node.c request.c writes.c
-        access/changes.c access/guard.c access/hello.c access/identity.c access/records.c
-        backup/backups.c backup/execute.c backup/restore.c backup/together.c
-        consumers/commands.c consumers/gauges.c consumers/lease_queue.c consumers/leases.c consumers/read_consumers.c
-        members/join.c members/join_role.c members/joins.c members/members.c members/occupant.c members/own_address.c
-        members/reports.c members/transfer.c
-        process/arguments.c process/build_version.c process/config.c process/memory.c process/restart.c process/secret.c process/shutdown.c
-        process/state_thread.c
-        reads/feeds.c reads/read_access.c reads/read_counts.c reads/read_forgotten.c reads/read_jobs.c reads/read_keep.c reads/read_lists.c reads/read_matching.c
-        reads/read_refusals.c reads/read_resources.c reads/readers.c reads/reading.c
-        reads/take_queue.c reads/takes.c
-        sessions/accept.c sessions/address.c sessions/certificate.c sessions/encrypted.c sessions/http.c sessions/msgids.c sessions/old_leader.c sessions/old_peers.c
-        sessions/input.c sessions/level_check.c sessions/principal.c sessions/session.c
-        status/audit.c status/health.c status/metrics.c status/metrics_page.c status/resource_sums.c status/status.c
+    SOURCES arguments.c loop.c node.c ${folders}
     HEADERS
     USES common tls backup wire machine store apply render feed consumers consensus rebuild engine client
     LINKS PkgConfig::UV PkgConfig::YAML Threads::Threads)

@@ -9,12 +9,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "access/guard.h"
 #include "access/hello.h"
-#include "access/records.h"
-#include "answers.h"
 #include "backup/backups.h"
-#include "cleans.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/level.h"
@@ -24,31 +20,39 @@
 #include "consensus/parcels.h"
 #include "consumers/gauges.h"
 #include "consumers/leases.h"
-#include "forgets.h"
+#include "feed/feeds.h"
 #include "members/joins.h"
 #include "members/members.h"
+#include "members/old_peers.h"
 #include "members/own_address.h"
 #include "members/reports.h"
-#include "methods.h"
 #include "process/build_version.h"
 #include "process/memory.h"
 #include "process/restart.h"
 #include "process/shutdown.h"
 #include "process/state_thread.h"
-#include "reads/feeds.h"
-#include "reads/readers.h"
-#include "reads/takes.h"
+#include "queues/takes.h"
 #include "rebuild/rebuild.h"
+#include "requests/dispatch.h"
+#include "requests/handler.h"
+#include "requests/metrics.h"
+#include "requests/old_leader.h"
+#include "requests/readers.h"
+#include "requests/wait.h"
+#include "resources/sums.h"
+#include "retention/cleans.h"
 #include "sessions/certificate.h"
-#include "sessions/old_leader.h"
-#include "sessions/old_peers.h"
 #include "sessions/session.h"
 #include "status/health.h"
-#include "status/metrics.h"
-#include "status/resource_sums.h"
 #include "store/index.h"
 #include "store/keep.h"
 #include "store/room.h"
+
+static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
+#define X(method, ...) [method] = &method##_HANDLER,
+    WIRE_METHOD_MAP(X)
+#undef X
+};
 
 /* Exactly one node runs in a process. */
 static struct node node;
@@ -62,64 +66,6 @@ static char store_directory[QO_PATH_MAX];
 static const char *listens_later; /* The address to listen on; NULL once the port is open. */
 
 /* -- Callbacks of the engine ------------------------------------------------------------------- */
-
-static bool
-on_is_present(void *context, const struct engine_request *request)
-{
-    (void)context;
-    return request_present(&node, (const struct request *)request);
-}
-
-static void
-on_decided(void *context, struct engine_request *request, const struct apply_results *results,
-           uint32_t first, uint32_t count)
-{
-    const struct command_result *commands = &results->commands[first];
-    (void)context;
-    if (request_of(request)->record != NULL) {
-        records_written(&node, request_of(request));
-    } else if (request_of(request)->method == WIRE_CONSUMER_TAKE) {
-        leases_decided(&node, request_of(request), commands);
-    } else if (!takes_wait_after(&node, request_of(request), commands) &&
-               !forgets_decided(&node, request_of(request), commands, count)) {
-        answer_decided(&node, request_of(request), commands, count);
-    }
-}
-
-static void
-on_failed(void *context, struct engine_request *request, const struct engine_failure *failure)
-{
-    (void)context;
-    if (request_of(request)->record != NULL) {
-        records_failed(&node, request_of(request));
-    } else {
-        answer_failed(&node, request_of(request), failure);
-    }
-}
-
-static void
-on_done(void *context, struct engine_request *request)
-{
-    (void)context;
-    request->answered = true; /* Counts as answered even if the client has gone. */
-    request_release(&node, request_of(request));
-}
-
-static void
-on_read_ready(void *context, struct engine_read *read)
-{
-    (void)context;
-    if (guard_admits_read(&node, read_job_of(read))) {
-        readers_submit(&node, read_job_of(read));
-    }
-}
-
-static void
-on_read_dropped(void *context, struct engine_read *read)
-{
-    (void)context;
-    readers_drop_job(&node, read_job_of(read));
-}
 
 static void
 on_behind(void *context, uint64_t first_index)
@@ -141,31 +87,6 @@ on_flush(void *context)
 {
     (void)context;
     sessions_flush(&node);
-}
-
-static void
-on_relayed(void *context, struct engine_request *request, struct bytes answer)
-{
-    (void)context;
-    if (request_of(request)->record != NULL) {
-        records_relayed(&node, request_of(request), answer);
-    } else if (!takes_wait_after_response(&node, request_of(request), answer) &&
-               !leases_wait_after_response(&node, request_of(request), answer)) {
-        request_answer(&node, request_of(request), answer);
-    }
-}
-
-static bool
-on_forwarded(void *context, const struct engine_origin *origin, int64_t deadline_us,
-             struct bytes message)
-{
-    struct request *request = request_new_forwarded(&node, origin);
-    (void)context;
-    if (request != NULL) {
-        arena_reset(&node.arena);
-        method_dispatch_forwarded(&node, request, deadline_us, message);
-    }
-    return request != NULL;
 }
 
 static void
@@ -192,18 +113,8 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
 
 /* -- Callbacks of the sessions ----------------------------------------------------------------- */
 
-static void
-on_request(struct node *of, const struct arrival *arrival, const struct wire_request *wire)
-{
-    if (wire->class == WIRE_CLASS_PEER) {
-        old_peer_dispatch(of, arrival, wire);
-    } else {
-        method_dispatch(of, arrival, wire);
-    }
-}
-
 static const struct session_handler session_handler = {
-    .handle = on_request,
+    .handle = dispatch_request,
     .greets_as_peer = old_peer_greets,
     .identify = hello_identify,
     .page = health_page,
@@ -272,6 +183,7 @@ end_iteration(void)
     takes_progress(&node);
     leases_progress(&node);
     if (engine_turn(node.engine)) {
+        read_jobs_progress(&node);
         feeds_progress(&node);
     }
     readers_flush(&node);
@@ -286,7 +198,7 @@ static void
 before_waiting(uv_prepare_t *handle)
 {
     (void)handle;
-    engine_before_wait(node.engine, feeds_wait(&node) || takes_wait(&node) || leases_wait(&node));
+    engine_before_wait(node.engine, feeds_wait(&node) || wait_has_requests(&node));
     end_iteration();
     engine_wait_begins(node.engine);
     node.polled_us = node.polled_last_us;
@@ -307,13 +219,12 @@ on_tick(uv_timer_t *timer)
     int64_t now_us = node_now_us(&node);
     (void)timer;
     engine_tick(node.engine);
+    wait_tick(&node, now_us);
     readers_expire(&node);
     feeds_expire(&node, now_us);
-    takes_expire(&node, now_us);
-    leases_expire(&node, now_us);
+    takes_tick(&node);
     sessions_expire(&node, now_us);
     hello_tick(&node, now_us);
-    records_tick(&node);
     old_leader_tick(&node, now_us);
     rebuild_tick(node.rebuild);
     members_tick(&node, now_us);
@@ -436,22 +347,15 @@ start_handles(void)
 static void
 open_consensus(void)
 {
-    const struct engine_options engine_options = {
-        .client = {.present = on_is_present,
-                   .decided = on_decided,
-                   .failed = on_failed,
-                   .done = on_done,
-                   .read = on_read_ready,
-                   .dropped = on_read_dropped,
-                   .behind = on_behind,
-                   .flush = on_flush,
-                   .relayed = on_relayed,
-                   .forwarded = on_forwarded,
-                   .parcel = on_parcel},
+    struct engine_options engine_options = {
+        .client = dispatch_engine_client(&node),
         .worker = state_thread_worker(),
         .cache_bytes =
             node.options.cache_bytes != 0 ? node.options.cache_bytes : memory_default_cache(),
     };
+    engine_options.client.behind = on_behind;
+    engine_options.client.flush = on_flush;
+    engine_options.client.parcel = on_parcel;
     node.engine = engine_make(&engine_options);
     node.view = engine_view(node.engine);
     const struct consensus_options options = {
@@ -519,6 +423,7 @@ loop_run(const struct node_options *options)
     memory_share_arenas();
     thread_declare(THREAD_LOOP, "qo-loop");
     node.options = *options;
+    node.handlers = handlers;
     int failed = uv_loop_init(&node.loop);
     QO_ASSERT(failed == 0);
     node.started_us = node_now_us(&node);
@@ -533,9 +438,9 @@ loop_run(const struct node_options *options)
     node.certificate = certificate_open(&node);
     node.sessions = sessions_open(&node, &session_handler);
     node.feeds = feeds_open();
-    node.takes = takes_open(method_repeat);
-    node.leases = leases_open(method_repeat);
-    node.readers = readers_start(&node, &node.loop, node.store);
+    node.takes = takes_open();
+    node.read_jobs = read_jobs_open();
+    node.readers = readers_start(&node);
     check_disk(NULL);
     start_handles();
     const char *own_address = own_address_find(&node);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "arguments.h"
 #include "backup/restore.h"
 #include "common/assert.h"
 #include "common/limits.h"
@@ -17,10 +18,9 @@
 #include "consensus/consensus.h"
 #include "loop.h"
 #include "members/join.h"
-#include "process/arguments.h"
+#include "process/address.h"
 #include "process/config.h"
 #include "process/restart.h"
-#include "sessions/address.h"
 
 /* Prints the reason as a plain message instead of a log line, because no node runs yet. */
 static _Noreturn void

@@ -17,6 +17,7 @@
 #include "common/arena.h"
 #include "common/bytes.h"
 #include "common/hash.h"
+#include "common/list.h"
 #include "consensus/consensus.h"
 #include "engine/engine.h"
 #include "store/store.h"
@@ -61,13 +62,15 @@ struct node {
     struct backups *backups;
     struct cleans *cleans;
     const struct engine_view *view;
+    const struct handler *const *handlers; /* Indexed by enum wire_method. */
     struct readers *readers;
+    struct read_jobs *read_jobs;
     struct requests *requests;
+    struct list wait_queues;
     struct certificate *certificate; /* NULL: this node has no TLS. */
     struct sessions *sessions;
     struct feeds *feeds;
     struct takes *takes;
-    struct leases *leases;
     struct metrics *metrics;
     struct resource_sums *resource_sums;
     struct consumer_gauges *consumer_gauges;

@@ -483,7 +483,8 @@ wire_decode_request(struct wire_decoder *decoder, struct bytes message, struct a
         return false;
     }
     memset(refusal_out, 0, sizeof *refusal_out);
-    *request_out = (struct wire_request){.notification = envelope.notification,
+    *request_out = (struct wire_request){.encoded = message,
+                                         .notification = envelope.notification,
                                          .msgid = envelope.msgid,
                                          .timeout_ms = QO_TIMEOUT_MS_DEFAULT,
                                          .take_limit = 1,

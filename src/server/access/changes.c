@@ -1,12 +1,12 @@
-/* See changes.h. Thread: loop. */
-#include "access/changes.h"
-
+/* Handles access.put, access.remove and access.set. Thread: loop. */
 #include <stdlib.h>
 
 #include "apply/entry.h"
 #include "common/assert.h"
 #include "common/right.h"
-#include "writes.h"
+#include "requests/handler.h"
+#include "requests/writes.h"
+#include "wire/writer.h"
 
 /* Encodes a list for the log: each item is preceded by its size. An empty list becomes zero bytes
  * with a non-NULL pointer, because BYTES_NONE means that the request has omitted the list. */
@@ -75,12 +75,13 @@ read_rights(const struct wire_names *names, uint64_t *rights_out)
 
 /* Returns the name of the parameter that is invalid, or NULL. */
 static const char *
-read_change(struct node *node, const struct wire_request *wire, struct access *access)
+read_change(struct node *node, enum access_change change, const struct wire_request *wire,
+            struct access *access)
 {
     struct arena *arena = &node->arena;
     bool reserved = bytes_equal(wire->name, bytes_text(ACCESS_ROOT)) ||
                     bytes_equal(wire->name, bytes_text("timer"));
-    if (wire->method == WIRE_ACCESS_SET) {
+    if (change == ACCESS_SET) {
         *access = (struct access){.change = ACCESS_SET, .on = wire->enabled};
         /* Access control cannot be turned on through a node without the cluster's secret. The
          * tokens of the built-in administrator `root` are made with this secret, so such a node
@@ -89,7 +90,7 @@ read_change(struct node *node, const struct wire_request *wire, struct access *a
         return wire->enabled && node->options.secret.size == 0 ? "enabled" : NULL;
     }
     *access = (struct access){
-        .change = wire->method == WIRE_ACCESS_PUT ? ACCESS_PUT : ACCESS_REMOVE,
+        .change = change,
         .name = wire->name,
         .has_rights = wire->may.present,
         .roles = encode_names(arena, &wire->roles),
@@ -101,11 +102,12 @@ read_change(struct node *node, const struct wire_request *wire, struct access *a
                                                                    : NULL;
 }
 
-void
-access_write(struct node *node, struct request *request, const struct wire_request *wire)
+static void
+write_change(struct node *node, struct request *request, const struct wire_request *wire)
 {
     struct access access;
-    const char *field = read_change(node, wire, &access);
+    const char *field =
+        read_change(node, (enum access_change)request->handler->action, wire, &access);
     if (field != NULL) {
         request_refuse_field(node, request, field,
                              strcmp(field, "name") == 0  ? "`root` and `timer` are reserved."
@@ -117,6 +119,23 @@ access_write(struct node *node, struct request *request, const struct wire_reque
                                    "hex.");
         return;
     }
+    if (access.change == ACCESS_SET) {
+        struct bytes state = bytes_text(access.on ? "on" : "off");
+        buf_append(&request->target, state.data, state.size);
+    }
     const struct command command = {.kind = COMMAND_ACCESS, .access = &access};
     write_commands(node, request, &command, 1);
 }
+
+static void
+put_changed(struct buf *out, const struct command_result *result)
+{
+    wire_put_map(out, 1);
+    wire_put_key(out, "changed");
+    wire_put_boolean(out, result->outcomes->changed);
+}
+
+HANDLER(WIRE_ACCESS_PUT) = {.start = write_change, .put_result = put_changed, .action = ACCESS_PUT};
+HANDLER(WIRE_ACCESS_REMOVE) = {
+    .start = write_change, .put_result = put_changed, .action = ACCESS_REMOVE};
+HANDLER(WIRE_ACCESS_SET) = {.start = write_change, .put_result = put_changed, .action = ACCESS_SET};

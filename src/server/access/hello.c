@@ -4,31 +4,33 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "access/guard.h"
-#include "access/identity.h"
 #include "apply/entry.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/level.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "process/build_version.h"
+#include "requests/guard.h"
+#include "requests/handler.h"
+#include "requests/wait.h"
+#include "sessions/identity.h"
 #include "sessions/session.h"
-#include "status/status.h"
 #include "store/principals.h"
 #include "wire/reader.h"
+#include "wire/response.h"
 
-/* A hello whose answer is delayed because its token belongs to no principal yet. A principal is a
- * named client with its rights. */
+enum { PROTOCOL_VERSION = 1 };
+
+/* The state of a hello whose answer is delayed because its token belongs to no principal yet. A
+ * principal is a named client with its rights. */
 struct waiting_hello {
-    struct waiting_hello *next;
-    struct request *request;
     struct wire_request wire; /* The request without its strings. `client` has the client's name. */
     struct sha256 token;
     int64_t until_us;
     char client[QO_NAME_MAX + 1];
 };
 
-static struct waiting_hello *waiting;
 /* When this node noticed that access control is on; 0 while it is off. */
 static int64_t on_since_us;
 
@@ -119,11 +121,69 @@ hello_identify(struct node *node, const char *name, struct offered_token *token)
 
 /* -- hello ------------------------------------------------------------------------------------- */
 
+/* Lists the members that can answer clients. Omits spares: these are new members that have not
+ * copied the cluster's data yet (members/joins.h). */
+static uint32_t
+list_members(const struct consensus_status *status, struct bytes addresses[QO_MEMBERS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < status->members_count; i++) {
+        if (status->members[i].role != CONSENSUS_SPARE) {
+            addresses[count++] = bytes_text(status->members[i].address);
+        }
+    }
+    return count;
+}
+
 static void
 answer_now(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    status_hello(node, request, wire);
-    request_release(node, request);
+    /* The answer contains the highest version of the protocol that both sides know. This node knows
+     * only version 1. */
+    if (wire->has_protocol && wire->protocol < PROTOCOL_VERSION) {
+        const struct wire_failure failure = {.error = QO_BAD_REQUEST,
+                                             .field = bytes_text("protocol"),
+                                             .message =
+                                                 bytes_text("`protocol` must be at least 1.")};
+        request_refuse(node, request, &failure);
+        return;
+    }
+    struct consensus_status status;
+    struct bytes members[QO_MEMBERS_MAX];
+    char server[64];
+    const struct identity *identity = session_identity(node, request->session);
+    const struct principal *principal = guard_find_principal(node, identity);
+    const struct wire_grants grants = principal == NULL
+                                          ? (struct wire_grants){0}
+                                          : (struct wire_grants){
+                                                .rights = principal->rights,
+                                                .roles_count = principal->roles_count,
+                                                .machines_count = principal->machines_count,
+                                                .roles = principal->roles,
+                                                .machines = principal->machines,
+                                            };
+    bool is_checked = node->view->level >= LEVEL_5 && store_access_on(node->store);
+    consensus_status(node->consensus, &status);
+    session_set_client_name(node, request->session, wire->client);
+    (void)snprintf(server, sizeof server, "quorderd %s", build_version());
+    const struct wire_hello hello = {
+        .protocol = PROTOCOL_VERSION,
+        .server = bytes_text(server),
+        .cluster_id = bytes_text(node->identity->cluster_id),
+        .node_id = node->identity->node_id,
+        .leader = node_leader_address(node),
+        .shards = node->identity->shards,
+        .epoch = node->view->epoch,
+        .members = members,
+        .members_count = list_members(&status, members),
+        .has_principal = node->view->level >= LEVEL_5,
+        .principal = identity == NULL ? BYTES_NONE : bytes_text(identity->name),
+        .grants = is_checked ? &grants : NULL,
+    };
+    struct buf *out = request_result_begin(node, request);
+    wire_put_hello(out, &hello);
+    principal_release(principal);
+    request_finish(node, request);
 }
 
 static void
@@ -170,51 +230,18 @@ answer_without_token(struct node *node, struct request *request, const struct wi
     answer_now(node, request, wire);
 }
 
-void
-hello_answer(struct node *node, struct request *request, const struct wire_request *wire)
-{
-    struct bytes token = wire->token;
-    if (token.size == 0 || node->view->level < LEVEL_5) {
-        answer_without_token(node, request, wire);
-        return;
-    }
-    struct sha256 hash = hash_sha256(token);
-    struct identity *identity =
-        is_root_token(node, token) ? identity_new_root() : identity_of_token(node, &hash);
-    if (identity != NULL) {
-        session_identify(node, request->session, identity);
-        answer_now(node, request, wire);
-        return;
-    }
-    struct waiting_hello *hello = mem_zalloc(sizeof *hello);
-    *hello = (struct waiting_hello){
-        .next = waiting,
-        .request = request,
-        .wire = {.method = WIRE_HELLO,
-                 .msgid = wire->msgid,
-                 .has_protocol = wire->has_protocol,
-                 .protocol = wire->protocol},
-        .token = hash,
-        .until_us = node_now_us(node) + QO_TOKEN_WAIT_MS * INT64_C(1000),
-    };
-    (void)snprintf(hello->client, sizeof hello->client, "%.*s",
-                   BYTES_FORMAT(wire_cut_text(wire->client, QO_NAME_MAX)));
-    waiting = hello;
-    /* A short `timeout_ms` must not end the wait: a wrong token would then be neither delayed nor
-     * rejected. `until_us` limits the wait instead. */
-    request->core.deadline_us = INT64_MAX;
-    session_pause(node, request->session, true);
-}
+static void continue_hello(struct node *node, struct request *request);
+static const struct wait_kind tokens = {.resume = continue_hello};
 
-/* Returns false if the hello has to wait longer. */
-static bool
-continue_hello(struct node *node, struct waiting_hello *hello, int64_t now_us)
+/* Looks the token up again at each tick. */
+static void
+continue_hello(struct node *node, struct request *request)
 {
-    struct request *request = hello->request;
+    struct waiting_hello *hello = request->state;
     struct identity *identity = identity_of_token(node, &hello->token);
-    bool over = now_us >= hello->until_us || !request_awaited(node, request);
-    if (identity == NULL && !over) {
-        return false;
+    if (identity == NULL && node_now_us(node) < hello->until_us && request_awaited(node, request)) {
+        wait_park(wait_queue_of(node, &tokens, BYTES_NONE), request, 0);
+        return;
     }
     struct session_ref session = request->session;
     if (!request_awaited(node, request)) {
@@ -232,8 +259,44 @@ continue_hello(struct node *node, struct waiting_hello *hello, int64_t now_us)
         answer_now(node, request, &hello->wire);
     }
     session_pause(node, session, false);
-    return true;
 }
+
+static void
+start_hello(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct bytes token = wire->token;
+    if (token.size == 0 || node->view->level < LEVEL_5) {
+        answer_without_token(node, request, wire);
+        return;
+    }
+    struct sha256 hash = hash_sha256(token);
+    struct identity *identity =
+        is_root_token(node, token) ? identity_new_root() : identity_of_token(node, &hash);
+    if (identity != NULL) {
+        session_identify(node, request->session, identity);
+        answer_now(node, request, wire);
+        return;
+    }
+    struct waiting_hello *hello = mem_zalloc(sizeof *hello);
+    *hello = (struct waiting_hello){
+        .wire = {.method = WIRE_HELLO,
+                 .msgid = wire->msgid,
+                 .has_protocol = wire->has_protocol,
+                 .protocol = wire->protocol},
+        .token = hash,
+        .until_us = node_now_us(node) + QO_TOKEN_WAIT_MS * INT64_C(1000),
+    };
+    (void)snprintf(hello->client, sizeof hello->client, "%.*s",
+                   BYTES_FORMAT(wire_cut_text(wire->client, QO_NAME_MAX)));
+    request->state = hello;
+    wait_park(wait_queue_of(node, &tokens, BYTES_NONE), request, 0);
+    /* A short `timeout_ms` must not end the wait: a wrong token would then be neither delayed nor
+     * rejected. `until_us` limits the wait instead. */
+    request->core.deadline_us = INT64_MAX;
+    session_pause(node, request->session, true);
+}
+
+HANDLER(WIRE_HELLO) = {.start = start_hello};
 
 /* -- Connections that are not allowed any more ------------------------------------------------- */
 
@@ -262,16 +325,6 @@ void
 hello_tick(struct node *node, int64_t now_us)
 {
     static int64_t next_us;
-    struct waiting_hello **at = &waiting;
-    while (*at != NULL) {
-        struct waiting_hello *hello = *at;
-        if (continue_hello(node, hello, now_us)) {
-            *at = hello->next;
-            mem_free(hello);
-        } else {
-            at = &hello->next;
-        }
-    }
     if (now_us >= next_us) {
         next_us = now_us + QO_ACCESS_LOOK_MS * INT64_C(1000);
         on_since_us = !store_access_on(node->store) ? 0 : on_since_us == 0 ? now_us : on_since_us;

@@ -22,14 +22,12 @@
 #include <stdbool.h>
 
 #include "node.h"
-#include "request.h"
+#include "requests/request.h"
 #include "wire/request.h"
 
 struct identity;
 struct offered_token;
 
-/* Answers hello and releases the request, now or later. */
-void hello_answer(struct node *node, struct request *request, const struct wire_request *wire);
 /* Returns the identity of the principal that has the token. If no principal has it, returns the
  * identity of the principal called `name`, which is the common name in the client's certificate.
  * Returns NULL if neither exists, or the cluster's level is below 5. */

@@ -8,6 +8,8 @@
 #include "common/log.h"
 #include "rebuild/outgoing.h"
 #include "rebuild/pace.h"
+#include "requests/handler.h"
+#include "requests/reading.h"
 #include "sessions/session.h"
 #include "wire/response.h"
 #include "wire/writer.h"
@@ -74,8 +76,7 @@ answer_begin(struct backups *backups)
     backups->begin = NULL;
     struct buf *out = request_result_begin(node, request);
     wire_put_backup(out, &backup);
-    request_answer_end(node, request);
-    request_release(node, request);
+    request_finish(node, request);
 }
 
 static void
@@ -100,15 +101,16 @@ static void
 refuse_begin(struct backups *backups)
 {
     if (backups->begin != NULL) {
-        QO_ASSERT(backups->begin->method == WIRE_BACKUP_BEGIN);
         request_refuse_for_now(backups->node, backups->begin, QO_UNAVAILABLE);
         backups->begin = NULL;
     }
 }
 
 static void
-begin_backup(struct backups *backups, struct request *request, const struct wire_request *wire)
+begin_backup(struct node *node, struct request *request, const struct wire_request *wire)
 {
+    struct backups *backups = node->backups;
+    check_backups(backups);
     if (node_is_lost(backups->node)) {
         request_refuse_for_now(backups->node, request, QO_UNAVAILABLE);
         return;
@@ -145,7 +147,7 @@ answer_backup_read(void *owner, struct outgoing_piece *piece)
 {
     const struct backups *backups = owner;
     struct request *request = piece->request;
-    QO_PRE(request != NULL && request->method == WIRE_BACKUP_READ);
+    QO_PRE(request != NULL);
     request_answer(backups->node, request, buf_bytes(&piece->message));
     request_release(backups->node, request);
 }
@@ -170,8 +172,10 @@ has_checkpoint(struct backups *backups, struct request *request, const struct wi
 }
 
 static void
-read_backup(struct backups *backups, struct request *request, const struct wire_request *wire)
+read_backup(struct node *node, struct request *request, const struct wire_request *wire)
 {
+    struct backups *backups = node->backups;
+    check_backups(backups);
     struct outgoing *outgoing = &backups->outgoing;
     if (!has_checkpoint(backups, request, wire)) {
         return;
@@ -203,16 +207,15 @@ read_backup(struct backups *backups, struct request *request, const struct wire_
 /* -- backup.end -------------------------------------------------------------------------------- */
 
 static void
-end_backup(struct backups *backups, struct request *request, const struct wire_request *wire)
+end_backup(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    struct node *node = backups->node;
+    struct backups *backups = node->backups;
     if (outgoing_is_ready(&backups->outgoing) && backups->number == wire->backup) {
         outgoing_release(&backups->outgoing);
     }
     struct buf *out = request_result_begin(node, request);
     wire_put_map(out, 0);
-    request_answer_end(node, request);
-    request_release(node, request);
+    request_finish(node, request);
 }
 
 /* -- backup.log -------------------------------------------------------------------------------- */
@@ -242,9 +245,8 @@ put_entries(const struct consensus *consensus, uint64_t index, uint64_t offset, 
 /* Handles backup.log. A node that knows no leader rejects the request, because its log may stay
  * outdated for a long time. */
 static void
-read_log(struct backups *backups, struct request *request, const struct wire_request *wire)
+read_log(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    struct node *node = backups->node;
     struct buf *bytes = &node->scratch;
     buf_clear(bytes);
     (void)buf_reserve(bytes, 1); /* Without entries, the answer has an empty bin, not nil. */
@@ -254,7 +256,7 @@ read_log(struct backups *backups, struct request *request, const struct wire_req
     }
     if (wire->index > 0 && !put_entries(node->consensus, wire->index, wire->offset, bytes)) {
         const struct wire_failure gone = {.error = QO_NOT_FOUND, .what = bytes_text("entry")};
-        request_refuse(backups->node, request, &gone);
+        request_refuse(node, request, &gone);
         return;
     }
     uint64_t last = wire->index > 0 ? consensus_delivered(node->consensus) : node->view->index;
@@ -262,26 +264,23 @@ read_log(struct backups *backups, struct request *request, const struct wire_req
         .index = last, .epoch = node->view->epoch, .bytes = buf_bytes(bytes)};
     struct buf *out = request_result_begin(node, request);
     wire_put_log(out, &log);
-    request_answer_end(node, request);
-    request_release(node, request);
+    request_finish(node, request);
 }
 
-void
-backups_ask(struct backups *backups, struct request *request, const struct wire_request *wire)
+/* Thread: reader. */
+static void
+read_point(struct reading *reading)
 {
-    check_backups(backups);
-    if (wire->method == WIRE_BACKUP_BEGIN) {
-        begin_backup(backups, request, wire);
-    } else if (wire->method == WIRE_BACKUP_READ) {
-        read_backup(backups, request, wire);
-    } else if (wire->method == WIRE_BACKUP_END) {
-        end_backup(backups, request, wire);
-    } else {
-        QO_PRE(wire->method == WIRE_BACKUP_LOG);
-        read_log(backups, request, wire);
-    }
-    check_backups(backups);
+    wire_put_result(reading->out, reading->wire->msgid);
+    wire_put_backup_point(reading->out, store_view_applied(reading->view)->entry_index,
+                          reading->applied_seq);
 }
+
+HANDLER(WIRE_BACKUP_POINT) = {.read = read_point};
+HANDLER(WIRE_BACKUP_BEGIN) = {.start = begin_backup, .logged = true, .needs_no_leader = true};
+HANDLER(WIRE_BACKUP_READ) = {.start = read_backup};
+HANDLER(WIRE_BACKUP_END) = {.start = end_backup};
+HANDLER(WIRE_BACKUP_LOG) = {.start = read_log};
 
 /* -- Time -------------------------------------------------------------------------------------- */
 

@@ -12,14 +12,11 @@
 #define SERVER_BACKUP_BACKUPS_H
 
 #include "node.h"
-#include "request.h"
+#include "requests/request.h"
 
 struct backups;
 
 struct backups *backups_open(struct node *node);
-
-/* Answers a request for any backup.* method except backup.point. Takes ownership of the request. */
-void backups_ask(struct backups *backups, struct request *request, const struct wire_request *wire);
 
 /* Called every QO_TICK_MS. */
 void backups_tick(struct backups *backups);

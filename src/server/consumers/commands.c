@@ -5,25 +5,11 @@
 
 #include "common/assert.h"
 #include "render/render.h"
+#include "requests/handler.h"
+#include "requests/writes.h"
 #include "wire/response.h"
-#include "wire/writer.h"
-#include "writes.h"
 
 /* -- Commands ---------------------------------------------------------------------------------- */
-
-static void
-add_operations(struct node *node, const struct wire_request *wire, struct command *command)
-{
-    struct operation *operations =
-        arena_alloc(&node->arena, sizeof *operations * wire->operations_count);
-    for (uint32_t i = 0; i < wire->operations_count; i++) {
-        operations[i] = render_operation(&wire->operations[i]);
-    }
-    static_assert(sizeof command->content == sizeof wire->content, "both are 16 bytes of SHA-256");
-    memcpy(&command->content, &wire->content, sizeof command->content);
-    command->operations = operations;
-    command->operations_count = wire->operations_count;
-}
 
 void
 consumer_write(struct node *node, struct request *request, const struct consumer_command *consumers,
@@ -40,7 +26,7 @@ consumer_write(struct node *node, struct request *request, const struct consumer
         };
     }
     if (wire != NULL && wire->operations_count > 0) {
-        add_operations(node, wire, &commands[0]);
+        write_operations_into(&commands[0], wire, &node->arena);
     }
     write_commands(node, request, commands, count);
 }
@@ -141,48 +127,34 @@ encode_failures(struct node *node, const struct wire_failed_events *failed)
     return arena_copy(&node->arena, buf_bytes(&node->scratch));
 }
 
-static enum consumer_action
-action_of(enum wire_method method)
+static void
+write_consumer(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    return method == WIRE_CONSUMER_PUT     ? CONSUMER_PUT
-           : method == WIRE_CONSUMER_RENEW ? CONSUMER_RENEW
-           : method == WIRE_CONSUMER_DONE  ? CONSUMER_DONE
-           : method == WIRE_CONSUMER_RETRY ? CONSUMER_RETRY
-           : method == WIRE_CONSUMER_SKIP  ? CONSUMER_SKIP
-           : method == WIRE_CONSUMER_RESET ? CONSUMER_RESET
-           : method == WIRE_CONSUMER_STOP  ? CONSUMER_STOP
-           : method == WIRE_CONSUMER_START ? CONSUMER_START
-                                           : CONSUMER_REMOVE;
-}
-
-void
-consumer_command(struct node *node, struct request *request, const struct wire_request *wire)
-{
+    enum consumer_action action = (enum consumer_action)request->handler->action;
     struct consumer_command command = {
-        .action = action_of(wire->method),
+        .action = action,
         .name = wire->name,
         .from_seq = wire->from_seq,
         .has_from_seq = wire->has_from_seq,
         .reason = wire->reason.data == NULL ? bytes_text("operator") : wire->reason,
-        .all = wire->method == WIRE_CONSUMER_RETRY && !wire->seqs.present,
+        .all = action == CONSUMER_RETRY && !wire->seqs.present,
         .seqs = encode_seqs(node, &wire->seqs),
         .lease = wire->lease,
         .has_count = wire->has_count,
         .count = (uint32_t)wire->count,
         .failed = encode_failures(node, &wire->failed),
     };
-    if (wire->method == WIRE_CONSUMER_PUT) {
+    if (action == CONSUMER_PUT) {
         command.definition = definition_of(wire);
         command.filters = encode_filters(node, wire);
     }
-    request->atomic = wire->atomic;
     consumer_write(node, request, &command, 1, wire);
 }
 
 /* -- Answers ----------------------------------------------------------------------------------- */
 
 static void
-append_done(struct buf *out, const struct command_result *result)
+put_done(struct buf *out, const struct command_result *result)
 {
     struct wire_list list = wire_begin_list(out, WIRE_LIST_DONE);
     for (uint32_t i = 0; i < result->outcomes_count; i++) {
@@ -193,30 +165,57 @@ append_done(struct buf *out, const struct command_result *result)
     wire_end_list(&list, (struct wire_page){.replayed = result->consumer->replayed});
 }
 
-void
-consumer_answer(struct node *node, struct request *request, const struct command_result *result)
+static void
+done_decided(struct node *node, struct request *request, const struct command_result *result,
+             uint32_t count)
 {
-    const struct consumer_result *done = result->consumer;
-    QO_PRE((done != NULL || result->failed) && !request->core.answered);
+    QO_PRE(count == 1);
     if (result->failed) {
-        /* `done` is NULL if access control has denied the command. */
-        bool of_operation = done != NULL && done->refused;
-        struct wire_failure failure =
-            render_failure(result, of_operation ? RENDER_ATOMIC : RENDER_ALONE, &node->arena);
-        request_fail(node, request, &failure);
-        return;
-    }
-    struct buf *out = request_result_begin(node, request);
-    if (request->method == WIRE_CONSUMER_PUT) {
-        wire_put_consumer_put(out, done->created, done->changed);
-    } else if (request->method == WIRE_CONSUMER_DONE) {
-        append_done(out, result);
-    } else if (request->method == WIRE_CONSUMER_RENEW) {
-        wire_put_renewed(out, done->until);
-    } else if (request->method == WIRE_CONSUMER_RETRY || request->method == WIRE_CONSUMER_SKIP) {
-        wire_put_handled(out, done->count);
+        /* `consumer` is NULL if access control has denied the command. */
+        bool of_operation = result->consumer != NULL && result->consumer->refused;
+        write_refused(node, request, result, of_operation ? RENDER_ATOMIC : RENDER_ALONE);
     } else {
-        wire_put_map(out, 0);
+        put_done(request_result_begin(node, request), result);
+        request_answer_end(node, request);
     }
-    request_answer_end(node, request);
 }
+
+static void
+put_stored(struct buf *out, const struct command_result *result)
+{
+    wire_put_consumer_put(out, result->consumer->created, result->consumer->changed);
+}
+
+static void
+put_renewed(struct buf *out, const struct command_result *result)
+{
+    wire_put_renewed(out, result->consumer->until);
+}
+
+static void
+put_count(struct buf *out, const struct command_result *result)
+{
+    wire_put_handled(out, result->consumer->count);
+}
+
+HANDLER(WIRE_CONSUMER_PUT) = {
+    .start = write_consumer, .put_result = put_stored, .action = CONSUMER_PUT};
+HANDLER(WIRE_CONSUMER_RETRY) = {
+    .start = write_consumer, .put_result = put_count, .action = CONSUMER_RETRY};
+HANDLER(WIRE_CONSUMER_SKIP) = {
+    .start = write_consumer, .put_result = put_count, .action = CONSUMER_SKIP};
+HANDLER(WIRE_CONSUMER_RESET) = {.start = write_consumer, .action = CONSUMER_RESET};
+HANDLER(WIRE_CONSUMER_STOP) = {.start = write_consumer, .action = CONSUMER_STOP};
+HANDLER(WIRE_CONSUMER_START) = {.start = write_consumer, .action = CONSUMER_START};
+HANDLER(WIRE_CONSUMER_REMOVE) = {.start = write_consumer, .action = CONSUMER_REMOVE};
+/* A consumer gets events of all machines, so a principal that is limited to some machines cannot
+ * take a lease. It must not renew or end one either: consumer.list shows the leases of all workers.
+ */
+HANDLER(WIRE_CONSUMER_RENEW) = {.start = write_consumer,
+                                .put_result = put_renewed,
+                                .action = CONSUMER_RENEW,
+                                .all_machines = true};
+HANDLER(WIRE_CONSUMER_DONE) = {.start = write_consumer,
+                               .decided = done_decided,
+                               .action = CONSUMER_DONE,
+                               .all_machines = true};

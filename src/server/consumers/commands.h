@@ -8,7 +8,7 @@
 #define SERVER_CONSUMERS_COMMANDS_H
 
 #include "node.h"
-#include "request.h"
+#include "requests/request.h"
 
 /* Proposes commands that change a consumer. `wire` is the client's request. `wire->trace` is copied
  * to all commands. If the request is a consumer.done that includes operations on orders, the
@@ -17,11 +17,5 @@
 void consumer_write(struct node *node, struct request *request,
                     const struct consumer_command *commands, uint32_t count,
                     const struct wire_request *wire);
-
-/* Handles a request on a leader. Takes ownership of the request. */
-void consumer_command(struct node *node, struct request *request, const struct wire_request *wire);
-/* Answers with the result of the executed command. */
-void consumer_answer(struct node *node, struct request *request,
-                     const struct command_result *result);
 
 #endif

@@ -5,36 +5,81 @@
 #include "common/limits.h"
 #include "consumers/choose.h"
 #include "consumers/commands.h"
-#include "consumers/lease_queue.h"
-#include "reads/reading.h"
-#include "render/render.h"
-#include "sessions/session.h"
+#include "requests/dispatch.h"
+#include "requests/handler.h"
+#include "requests/readers.h"
+#include "requests/reading.h"
+#include "requests/wait.h"
+#include "requests/writes.h"
 #include "wire/response.h"
 
 /* Bytes of a message that are reserved for everything except the events. */
 enum { LEASED_ROOM = 1024 };
 
-struct leases {
-    struct lease_queues queues;
-    void (*ask_leader)(struct node *node, struct request *request, struct bytes message);
+/* The workers that wait for events of one consumer. The key is the consumer's name. */
+struct lease_queue {
+    struct wait_queue waiting;
+    bool choosing; /* On the leader: a reader chooses the events for one request. */
+    bool looking;  /* A reader checks whether there are events for the waiting workers. */
+    uint64_t
+        reserved[QO_SHARDS_MAX / 64]; /* A bit for each shard that a request is about to lease. */
+    uint64_t seen_index;              /* The applied index when a search last found no events. */
+    /* Normally, the next search for events starts when an entry after `seen_index` was executed. At
+     * this time it starts anyway, for example because the retry of a failed event is due. 0 if no
+     * such search is planned. */
+    int64_t due_us;
+    int64_t look_us; /* No search for the waiting workers before this time. */
+};
+
+/* The state of a consumer.take. */
+struct leasing {
+    struct lease_queue *queue;
+    struct buf message; /* The worker's message. It is sent to the leader when events are found. */
+    char request_id[QO_REQUEST_ID_MAX + 1], actor[QO_ACTOR_MAX + 1];
+    uint32_t limit;
+    int64_t until_us; /* When the worker stops waiting. */
+    bool choosing;    /* A reader thread is choosing events for this request. */
+    bool reserves;    /* `shard` is in queue->reserved. */
+    /* The commands that were proposed for this request begin with a lease of `shard`. If false,
+     * they only update the consumer's state (consumers/choose.h). */
+    bool leases;
+    uint8_t shard;
+    struct buf events; /* The events of the proposed lease, encoded one after the other. */
+    uint32_t events_count;
 };
 
 /* The context of a reader thread's job that chooses events. Allocated in the job's arena. */
 struct choosing {
     struct choice_request request;
     struct choice choice;
-    struct reading reading;
+    struct reading *reading;
     uint32_t events_count;
     struct lease_queue *queue; /* For look_for_events() only. */
     uint64_t index;            /* Index of the last log entry that the job's snapshot includes. */
 };
 
-struct leases *
-leases_open(void (*ask_leader)(struct node *node, struct request *request, struct bytes message))
+static void end_wait(struct node *node, struct request *request);
+static const struct wait_kind events = {
+    .resume = end_wait, .queue_size = sizeof(struct lease_queue), .ends_with_input = true};
+/* On the leader: requests that wait until a reader chooses their events. */
+static const struct wait_kind turns = {.resume = NULL};
+
+static void
+release_shard(struct leasing *leasing)
 {
-    struct leases *leases = mem_zalloc(sizeof *leases);
-    leases->ask_leader = ask_leader;
-    return leases;
+    if (leasing->reserves) {
+        leasing->reserves = false;
+        leasing->queue->reserved[leasing->shard / 64] &= ~(UINT64_C(1) << (leasing->shard % 64));
+    }
+}
+
+static void
+reserve_shard(struct leasing *leasing, uint8_t shard)
+{
+    release_shard(leasing);
+    leasing->reserves = true;
+    leasing->shard = shard;
+    leasing->queue->reserved[shard / 64] |= UINT64_C(1) << (shard % 64);
 }
 
 static void
@@ -46,20 +91,34 @@ copy_text(char *to, struct bytes text)
     to[text.size] = '\0';
 }
 
-void
-leases_prepare(struct node *node, struct request *request, struct bytes message,
-               const struct wire_request *wire)
+static bool
+prepare_take(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    QO_PRE(request->method == WIRE_CONSUMER_TAKE && request->leasing == NULL);
-    struct leasing *leasing = leasing_new(&node->leases->queues, wire->name);
+    struct leasing *leasing = mem_zalloc(sizeof *leasing);
+    leasing->queue = (struct lease_queue *)wait_queue_of(node, &events, wire->name);
+    leasing->queue->waiting.users++;
     copy_text(leasing->request_id, wire->request_id);
     copy_text(leasing->actor, wire->actor);
     leasing->limit = wire->limit;
     if (wire->wait_ms > 0 && !request->peer) {
         leasing->until_us = node_now_us(node) + (int64_t)wire->wait_ms * 1000;
-        buf_append(&leasing->message, message.data, message.size);
+        buf_append(&leasing->message, wire->encoded.data, wire->encoded.size);
     }
-    request->leasing = leasing;
+    request->state = leasing;
+    return true;
+}
+
+static void
+free_leasing(struct node *node, void *state)
+{
+    struct leasing *leasing = state;
+    (void)node;
+    release_shard(leasing);
+    leasing->queue->choosing = leasing->queue->choosing && !leasing->choosing;
+    leasing->queue->waiting.users--;
+    buf_free(&leasing->message);
+    buf_free(&leasing->events);
+    mem_free(leasing);
 }
 
 /* -- Answers ----------------------------------------------------------------------------------- */
@@ -67,7 +126,7 @@ leases_prepare(struct node *node, struct request *request, struct bytes message,
 static void
 answer_lease(struct node *node, struct request *request, const char *lease, int64_t until)
 {
-    const struct leasing *leasing = request->leasing;
+    const struct leasing *leasing = request->state;
     const struct wire_leased leased = {.lease = bytes_text(lease),
                                        .until = until,
                                        .shard = leasing->shard,
@@ -87,6 +146,13 @@ answer_nothing(struct node *node, struct request *request, struct bytes stopped)
     request_answer_end(node, request);
 }
 
+static void
+end_wait(struct node *node, struct request *request)
+{
+    answer_nothing(node, request, BYTES_NONE);
+    request_release(node, request);
+}
+
 /* -- Choosing events --------------------------------------------------------------------------- */
 
 /* Thread: reader. */
@@ -95,10 +161,10 @@ append_chosen(void *context, const struct event_record *event, const struct defi
               uint32_t attempt)
 {
     struct choosing *choosing = context;
-    struct buf *out = choosing->reading.out;
+    struct buf *out = choosing->reading->out;
     size_t before = out->size;
     struct wire_event rendered =
-        render_event(event, definition, reading_definition(&choosing->reading, event->left));
+        render_event(event, definition, reading_definition(choosing->reading, event->left));
     rendered.has_attempt = true;
     rendered.attempt = attempt;
     wire_put_event(out, &rendered);
@@ -112,25 +178,24 @@ append_chosen(void *context, const struct event_record *event, const struct defi
 
 /* Thread: reader. */
 static void
-choose_events(struct read_job *job, struct store *store, struct store_view *view)
+choose_events(struct reading *reading)
 {
-    struct choosing *choosing = job->context;
-    choosing->reading = reading_begin(job, store, view);
-    consumers_choose(view, &choosing->request, &job->arena, append_chosen, choosing,
-                     &choosing->choice);
-    reading_end(&choosing->reading);
+    struct choosing *choosing = reading->job->context;
+    choosing->reading = reading;
+    consumers_choose(reading->view, &choosing->request, &reading->job->arena, append_chosen,
+                     choosing, &choosing->choice);
 }
 
 static struct choosing *
 new_choosing(struct node *node, struct read_job *job, const struct lease_queue *queue)
 {
     struct choosing *choosing = arena_zalloc(&job->arena, sizeof *choosing);
-    choosing->request.name = arena_copy(&job->arena, bytes_text(queue->name));
+    choosing->request.name = arena_copy(&job->arena, queue->waiting.key);
     choosing->request.limit = 1;
     choosing->request.now = engine_time(node->engine);
     /* `busy` and `reserved` have one bit for each shard. */
-    static_assert(sizeof choosing->request.busy == sizeof queue->reserved.bits, "a bit each");
-    memcpy(choosing->request.busy, queue->reserved.bits, sizeof queue->reserved.bits);
+    static_assert(sizeof choosing->request.busy == sizeof queue->reserved, "a bit each");
+    memcpy(choosing->request.busy, queue->reserved, sizeof queue->reserved);
     job->context = choosing;
     return choosing;
 }
@@ -140,22 +205,22 @@ new_choosing(struct node *node, struct read_job *job, const struct lease_queue *
 static bool
 wait_for_events(struct node *node, struct request *request)
 {
-    struct leasing *leasing = request->leasing;
+    struct leasing *leasing = request->state;
     if (node_now_us(node) >= leasing->until_us) {
         return false;
     }
-    leasing_release_shard(leasing);
+    release_shard(leasing);
     leasing->queue->look_us = node_now_us(node) + (int64_t)QO_TICK_MS * 1000;
-    leasing_join(leasing, &leasing->queue->waiting, request);
+    wait_park(&leasing->queue->waiting, request, leasing->until_us);
     return true;
 }
 
 static void
 propose_lease(struct node *node, struct request *request, const struct choice *choice)
 {
-    struct leasing *leasing = request->leasing;
+    struct leasing *leasing = request->state;
     leasing->leases = choice->leases;
-    leasing_reserve(leasing, choice->shard);
+    reserve_shard(leasing, choice->shard);
     arena_reset(&node->arena);
     consumer_write(node, request, choice->commands, choice->commands_count, NULL);
 }
@@ -166,15 +231,15 @@ events_were_chosen(struct node *node, struct read_job *job)
     struct choosing *choosing = job->context;
     const struct choice *choice = &choosing->choice;
     struct request *request = job->request;
-    struct leasing *leasing = request->leasing;
+    struct leasing *leasing = request->state;
     leasing->choosing = leasing->queue->choosing = false;
     if (!request_awaited(node, request)) {
-        readers_drop_job(node, job);
+        read_job_drop(node, job);
         return;
     }
     if (!engine_leads(node->engine, true)) {
         request_refuse_for_now(node, request, QO_UNAVAILABLE);
-        readers_free_job(node, job);
+        read_job_free(node, job);
         return;
     }
     buf_clear(&leasing->events);
@@ -195,28 +260,33 @@ events_were_chosen(struct node *node, struct read_job *job)
         }
         request_release(node, request);
     }
-    readers_free_job(node, job);
+    read_job_free(node, job);
 }
 
-void
-leases_take(struct node *node, struct request *request)
+static void
+start_take(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    (void)node;
-    QO_PRE(request->method == WIRE_CONSUMER_TAKE && request->leasing != NULL);
-    leasing_join(request->leasing, &request->leasing->queue->arrived, request);
+    const struct leasing *leasing = request->state;
+    (void)wire;
+    wait_park(wait_queue_of(node, &turns, leasing->queue->waiting.key), request, WAIT_FOREVER);
 }
 
 /* Starts to choose events for the first request that has arrived. */
 static void
-choose_next(struct node *node, struct lease_queue *queue)
+choose_next(struct node *node, struct wait_queue *arrived)
 {
-    struct leasing *leasing = queue->arrived.first;
-    struct request *request = leasing_leave(leasing);
-    struct read_job *job = readers_new_job(node, request, 0);
+    struct request *request = wait_first(arrived);
+    struct leasing *leasing = request == NULL ? NULL : request->state;
+    if (leasing == NULL || leasing->queue->choosing) {
+        return;
+    }
+    struct lease_queue *queue = leasing->queue;
+    wait_unpark(request);
+    struct read_job *job = read_job_new(node, request, 0);
     if (job == NULL) { /* The request was rejected. */
         return;
     }
-    leasing_release_shard(leasing); /* events_were_looked_for() may have reserved a shard. */
+    release_shard(leasing); /* events_were_looked_for() may have reserved a shard. */
     struct choosing *choosing = new_choosing(node, job, queue);
     choosing->request.limit = leasing->limit;
     if (leasing->request_id[0] != '\0') {
@@ -233,13 +303,16 @@ choose_next(struct node *node, struct lease_queue *queue)
 
 /* -- Results ----------------------------------------------------------------------------------- */
 
-void
-leases_decided(struct node *node, struct request *request, const struct command_result *result)
+/* Answers with the lease or the error of the first command. If there is neither, chooses again. */
+static void
+take_decided(struct node *node, struct request *request, const struct command_result *result,
+             uint32_t count)
 {
-    struct leasing *leasing = request->leasing;
-    leasing_release_shard(leasing);
+    QO_PRE(count > 0);
+    struct leasing *leasing = request->state;
+    release_shard(leasing);
     if (result->failed) {
-        consumer_answer(node, request, result);
+        write_refused(node, request, result, RENDER_ALONE);
     } else if (leasing->leases && !result->consumer->again) {
         answer_lease(node, request, result->consumer->lease, result->consumer->until);
     } else {
@@ -247,7 +320,7 @@ leases_decided(struct node *node, struct request *request, const struct command_
         if (renewed == NULL) {
             request_fail_for_now(node, request, QO_OVERLOADED);
         } else {
-            leases_take(node, renewed);
+            start_take(node, renewed, NULL);
         }
     }
 }
@@ -276,16 +349,23 @@ response_is_empty(struct bytes response)
     return !reader.failed;
 }
 
-bool
-leases_wait_after_response(struct node *node, struct request *request, struct bytes response)
+static bool
+take_relayed(struct node *node, struct request *request, struct bytes response)
 {
-    if (request->method != WIRE_CONSUMER_TAKE || !response_is_empty(response) ||
-        node_now_us(node) >= request->leasing->until_us) {
+    const struct leasing *leasing = request->state;
+    if (!response_is_empty(response) || node_now_us(node) >= leasing->until_us) {
         return false;
     }
     struct request *renewed = request_renew(node, request);
     return renewed != NULL && wait_for_events(node, renewed);
 }
+
+HANDLER(WIRE_CONSUMER_TAKE) = {.prepare = prepare_take,
+                               .relayed = take_relayed,
+                               .start = start_take,
+                               .decided = take_decided,
+                               .free_state = free_leasing,
+                               .all_machines = true};
 
 /* -- Workers that wait ------------------------------------------------------------------------- */
 
@@ -303,12 +383,12 @@ accept_event(void *context, const struct event_record *event, const struct defin
 
 /* Thread: reader. */
 static void
-look_for_events(struct read_job *job, struct store *store, struct store_view *view)
+look_for_events(struct reading *reading)
 {
-    struct choosing *choosing = job->context;
-    (void)store;
-    choosing->index = store_view_applied(view)->entry_index;
-    consumers_choose(view, &choosing->request, &job->arena, accept_event, NULL, &choosing->choice);
+    struct choosing *choosing = reading->job->context;
+    choosing->index = store_view_applied(reading->view)->entry_index;
+    consumers_choose(reading->view, &choosing->request, &reading->job->arena, accept_event, NULL,
+                     &choosing->choice);
 }
 
 /* If there are events, requests a lease from the leader for the worker that has waited longest. */
@@ -318,7 +398,7 @@ events_were_looked_for(struct node *node, struct read_job *job)
     struct choosing *choosing = job->context;
     const struct choice *choice = &choosing->choice;
     struct lease_queue *queue = choosing->queue;
-    struct leasing *leasing = queue->waiting.first;
+    struct request *request = wait_first(&queue->waiting);
     if (choice->kind == CHOICE_NONE) {
         /* The events may be in a shard that is reserved for another request. If that request fails,
          * the shard becomes free without a new log entry. So the next search starts after
@@ -329,83 +409,45 @@ events_were_looked_for(struct node *node, struct read_job *job)
             choice->due == 0 ? latest_us : now_us + choice->due - choosing->request.now;
         queue->seen_index = choosing->index;
         queue->due_us = due_us < latest_us ? due_us : latest_us;
-    } else if (leasing != NULL) {
+    } else if (request != NULL) {
+        struct leasing *leasing = request->state;
+        wait_unpark(request);
         queue->seen_index = 0;
-        leasing_reserve(leasing, choice->shard);
-        node->leases->ask_leader(node, leasing_leave(leasing), buf_bytes(&leasing->message));
+        reserve_shard(leasing, choice->shard);
+        dispatch_again(node, request, buf_bytes(&leasing->message));
     }
-    /* `looking` is cleared only after ask_leader(), which could otherwise free the queue. */
     queue->looking = false;
-    lease_queue_release(queue);
-    readers_free_job(node, job);
+    queue->waiting.users--;
+    read_job_free(node, job);
 }
 
 static void
-look_for_waiting(struct node *node, struct lease_queue *queue)
+look_for_waiting(struct node *node, struct wait_queue *waiting)
 {
-    struct read_job *job = readers_new_job(node, NULL, 0);
+    struct lease_queue *queue = (struct lease_queue *)waiting;
+    int64_t now_us = node_now_us(node);
+    /* This checks for new log entries, not for new events, because commands such as
+     * consumer.retry make old events available to workers without creating a new event. */
+    bool news =
+        node->view->index > queue->seen_index || (queue->due_us != 0 && now_us >= queue->due_us);
+    if (waiting->requests.count == 0 || queue->looking || !news || now_us < queue->look_us) {
+        return;
+    }
+    struct read_job *job = read_job_new(node, NULL, 0);
     if (job == NULL) {
         return; /* Tried again later. */
     }
     new_choosing(node, job, queue)->queue = queue;
-    job->wire.from_seq = node->view->seq; /* readers.c then counts this as a short job. */
     job->run = look_for_events;
     job->done = events_were_looked_for;
     queue->looking = true;
+    waiting->users++;
     readers_submit(node, job);
-}
-
-bool
-leases_wait(const struct node *node)
-{
-    return node->leases->queues.first != NULL;
 }
 
 void
 leases_progress(struct node *node)
 {
-    struct lease_queue *next;
-    for (struct lease_queue *queue = node->leases->queues.first; queue != NULL; queue = next) {
-        int64_t now_us = node_now_us(node);
-        /* This checks for new log entries, not for new events, because commands such as
-         * consumer.retry make old events available to workers without creating a new event. */
-        bool news = node->view->index > queue->seen_index ||
-                    (queue->due_us != 0 && now_us >= queue->due_us);
-        next = queue->next;
-        if (queue->waiting.first != NULL && !queue->looking && news && now_us >= queue->look_us) {
-            look_for_waiting(node, queue);
-        }
-        if (queue->arrived.first != NULL && !queue->choosing) {
-            choose_next(node, queue); /* May free the queue. */
-        }
-    }
-}
-
-/* Ends the wait of a worker if its time is over or it has disconnected. */
-static void
-expire_waiting(struct node *node, struct leasing *leasing, int64_t now_us)
-{
-    struct request *request = leasing->request;
-    if (now_us >= leasing->until_us && request_awaited(node, request)) {
-        answer_nothing(node, request, BYTES_NONE);
-    }
-    if (!request_awaited(node, request) || !session_is_open(node, request->session)) {
-        request->core.answered = true;
-        request_release(node, leasing_leave(leasing));
-    }
-}
-
-void
-leases_expire(struct node *node, int64_t now_us)
-{
-    struct lease_queue *next_queue;
-    for (struct lease_queue *queue = node->leases->queues.first; queue != NULL;
-         queue = next_queue) {
-        struct leasing *next;
-        next_queue = queue->next;
-        for (struct leasing *leasing = queue->waiting.first; leasing != NULL; leasing = next) {
-            next = leasing->next;
-            expire_waiting(node, leasing, now_us);
-        }
-    }
+    wait_each_queue(node, &events, look_for_waiting);
+    wait_each_queue(node, &turns, choose_next);
 }

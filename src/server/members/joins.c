@@ -10,13 +10,16 @@
 #include "join_role.h"
 #include "members.h"
 #include "process/secret.h"
+#include "requests/handler.h"
+#include "requests/wait.h"
+#include "sessions/identity.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
 struct joins {
     struct node *node;
     /* On a leader: the member.join in progress, one at a time. */
-    struct request *request; /* NULL if there is none. */
+    struct wait_queue *asker;
     char address[QO_ADDRESS_MAX + 1];
     uint32_t id; /* The id of the new member; 0 until it has one. */
 
@@ -99,21 +102,24 @@ append_joined(struct buf *out, uint32_t id, const char *birth,
 }
 
 static void
-answer_join(struct joins *joins, uint32_t id)
+answer_join(struct joins *joins, struct request *request, uint32_t id)
 {
     struct node *node = joins->node;
     struct consensus_status status;
-    QO_PRE(joins->request != NULL && id != 0);
+    QO_PRE(id != 0);
     uint8_t origin[8];
     char text[2 * sizeof origin + 1];
     consensus_status(node->consensus, &status);
     put_le64(origin, consensus_origin(node->identity));
     hash_hex(bytes_make(origin, sizeof origin), text);
-    struct buf *out = request_result_begin(node, joins->request);
+    wait_unpark(request);
+    /* The joining node has proved that it knows the secret, so the audit record names `root`. */
+    identity_release(request->identity);
+    request->identity = identity_new_root();
+    request_target_member(request, id);
+    struct buf *out = request_result_begin(node, request);
     append_joined(out, id, text, &status);
-    request_answer_end(node, joins->request);
-    request_release(node, joins->request);
-    joins->request = NULL;
+    request_finish(node, request);
 }
 
 /* Does the next step of the current member.join. A spare (a member without a vote or entries, see
@@ -122,20 +128,20 @@ answer_join(struct joins *joins, uint32_t id)
  * created or was deleted. Such a spare has never had a vote, so it can safely be removed first. Its
  * id is not used again. */
 static void
-continue_join(struct joins *joins)
+continue_join(struct joins *joins, struct request *request)
 {
     struct node *node = joins->node;
     struct consensus_status status;
-    QO_PRE(joins->request != NULL && joins->address[0] != '\0');
+    QO_PRE(joins->address[0] != '\0');
     consensus_status(node->consensus, &status);
     const struct consensus_member_status *there = members_find_at(&status, joins->address);
     if (!engine_leads(node->engine, true)) {
-        request_send_to_leader(node, joins->request);
-        joins->request = NULL;
+        wait_unpark(request);
+        request_send_to_leader(node, request);
     } else if (status.uncommitted_change || status.changing_id != 0) {
         return;
     } else if (there != NULL && there->id == joins->id) {
-        answer_join(joins, there->id);
+        answer_join(joins, request, there->id);
     } else if (there != NULL) {
         retry_if_false(members_id_is_stored(node, there->id) &&
                        consensus_remove(node->consensus, there->id, ignore_change_result, joins) ==
@@ -147,8 +153,8 @@ continue_join(struct joins *joins)
     }
 }
 
-void
-joins_add_member(struct node *node, struct request *request, const struct wire_request *wire)
+static void
+start_join(struct node *node, struct request *request, const struct wire_request *wire)
 {
     struct joins *joins = node->joins;
     struct consensus_status status;
@@ -175,15 +181,17 @@ joins_add_member(struct node *node, struct request *request, const struct wire_r
     }
     if (fault != NULL) {
         request_refuse_field(node, request, "address", fault);
-    } else if (joins->request != NULL) {
+    } else if (wait_first(joins->asker) != NULL) {
         request_refuse_for_now(node, request, QO_UNAVAILABLE);
     } else {
-        joins->request = request;
+        wait_park(joins->asker, request, WAIT_FOREVER);
         joins->id = 0;
         memcpy(joins->address, address, sizeof address);
-        continue_join(joins);
+        continue_join(joins, request);
     }
 }
+
+HANDLER(WIRE_MEMBER_JOIN) = {.start = start_join, .logged = true};
 
 /* -- The role of a new member ------------------------------------------------------------------ */
 
@@ -253,13 +261,9 @@ joins_tick(struct node *node, int64_t now_us)
         return;
     }
     joins->next_us = now_us + QO_MEMBERS_STEP_MS * INT64_C(1000);
-    QO_ASSERT(QO_IMPLIES(joins->request != NULL, joins->request->method == WIRE_MEMBER_JOIN));
-    if (joins->request != NULL && !request_awaited(node, joins->request)) {
-        request_release(node, joins->request);
-        joins->request = NULL;
-    }
-    if (joins->request != NULL) {
-        continue_join(joins);
+    struct request *request = wait_first(joins->asker);
+    if (request != NULL) {
+        continue_join(joins, request);
     }
     if (joins->role_wanted != JOIN_ROLE_REACHED) {
         request_role(joins);
@@ -269,8 +273,11 @@ joins_tick(struct node *node, int64_t now_us)
 struct joins *
 joins_open(struct node *node)
 {
+    static const struct wait_kind added = {.resume = NULL};
     struct joins *joins = mem_zalloc(sizeof *joins);
     joins->node = node;
+    joins->asker = wait_queue_of(node, &added, BYTES_NONE);
+    joins->asker->users++;
     if (node->identity->joined_index != 0) {
         joins->role_wanted = join_role_read(node->options.directory);
     }

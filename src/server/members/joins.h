@@ -14,13 +14,10 @@
 #define SERVER_MEMBERS_JOINS_H
 
 #include "node.h"
-#include "request.h"
 
 struct joins;
 struct joins *joins_open(struct node *node);
 
-/* Handles member.join on a leader. Takes ownership of the request. */
-void joins_add_member(struct node *node, struct request *request, const struct wire_request *wire);
 void joins_parcel(struct node *node, uint32_t from, struct bytes body);
 void joins_tick(struct node *node, int64_t now_us);
 

@@ -12,8 +12,8 @@
 #include "occupant.h"
 #include "rebuild/rebuild.h"
 #include "reports.h"
-#include "request.h"
-#include "sessions/session.h"
+#include "requests/handler.h"
+#include "requests/wait.h"
 #include "store/members.h"
 #include "wire/reader.h"
 #include "wire/response.h"
@@ -53,9 +53,8 @@ enum progress { PROGRESS_WAITS, PROGRESS_DONE, PROGRESS_REJECTED };
 struct members {
     struct node *node;
     struct goal goal;
-    struct request *askers[QO_MEMBERS_ASKERS_MAX]; /* The requests that wait for the goal. */
-    uint32_t askers_count;
-    /* When the goal is dropped; 0 if no change is in progress. */
+    struct wait_queue *askers; /* The requests that wait for the goal. */
+    /* When the goal is dropped unless a request waits; 0 if no change is in progress. */
     int64_t goal_until_us;
     /* The change that `goal` has cancelled. Its client may have missed the rejection and repeat its
      * request. Until `cancelled_until_us`, such a request does not cancel `goal` in return. */
@@ -86,15 +85,6 @@ reject_change(struct members *members, const char *format, ...)
     va_end(arguments);
     QO_POST(members->why[0] != '\0');
     return PROGRESS_REJECTED;
-}
-
-/* Checks the invariants that hold between two callbacks of the loop. */
-static void
-check_members(const struct members *members)
-{
-    QO_ASSERT(members->askers_count <= QO_MEMBERS_ASKERS_MAX);
-    /* The goal is not dropped while a client waits for it. */
-    QO_ASSERT(QO_IMPLIES(members->askers_count > 0, members->goal_until_us == INT64_MAX));
 }
 
 /* -- Status of members ------------------------------------------------------------------------- */
@@ -433,23 +423,19 @@ answer_change(struct members *members, struct request *request)
     struct node *node = members->node;
     struct buf *out = request_result_begin(node, request);
     wire_put_member_change(out, members->goal.id, members->changed);
-    request_answer_end(node, request);
-    request_release(node, request);
+    request_finish(node, request);
 }
 
 /* Ends the change on this node and answers every request that waits for it. There may be no such
- * request, because the goal is kept for a while after its last client has left
- * (drop_gone_askers()). */
+ * request, because the goal is kept for a while after its last client has left. */
 static void
 answer_askers(struct members *members, enum progress progress)
 {
     struct node *node = members->node;
-    uint32_t count = members->askers_count;
-    QO_PRE(members->goal_until_us != 0 && count <= QO_MEMBERS_ASKERS_MAX);
-    members->askers_count = 0;
+    QO_PRE(members->goal_until_us != 0);
     members->goal_until_us = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        struct request *request = members->askers[i];
+    LIST_EACH (struct request, request, &members->askers->requests, wait.link) {
+        wait_unpark(request);
         if (progress == PROGRESS_WAITS) {
             request_send_to_leader(node, request); /* The next leader continues. */
         } else if (progress == PROGRESS_REJECTED) {
@@ -463,7 +449,8 @@ answer_askers(struct members *members, enum progress progress)
 static void
 continue_change(struct members *members)
 {
-    QO_PRE(members->askers_count > 0 && members->goal_until_us != 0);
+    QO_PRE(members->askers->requests.count > 0);
+    members->goal_until_us = node_now_us(members->node) + QO_MEMBERS_KEEP_MS * INT64_C(1000);
     bool leads = engine_leads(members->node->engine, true);
     enum progress progress = leads ? do_next_step(members) : PROGRESS_WAITS;
     if (!leads || progress != PROGRESS_WAITS) {
@@ -591,11 +578,16 @@ find_client(struct node *node, const struct request *request, const struct wire_
     return label;
 }
 
-void
-members_add_client(struct node *node, const struct request *request, struct bytes message,
-                   struct buf *out)
+/* Adds the client's name and address, which only this node knows, to the message for the leader. */
+static void
+add_client(struct node *node, const struct request *request, const struct wire_request *wire,
+           struct buf *out)
 {
-    struct wire_reader reader = wire_reader_of(message);
+    if (node->view->level < LEVEL_5 || wire->client.size > 0) {
+        buf_append(out, wire->encoded.data, wire->encoded.size);
+        return;
+    }
+    struct wire_reader reader = wire_reader_of(wire->encoded);
     const struct client_label label = describe_client(node, request);
     (void)wire_read_array(&reader);
     (void)wire_read_natural(&reader);
@@ -639,8 +631,8 @@ members_describe_change(struct node *node, struct buf *out)
 
 /* -- Requests ---------------------------------------------------------------------------------- */
 
-void
-members_change(struct node *node, struct request *request, const struct wire_request *wire)
+static void
+start_change(struct node *node, struct request *request, const struct wire_request *wire)
 {
     struct members *members = node->members;
     struct goal goal;
@@ -663,7 +655,7 @@ members_change(struct node *node, struct request *request, const struct wire_req
         request_refuse_field(node, request, "id", why);
         return;
     }
-    if (members->askers_count == QO_MEMBERS_ASKERS_MAX) {
+    if (members->askers->requests.count == QO_MEMBERS_ASKERS_MAX) {
         request_refuse_for_now(node, request, QO_OVERLOADED);
         return;
     }
@@ -672,11 +664,12 @@ members_change(struct node *node, struct request *request, const struct wire_req
         occupant_forget(&members->occupant);
     }
     members->goal = goal;
-    members->askers[members->askers_count++] = request;
-    members->goal_until_us = INT64_MAX;
+    request_target_member(request, wire->member);
+    wait_park(members->askers, request, WAIT_FOREVER);
     continue_change(members);
-    check_members(members);
 }
+
+HANDLER(WIRE_MEMBER_CHANGE) = {.forward = add_client, .start = start_change, .logged = true};
 
 /* -- Ticks ------------------------------------------------------------------------------------- */
 
@@ -700,26 +693,6 @@ forget_removed_members(struct node *node)
     }
 }
 
-/* Releases the requests that have timed out or whose client has left. If none remains, the goal is
- * kept for a while, so that a client can repeat its request. */
-static void
-drop_gone_askers(struct members *members, int64_t now_us)
-{
-    uint32_t count = members->askers_count;
-    members->askers_count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        struct request *request = members->askers[i];
-        if (request_awaited(members->node, request)) {
-            members->askers[members->askers_count++] = request;
-        } else {
-            request_release(members->node, request);
-        }
-    }
-    if (count > 0 && members->askers_count == 0) {
-        members->goal_until_us = now_us + QO_MEMBERS_KEEP_MS * INT64_C(1000);
-    }
-}
-
 void
 members_tick(struct node *node, int64_t now_us)
 {
@@ -731,9 +704,7 @@ members_tick(struct node *node, int64_t now_us)
         return;
     }
     members->next_us = now_us + QO_MEMBERS_STEP_MS * INT64_C(1000);
-    check_members(members);
-    drop_gone_askers(members, now_us);
-    if (members->askers_count > 0) {
+    if (members->askers->requests.count > 0) {
         continue_change(members);
     } else if (now_us > members->goal_until_us) {
         members->goal_until_us = 0;
@@ -744,7 +715,10 @@ members_tick(struct node *node, int64_t now_us)
 struct members *
 members_open(struct node *node)
 {
+    static const struct wait_kind goal = {.resume = NULL};
     struct members *members = mem_zalloc(sizeof *members);
     members->node = node;
+    members->askers = wait_queue_of(node, &goal, BYTES_NONE);
+    members->askers->users++;
     return members;
 }

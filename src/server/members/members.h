@@ -18,25 +18,17 @@
 #define SERVER_MEMBERS_MEMBERS_H
 
 #include "node.h"
-#include "request.h"
+#include "requests/request.h"
 
 struct members;
 
 struct members *members_open(struct node *node);
-
-/* Handles member.change on a leader. Takes ownership of the request. */
-void members_change(struct node *node, struct request *request, const struct wire_request *wire);
 
 void members_tick(struct node *node, int64_t now_us);
 
 /* Appends the pending change as a map for cluster.status. Returns false if there is none, or if
  * this node does not lead. */
 bool members_describe_change(struct node *node, struct buf *out);
-
-/* Appends a copy of a member.change request, to be forwarded to the leader. Adds the client's name
- * and address, which only this node knows. */
-void members_add_client(struct node *node, const struct request *request, struct bytes message,
-                        struct buf *out);
 
 /* -- Also used by joins.c and status.c --------------------------------------------------------- */
 

@@ -1,10 +1,9 @@
-/* See transfer.h. Thread: loop. */
-#include "transfer.h"
-
+/* Handles leader.transfer. Thread: loop. */
 #include <stdio.h>
 
 #include "common/assert.h"
 #include "common/limits.h"
+#include "requests/handler.h"
 #include "wire/response.h"
 
 /* The request in progress. Only one transfer can be in progress. */
@@ -19,12 +18,12 @@ answer_transfer(struct node *node, struct request *request, uint32_t leader_id)
 {
     struct consensus_status status;
     consensus_status(node->consensus, &status);
+    request_target_member(request, leader_id);
     struct buf *out = request_result_begin(node, request);
     struct bytes leader =
         status.leader_id == leader_id ? bytes_text(status.leader_address) : BYTES_NONE;
     wire_put_transfer(out, leader, leader_id);
-    request_answer_end(node, request);
-    request_release(node, request);
+    request_finish(node, request);
 }
 
 /* `why` is the part of the message after the colon, such as "it does not exist". */
@@ -72,8 +71,8 @@ on_transferred(void *context, uint32_t leader_id, const char *why)
     }
 }
 
-void
-transfer_lead(struct node *node, struct request *request, const struct wire_request *wire)
+static void
+start_transfer(struct node *node, struct request *request, const struct wire_request *wire)
 {
     if (wire->has_to && wire->to == node->identity->node_id) {
         answer_transfer(node, request, node->identity->node_id);
@@ -98,3 +97,5 @@ transfer_lead(struct node *node, struct request *request, const struct wire_requ
         request_refuse_for_now(node, request, error == QO_NOT_LEADER ? QO_UNAVAILABLE : error);
     }
 }
+
+HANDLER(WIRE_LEADER_TRANSFER) = {.start = start_transfer, .needs_no_room = true};

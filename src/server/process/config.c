@@ -14,7 +14,7 @@
 #include "common/limits.h"
 #include "common/nearest.h"
 #include "common/source.h"
-#include "sessions/address.h"
+#include "process/address.h"
 
 struct number_setting {
     const char *name;

@@ -2,8 +2,8 @@
  * Thread: loop. */
 #include <sys/resource.h>
 
-#include "address.h"
 #include "common/assert.h"
+#include "process/address.h"
 #include "session_state.h"
 
 /* The kernel may have chosen the node's port as the local port of some program's outgoing

@@ -115,7 +115,6 @@ handle_message(struct session *session, struct bytes message)
                                     .peer = session->peer,
                                     .started_us = session->started_us,
                                     .identity = session->identity,
-                                    .message = message,
                                     .is_above_level = !valid,
                                     .unchecked_token = unchecked_token(session)};
     handler->handle(node, &arrival, &wire);

@@ -1,8 +1,8 @@
 /* Tracks which principal each session has authenticated as. A principal is a named client with a
- * set of rights (access/identity.h). session.h documents the functions. Thread: loop. */
-#include "access/identity.h"
+ * set of rights (sessions/identity.h). session.h documents the functions. Thread: loop. */
 #include "session.h"
 #include "session_state.h"
+#include "sessions/identity.h"
 #include "tls/stream.h"
 
 void

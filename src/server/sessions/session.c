@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "access/identity.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/limits.h"
@@ -16,6 +15,7 @@
 #include "http.h"
 #include "node.h"
 #include "session_state.h"
+#include "sessions/identity.h"
 #include "wire/cut.h"
 #include "wire/reader.h"
 #include "wire/response.h"

@@ -68,9 +68,8 @@ struct arrival {
     struct session_ref session;
     bool peer;                 /* The sender runs the first release (old_peers.h). */
     int64_t started_us;        /* When the message's first byte was read. */
-    struct identity *identity; /* The authenticated client (access/identity.h), or NULL. */
-    struct bytes message;
-    bool is_above_level; /* Valid only at a higher level than this node has seen. */
+    struct identity *identity; /* The authenticated client (sessions/identity.h), or NULL. */
+    bool is_above_level;       /* Valid only at a higher level than this node has seen. */
     /* The client's token if this node has seen no level with access control, or NULL. */
     const struct offered_token *unchecked_token;
 };

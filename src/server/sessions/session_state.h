@@ -7,12 +7,12 @@
 
 #include <uv.h>
 
-#include "access/identity.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "msgids.h"
 #include "node.h"
 #include "session.h"
+#include "sessions/identity.h"
 #include "wire/cut.h"
 
 enum session_state {
@@ -67,7 +67,7 @@ struct session {
     struct msgids msgids;                          /* The ids of the pending requests. */
     struct subscription *subscriptions;
 
-    struct identity *identity; /* The authenticated client (access/identity.h), or NULL. */
+    struct identity *identity; /* The authenticated client (sessions/identity.h), or NULL. */
     struct offered_token offered;
     uint32_t wrong_tokens;
     bool paused; /* No requests are handled until `hello` has been answered. */

@@ -5,15 +5,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "cleans.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/histogram.h"
 #include "consumers/gauges.h"
+#include "feed/feeds.h"
 #include "machine/machine.h"
-#include "metrics.h"
-#include "reads/feeds.h"
-#include "resource_sums.h"
+#include "requests/metrics.h"
+#include "resources/sums.h"
+#include "retention/cleans.h"
 #include "sessions/certificate.h"
 #include "sessions/session.h"
 #include "store/room.h"

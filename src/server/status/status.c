@@ -1,97 +1,27 @@
-/* See status.h. Thread: loop; read_store_sizes() on a reader. */
-#include "status.h"
-
-#include <stdio.h>
-
-#include "access/guard.h"
-#include "access/identity.h"
+/* Answers ping and cluster.status. Thread: loop; read_store_sizes() on a reader. */
 #include "common/assert.h"
 #include "common/clock.h"
-#include "common/level.h"
 #include "common/limits.h"
 #include "members/members.h"
 #include "members/reports.h"
-#include "process/build_version.h"
-#include "reads/readers.h"
-#include "sessions/session.h"
-#include "store/principals.h"
+#include "requests/handler.h"
+#include "requests/readers.h"
+#include "requests/reading.h"
 #include "wire/response.h"
 
-enum { PROTOCOL_VERSION = 1, SIZES_MAX = 32 };
+enum { SIZES_MAX = 32 };
 
-/* Lists the members that can answer clients. Omits spares: these are new members that have not
- * copied the cluster's data yet (members/joins.h). */
-static uint32_t
-list_members(const struct consensus_status *status, struct bytes addresses[QO_MEMBERS_MAX])
+static void
+answer_ping(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < status->members_count; i++) {
-        if (status->members[i].role != CONSENSUS_SPARE) {
-            addresses[count++] = bytes_text(status->members[i].address);
-        }
-    }
-    return count;
-}
-
-void
-status_hello(struct node *node, struct request *request, const struct wire_request *wire)
-{
-    /* The answer contains the highest version of the protocol that both sides know. This node knows
-     * only version 1. */
-    if (wire->has_protocol && wire->protocol < PROTOCOL_VERSION) {
-        const struct wire_failure failure = {.error = QO_BAD_REQUEST,
-                                             .field = bytes_text("protocol"),
-                                             .message =
-                                                 bytes_text("`protocol` must be at least 1.")};
-        request_fail(node, request, &failure);
-        return;
-    }
-    struct consensus_status status;
-    struct bytes members[QO_MEMBERS_MAX];
-    char server[64];
-    const struct identity *identity = session_identity(node, request->session);
-    const struct principal *principal = guard_find_principal(node, identity);
-    const struct wire_grants grants = principal == NULL
-                                          ? (struct wire_grants){0}
-                                          : (struct wire_grants){
-                                                .rights = principal->rights,
-                                                .roles_count = principal->roles_count,
-                                                .machines_count = principal->machines_count,
-                                                .roles = principal->roles,
-                                                .machines = principal->machines,
-                                            };
-    bool is_checked = node->view->level >= LEVEL_5 && store_access_on(node->store);
-    consensus_status(node->consensus, &status);
-    session_set_client_name(node, request->session, wire->client);
-    (void)snprintf(server, sizeof server, "quorderd %s", build_version());
-    const struct wire_hello hello = {
-        .protocol = PROTOCOL_VERSION,
-        .server = bytes_text(server),
-        .cluster_id = bytes_text(node->identity->cluster_id),
-        .node_id = node->identity->node_id,
-        .leader = node_leader_address(node),
-        .shards = node->identity->shards,
-        .epoch = node->view->epoch,
-        .members = members,
-        .members_count = list_members(&status, members),
-        .has_principal = node->view->level >= LEVEL_5,
-        .principal = identity == NULL ? BYTES_NONE : bytes_text(identity->name),
-        .grants = is_checked ? &grants : NULL,
-    };
-    struct buf *out = request_result_begin(node, request);
-    wire_put_hello(out, &hello);
-    principal_release(principal);
-    request_answer_end(node, request);
-}
-
-void
-status_ping(struct node *node, struct request *request)
-{
+    (void)wire;
     const struct wire_ping ping = {.at = node->view->time, .clock = clock_wall_us()};
     struct buf *out = request_result_begin(node, request);
     wire_put_ping(out, &ping);
-    request_answer_end(node, request);
+    request_finish(node, request);
 }
+
+HANDLER(WIRE_PING) = {.start = answer_ping};
 
 /* -- cluster.status ---------------------------------------------------------------------------- */
 
@@ -110,10 +40,9 @@ add_size(void *context, const char *name, uint64_t bytes)
 }
 
 static void
-read_store_sizes(struct read_job *job, struct store *store, struct store_view *view)
+read_store_sizes(struct reading *reading)
 {
-    (void)view;
-    store_sizes(store, add_size, job->context);
+    store_sizes(reading->store, add_size, reading->job->context);
 }
 
 static struct bytes
@@ -200,7 +129,7 @@ answer_status(struct node *node, struct read_job *job)
 {
     struct size_list *sizes = job->context;
     struct consensus_status status;
-    QO_PRE(sizes != NULL && job->request->method == WIRE_CLUSTER_STATUS);
+    QO_PRE(sizes != NULL);
     struct wire_member members[QO_MEMBERS_MAX];
     char digest[2 * sizeof node->view->digest.bytes + 1];
     add_size(sizes, "disk_free", node->disk_free);
@@ -235,13 +164,14 @@ answer_status(struct node *node, struct read_job *job)
     wire_put_status(out, &answer);
     request_answer_end(node, job->request);
     buf_free(&change);
-    readers_drop_job(node, job);
+    read_job_drop(node, job);
 }
 
-void
-status_cluster(struct node *node, struct request *request)
+static void
+start_status(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    struct read_job *job = readers_new_job(node, request, 0);
+    (void)wire;
+    struct read_job *job = read_job_new(node, request, 0);
     if (job == NULL) {
         return;
     }
@@ -250,3 +180,5 @@ status_cluster(struct node *node, struct request *request)
     job->done = answer_status;
     readers_submit(node, job);
 }
+
+HANDLER(WIRE_CLUSTER_STATUS) = {.start = start_status, .needs_principal = true};

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "sessions/address.h"
+#include "process/address.h"
 
 static void
 checks_the_form_of_an_address(void **state)

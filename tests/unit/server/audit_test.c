@@ -11,7 +11,8 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "status/audit.h"
+#include "requests/audit.h"
+#include "requests/handler.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -44,7 +45,12 @@ captured_log(const int ends[2], int before)
 static struct request
 make_request(enum wire_method method)
 {
-    return (struct request){.core.origin.member = 2, .msgid = 7, .method = method};
+    static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
+        [WIRE_MACHINE_PUT] = &WIRE_MACHINE_PUT_HANDLER,
+        [WIRE_ORDER_CREATE] = &WIRE_ORDER_CREATE_HANDLER,
+        [WIRE_MEMBER_CHANGE] = &WIRE_MEMBER_CHANGE_HANDLER};
+    return (struct request){
+        .core.origin.member = 2, .msgid = 7, .method = method, .handler = handlers[method]};
 }
 
 static void

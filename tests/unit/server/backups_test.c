@@ -13,6 +13,7 @@
 #include "unit/store/world.h"
 
 #include "backup/backups.h"
+#include "requests/handler.h"
 #include "wire/response.h"
 
 enum { FIRST = 11, SECOND = 12, MINUTE_MS = 60000 };
@@ -115,12 +116,12 @@ __wrap_request_result_begin(struct node *node, const struct request *request)
     return &test.out;
 }
 
-void __wrap_request_answer_end(struct node *node, struct request *request);
+void __wrap_request_finish(struct node *node, struct request *request);
 void
-__wrap_request_answer_end(struct node *node, struct request *request)
+__wrap_request_finish(struct node *node, struct request *request)
 {
-    (void)node;
     receive(request, ANSWER_RESULT);
+    __wrap_request_release(node, request);
 }
 
 void __wrap_request_answer(struct node *node, struct request *request, struct bytes response);
@@ -155,7 +156,7 @@ open_store(void **state)
     }
     test.node.store = test.world->store;
     test.node.view = &test.view;
-    test.backups = backups_open(&test.node);
+    test.backups = test.node.backups = backups_open(&test.node);
     return 0;
 }
 
@@ -182,7 +183,11 @@ send_request(struct client *client, uint32_t session, const struct wire_request 
 {
     *client = (struct client){
         .request = {.session = {.slot = session}, .msgid = 5, .method = wire->method}};
-    backups_ask(test.backups, &client->request, wire);
+    static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
+        [WIRE_BACKUP_BEGIN] = &WIRE_BACKUP_BEGIN_HANDLER,
+        [WIRE_BACKUP_READ] = &WIRE_BACKUP_READ_HANDLER,
+        [WIRE_BACKUP_END] = &WIRE_BACKUP_END_HANDLER};
+    handlers[wire->method]->start(&test.node, &client->request, wire);
 }
 
 static void

@@ -2,7 +2,7 @@
 #include "support/test.h"
 
 #include "common/bytes.h"
-#include "status/metrics.h"
+#include "requests/metrics.h"
 
 static uint64_t
 count_answers(const struct metrics *metrics, enum wire_method method, enum qo_error error)

@@ -8,7 +8,8 @@
 #include "unit/store/world.h"
 
 #include "node.h"
-#include "reads/readers.h"
+#include "requests/readers.h"
+#include "requests/reading.h"
 
 enum { JOBS = 3000, MAX_PER_ITERATION = 200, OVERDUE_MS = 60000 };
 
@@ -19,27 +20,28 @@ static struct {
     uv_timer_t overdue;
     uint32_t done;
     bool ran[JOBS];
+    uint32_t runs[JOBS];
+    uint64_t seen_seq[JOBS];
 } test;
 
-/* Stores the last seq of the view in the job. `wire.msgid` has the number of the job, and
+/* Stores the last seq of the view. `wire.msgid` has the number of the job, and
  * `wire.min_seq` the lowest seq that the view must have. */
 static void
-read_seq(struct read_job *job, struct store *store, struct store_view *view)
+read_seq(struct reading *reading)
 {
-    (void)store;
-    job->high_seq = store_view_applied(view)->seq;
-    job->events_count++;
+    test.seen_seq[reading->wire->msgid] = reading->applied_seq;
+    test.runs[reading->wire->msgid]++;
 }
 
 static void
 check_job(struct node *node, struct read_job *job)
 {
-    assert_int_equal(job->events_count, 1);
-    assert_true(job->high_seq >= job->wire.min_seq);
+    assert_int_equal(test.runs[job->wire.msgid], 1);
+    assert_true(test.seen_seq[job->wire.msgid] >= job->wire.min_seq);
     assert_false(test.ran[job->wire.msgid]);
     test.ran[job->wire.msgid] = true;
     test.done++;
-    readers_free_job(node, job);
+    read_job_free(node, job);
 }
 
 static void
@@ -52,7 +54,7 @@ fail_overdue(uv_timer_t *timer)
 static void
 submit_job(uint32_t number)
 {
-    struct read_job *job = readers_new_job(&test.node, NULL, 0);
+    struct read_job *job = read_job_new(&test.node, NULL, 0);
     assert_non_null(job);
     job->wire.msgid = number;
     job->wire.min_seq = test.world->applied.seq;
@@ -86,20 +88,20 @@ limits_the_number_and_the_bytes_of_jobs(void **state)
 {
     static struct read_job *jobs[QO_READS_QUEUED_MAX];
     (void)state;
-    struct read_job *large = readers_new_job(&test.node, NULL, QO_READS_BYTES_MAX);
+    struct read_job *large = read_job_new(&test.node, NULL, QO_READS_BYTES_MAX);
     assert_non_null(large);
-    assert_null(readers_new_job(&test.node, NULL, 1));
-    struct read_job *small = readers_new_job(&test.node, NULL, 0);
+    assert_null(read_job_new(&test.node, NULL, 1));
+    struct read_job *small = read_job_new(&test.node, NULL, 0);
     assert_non_null(small);
-    readers_free_job(&test.node, large);
-    readers_free_job(&test.node, small);
+    read_job_free(&test.node, large);
+    read_job_free(&test.node, small);
     for (uint32_t i = 0; i < QO_READS_QUEUED_MAX; i++) {
-        jobs[i] = readers_new_job(&test.node, NULL, 0);
+        jobs[i] = read_job_new(&test.node, NULL, 0);
         assert_non_null(jobs[i]);
     }
-    assert_null(readers_new_job(&test.node, NULL, 0));
+    assert_null(read_job_new(&test.node, NULL, 0));
     for (uint32_t i = 0; i < QO_READS_QUEUED_MAX; i++) {
-        readers_free_job(&test.node, jobs[i]);
+        read_job_free(&test.node, jobs[i]);
     }
 }
 
@@ -111,7 +113,9 @@ start_readers(void **state)
     test.node.view = &test.view;
     assert_int_equal(uv_loop_init(&test.node.loop), 0);
     assert_int_equal(uv_timer_init(&test.node.loop, &test.overdue), 0);
-    test.node.readers = readers_start(&test.node, &test.node.loop, test.world->store);
+    test.node.store = test.world->store;
+    test.node.read_jobs = read_jobs_open();
+    test.node.readers = readers_start(&test.node);
     return 0;
 }
 

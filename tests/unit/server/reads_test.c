@@ -13,7 +13,8 @@
 #include "support/seed.h"
 #include "unit/apply/support.h"
 
-#include "reads/read_jobs.h"
+#include "requests/handler.h"
+#include "requests/reading.h"
 #include "wire/response.h"
 
 enum { ORDERS = 150, MOVES = 400, ZONES = 4, SIZES = 3, QUESTIONS = 200, ANY = -1 };
@@ -135,7 +136,9 @@ read_answer(const struct wire_request *request)
     buf_clear(&job.out);
     wire_encode_request(&job.message, request);
     struct store_view *view = store_view_begin(test.world.store);
-    read_job_method(&job, test.world.store, view);
+    job.run = request->method == WIRE_ORDER_LIST ? WIRE_ORDER_LIST_HANDLER.read
+                                                 : WIRE_ORDER_COUNT_HANDLER.read;
+    reading_run(&job, test.world.store, view);
     store_view_end(view);
     assert_true(wire_decode_answer(buf_bytes(&job.out), &answer));
     return answer;

@@ -8,7 +8,7 @@
 
 #include "common/level.h"
 #include "common/limits.h"
-#include "status/resource_sums.h"
+#include "resources/sums.h"
 #include "unit/apply/support.h"
 
 static const char *const cups_source =

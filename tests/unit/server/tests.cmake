@@ -4,7 +4,6 @@ qo_unit_test(server/join_role)
 qo_unit_test(server/metrics LINKS PkgConfig::UV qo_wire)
 qo_unit_test(server/msgids)
 qo_unit_test(server/secret)
-qo_unit_test(server/take_queue LINKS PkgConfig::UV qo_tls qo_engine qo_consensus qo_store qo_wire)
 
 # Tests that use struct node need the libraries of all its parts.
 set(node PkgConfig::UV qo_tls qo_engine qo_consensus qo_store qo_machine qo_wire qo_apply Threads::Threads)
@@ -21,10 +20,16 @@ qo_unit_test(server/reads LINKS ${node})
 qo_unit_test(server/resource_sums LINKS ${node})
 qo_unit_test(server/sessions LINKS ${node})
 
+# The test replaces connections.
+qo_unit_test(server/wait LINKS ${node})
+foreach(function session_is_open request_awaited request_release)
+    target_link_options(server_wait_test PRIVATE "-Wl,--wrap=${function}")
+endforeach()
+
 # The test replaces connections and requests.
 qo_unit_test(server/backups LINKS qo_rebuild ${node})
 foreach(function consensus_host node_is_lost session_exists request_awaited request_release
-        request_refuse request_refuse_for_now request_result_begin request_answer_end request_answer)
+        request_refuse request_refuse_for_now request_result_begin request_finish request_answer)
     target_link_options(server_backups_test PRIVATE "-Wl,--wrap=${function}")
 endforeach()
 qo_unit_test(server/memory LINKS PkgConfig::UV)

@@ -16,7 +16,7 @@ enum parcel_kind {
     PARCEL_MEMBERS = 6,          /* consensus/members/news.c */
     PARCEL_REPORT = 7,           /* server/members/reports.h */
     PARCEL_PLACES = 8,           /* consensus/members/news.c */
-    PARCEL_CLEAN = 9,            /* server/cleans.h */
+    PARCEL_CLEAN = 9,            /* server/retention/cleans.h */
 };
 
 #endif

@@ -55,12 +55,6 @@ struct engine_request {
 /* A read. The client embeds it in its own read struct. */
 struct engine_read {
     struct engine_request *request;
-    size_t bytes; /* Memory that the read holds while it waits. */
-    /* The read waits until the store has the event with this seq. 0 if it needs no such event. */
-    uint64_t min_seq;
-    /* At this time, the read runs even if the store does not have that event. If it is 0, the read
-     * waits until the deadline of its request. */
-    int64_t until_us;
     struct engine_read *next;
 };
 
@@ -84,7 +78,7 @@ struct engine_client {
     /* Reports that the engine no longer uses a request that was passed to engine_write() or
      * engine_forward(). The request may or may not have been answered. */
     void (*done)(void *context, struct engine_request *request);
-    /* Runs a read, because the store is recent enough for it now. May call engine_wait(). */
+    /* Runs a read, because the store is recent enough for it now. */
     void (*read)(void *context, struct engine_read *read);
     /* Reports that the engine no longer uses a read, because the user no longer waits for it or
      * failed() has answered it. */
@@ -258,9 +252,6 @@ void engine_set_disk_low(struct engine *engine, bool low);
 
 /* Starts a linearizable read, which sees everything acknowledged before this call. */
 void engine_read(struct engine *engine, struct engine_read *read);
-/* Starts a local read, which sees this node's own state. It runs once the store has the event
- * `min_seq`. */
-void engine_wait(struct engine *engine, struct engine_read *read);
 
 /* -- Between members (engine/forward.h) -------------------------------------------------------- */
 

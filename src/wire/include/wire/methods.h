@@ -8,12 +8,7 @@
  *   Table    Add a line to WIRE_METHOD_MAP. A new parameter also needs a #define in
  *            src/wire/methods.c and a field in struct wire_request (request.h).
  *   Result   Describe its result and its errors in src/wire/results.txt.
- *   Node     Handle the method in each `switch` that the compiler reports. route() in
- *            server/methods.c passes a request to the leader or to a reader thread, depending on
- *            its enum wire_class. A write becomes a struct command (apply/entry.h), which apply/
- *            decides and server/answers.c answers. A read is a job in server/reads/read_jobs.c.
- *            Encode the result in wire/response.c if libquorder has a struct for it, and otherwise
- *            in wire/answers.c.
+ *   Node     Define its handler in the folder of its feature: see src/server/README.md.
  *   Level    If the method adds a command to the log or changes the result of one, require the next
  *            cluster level for it (common/level.h). A cluster reaches that level only after all
  *            members run the new release, so no member receives a command that it cannot execute.

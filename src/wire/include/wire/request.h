@@ -93,6 +93,7 @@ struct wire_shards {
  * methods that have them. Fields that the method does not have are zero. Missing strings are
  * BYTES_NONE. */
 struct wire_request {
+    struct bytes encoded; /* The whole message. Set by the decoder, ignored by the encoder. */
     enum wire_method method;
     enum wire_class class;
     bool notification; /* The message gets no response. Allowed only for feed.credit. */

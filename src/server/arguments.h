@@ -1,0 +1,43 @@
+/*
+ * arguments: the command line of `quorderd`.
+ *
+ * An invalid command line ends the process with EXIT_USAGE and a message on stderr.
+ *
+ * Thread: main, before anything runs.
+ */
+#ifndef SERVER_ARGUMENTS_H
+#define SERVER_ARGUMENTS_H
+
+#include <stdbool.h>
+
+#include "backup/execute.h"
+#include "consensus/consensus.h"
+#include "process/config.h"
+
+enum { EXIT_USAGE = 2 };
+
+struct arguments {
+    struct config config;
+    bool dev;
+    bool has_id, has_shards, has_cluster;
+    /* The next fields are options of the subcommands that their comments name. */
+    const char *from;           /* join, restore */
+    bool standby, no_start;     /* join */
+    bool look;                  /* recover */
+    struct restore_until until; /* restore */
+    bool drop_tokens;           /* restore */
+    /* The name of the last flag that gave a setting (config.h) other than --data, or NULL. Commands
+     * that accept no settings use it in their error message. */
+    const char *setting;
+    struct consensus_identity identity;
+};
+
+void arguments_parse(struct arguments *arguments, int count, char **values);
+/* Applies a setting as if the command line contained --FLAG VALUE. */
+void arguments_set(struct config *config, const char *flag, const char *value);
+
+void arguments_print_help(void);
+/* Prints `message`, followed by `argument` if it is not NULL, and exits with EXIT_USAGE. */
+_Noreturn void arguments_reject(const char *message, const char *argument);
+
+#endif

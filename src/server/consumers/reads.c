@@ -1,0 +1,176 @@
+/* consumer.list and consumer.parked, see reads/reading.h. Thread: reader. */
+#include "common/assert.h"
+#include "consumers/state.h"
+#include "requests/handler.h"
+#include "requests/reading.h"
+#include "wire/writer.h"
+
+/* -- consumer.list ----------------------------------------------------------------------------- */
+
+static struct wire_filter
+filter_of(const struct consumer_names *names)
+{
+    return (struct wire_filter){names->present, {names->names, names->count}};
+}
+
+/* Lists the consumer's leases. A lease assigns one shard of the events to one worker. An expired
+ * lease is still listed until its shard is leased to another worker. */
+static void
+add_leases(const struct consumer_state *state, struct wire_consumer *consumer)
+{
+    struct arena *arena = state->arena;
+    struct wire_lease *leases = arena_alloc(arena, sizeof *leases * state->shards_count);
+    for (uint32_t i = 0; i < state->shards_count; i++) {
+        const struct consumer_shard *shard = &state->shards[i];
+        const struct consumer_lease lease = {shard->epoch, state->record.number, (uint8_t)i,
+                                             shard->leases};
+        char name[CONSUMER_LEASE_MAX];
+        if (shard->leased) {
+            uint32_t size = consumer_lease_print(&lease, name);
+            leases[consumer->leases_count++] =
+                (struct wire_lease){.shard = i,
+                                    .lease = arena_copy(arena, bytes_make(name, size)),
+                                    .actor = shard->actor,
+                                    .until = shard->until};
+        }
+    }
+    consumer->leases = leases;
+}
+
+static void
+append_consumer(struct reading *reading, struct bytes name, struct consumer_state *state)
+{
+    const struct consumer_record *record = &state->record;
+    const struct consumer_definition *definition = &record->definition;
+    struct wire_consumer consumer = {
+        .name = name,
+        .machines = filter_of(&state->filters[CONSUMER_MACHINES]),
+        .states = filter_of(&state->filters[CONSUMER_STATES]),
+        .events = filter_of(&state->filters[CONSUMER_EVENTS]),
+        .lease_ms = definition->lease_ms,
+        .retry_ms = definition->retry_ms,
+        .retries_count = definition->retries_count,
+        .max_leases = definition->max_leases == 0 ? state->shards_count : definition->max_leases,
+        .max_failures = definition->max_failures,
+        .skip_dead = definition->skip_dead,
+        .url = definition->url,
+        .secret_version = definition->secret_version,
+        .stopped = record->stopped,
+        .blocked = record->blocked || record->orders >= QO_CONSUMER_ORDERS_MAX,
+        .parked = record->waiting,
+        .dead = record->dead,
+    };
+    consumer.lag = consumer_state_lag(state, &consumer.oldest_at);
+    add_leases(state, &consumer);
+    wire_put_consumer(reading->out, &consumer);
+}
+
+/* Appends one consumer. Returns false if it does not exist. */
+static bool
+read_consumer(struct reading *reading, struct wire_list *list, struct bytes name)
+{
+    struct consumer_state state;
+    if (!consumer_state_begin(&state, reading->view, &reading->job->arena, name)) {
+        return false;
+    }
+    size_t before = reading->out->size;
+    append_consumer(reading, name, &state);
+    consumer_state_end(&state);
+    if (reading_fits(reading, before)) {
+        wire_list_added(list);
+    }
+    return true;
+}
+
+static void
+read_consumers(struct reading *reading)
+{
+    const struct wire_request *wire = reading->wire;
+    struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
+    struct bytes name, value;
+    wire_put_result(reading->out, wire->msgid);
+    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_CONSUMERS);
+    if (wire->name.data != NULL) {
+        if (!read_consumer(reading, &list, wire->name)) {
+            reading_fail_not_found(reading, "consumer");
+            return;
+        }
+    } else {
+        struct consumer_rows *rows =
+            store_consumer_rows_begin(reading->store, reading->view, &prefix, NULL);
+        while (store_consumer_rows_next(rows, &name, &value)) {
+            (void)read_consumer(reading, &list, arena_copy(&reading->job->arena, name));
+        }
+        store_consumer_rows_end(rows);
+    }
+    wire_end_list(&list, (struct wire_page){0});
+}
+
+/* -- consumer.parked --------------------------------------------------------------------------- */
+
+/* Appends an event that a worker has failed to handle. If the event will be retried and the request
+ * asks only for dead letters (events that will not be retried), appends nothing. Returns false if
+ * the response is full. */
+static bool
+append_parked(struct reading *reading, uint64_t seq, struct bytes value, struct wire_list *list)
+{
+    struct consumer_failed failed;
+    if (!consumer_failed_decode(value, &failed)) {
+        qo_fatal(FATAL_CORRUPT, "a failed event of a consumer does not decode");
+    }
+    if (reading->wire->dead && failed.retry_at != 0) {
+        return true;
+    }
+    const struct wire_parked parked = {.seq = seq,
+                                       .id = failed.id,
+                                       .attempts = failed.attempts,
+                                       .error = failed.error,
+                                       .retry_at = failed.retry_at};
+    size_t before = reading->out->size;
+    wire_put_parked(reading->out, &parked);
+    if (!reading_fits(reading, before)) {
+        return false;
+    }
+    wire_list_added(list);
+    return true;
+}
+
+static void
+read_parked(struct reading *reading)
+{
+    const struct wire_request *wire = reading->wire;
+    struct consumer_state state;
+    struct bytes key, value;
+    uint64_t seq = 0;
+    char cursor[QO_CURSOR_MAX + 1];
+    if (wire->cursor.data != NULL && !cursor_read(wire->cursor, &seq)) {
+        reading_fail_field(reading, "cursor",
+                           "`cursor` must come from a consumer.parked response.");
+        return;
+    }
+    if (!consumer_state_begin(&state, reading->view, &reading->job->arena, wire->name)) {
+        reading_fail_not_found(reading, "consumer");
+        return;
+    }
+    struct consumer_key prefix = consumer_key_of(CONSUMER_FAILED, state.record.number),
+                        from = consumer_key_number(CONSUMER_FAILED, state.record.number, seq);
+    consumer_state_end(&state);
+    wire_put_result(reading->out, wire->msgid);
+    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_PARKED);
+    struct consumer_rows *rows =
+        store_consumer_rows_begin(reading->store, reading->view, &prefix, &from);
+    bool more = store_consumer_rows_next(rows, &key, &value);
+    while (more) {
+        seq = get_be64(key.data);
+        if (list.count == wire->limit || !append_parked(reading, seq, value, &list)) {
+            break;
+        }
+        more = store_consumer_rows_next(rows, &key, &value);
+    }
+    store_consumer_rows_end(rows);
+    cursor_write(seq, cursor);
+    wire_end_list(&list, (struct wire_page){.cursor = more ? bytes_text(cursor) : BYTES_NONE});
+}
+
+HANDLER(WIRE_CONSUMER_LIST) = {.read = read_consumers};
+HANDLER(WIRE_CONSUMER_PARKED) = {.read = read_parked, .all_machines = true};

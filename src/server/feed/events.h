@@ -1,0 +1,20 @@
+/* events: reads one page of the feed for feeds.c. The filters are in the job's `wire`, whose
+ * `from_seq` must be set. Thread: reader. */
+#ifndef SERVER_FEED_EVENTS_H
+#define SERVER_FEED_EVENTS_H
+
+#include "feed/feed.h"
+#include "requests/reading.h"
+
+/* The `context` of a job. */
+struct feed_job {
+    struct subscription *subscription; /* NULL for feed.read. Not used on the reader. */
+    struct feed_page page;             /* If `lost` is set, the job's `out` has the error. */
+};
+
+/* Writes the response to feed.read. */
+void events_read(struct reading *reading);
+/* Writes the notification with the next events of a subscription. */
+void events_notify(struct reading *reading);
+
+#endif

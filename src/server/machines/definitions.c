@@ -1,0 +1,237 @@
+/* Handles machine.put. The leader compiles the definition on a reader thread, and proposes the
+ * compiled form. Thread: loop; compile_definition() on a reader. */
+#include <stdio.h>
+
+#include "common/assert.h"
+#include "common/clock.h"
+#include "common/limits.h"
+#include "machine/machine.h"
+#include "requests/handler.h"
+#include "requests/readers.h"
+#include "requests/reading.h"
+#include "requests/writes.h"
+#include "store/keep.h"
+#include "store/store.h"
+#include "wire/response.h"
+#include "wire/writer.h"
+
+/* The state of a request. */
+struct compilation {
+    bool succeeded;
+    struct buf warnings; /* Encoded for the answer; empty if there were none. */
+};
+
+static void
+fail_compilation(struct read_job *job, struct wire_failure failure)
+{
+    QO_PRE(failure.why.size > 0);
+    failure.error = QO_INVALID_MACHINE;
+    buf_clear(&job->out);
+    wire_put_error(&job->out, job->wire.msgid, &failure);
+}
+
+static void
+append_warnings(struct buf *out, const struct machine_findings *found)
+{
+    QO_PRE(out->size == 0);
+    if (found->warnings_count == 0) {
+        return;
+    }
+    wire_put_array(out, found->warnings_count);
+    for (uint32_t i = 0; i < found->warnings_count; i++) {
+        const struct machine_error *warning = &found->warnings[i];
+        wire_put_warning(out, warning->line, warning->column, bytes_text(warning->why));
+    }
+}
+
+/* -- Information about other definitions, for warnings ----------------------------------------- */
+
+static const struct machine *
+find_latest(void *context, struct bytes name)
+{
+    const struct definition *found =
+        registry_find(store_registry(context), REGISTRY_PUBLISHED, name, 0);
+    return found == NULL ? NULL : found->machine;
+}
+
+/* Counts the orders of a machine that are not in a final state. If the versions of the machine
+ * disagree on whether a state is final, the newest version that has this state is used. */
+static uint64_t
+count_live(void *context, struct bytes name)
+{
+    const struct registry *registry = store_registry(context);
+    int32_t machine = registry_machine(registry, REGISTRY_PUBLISHED, name);
+    uint32_t definitions = registry_count(registry, REGISTRY_PUBLISHED);
+    uint32_t states =
+        machine < 0 ? 0 : registry_states_count(registry, REGISTRY_PUBLISHED, (uint16_t)machine);
+    bool *live = mem_zalloc(states + 1);
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < definitions; i++) {
+        const struct definition *definition = registry_get(registry, REGISTRY_PUBLISHED, i);
+        uint16_t of_definition = machine_state_count(definition->machine);
+        for (uint16_t s = 0; definition->machine_number == machine && s < of_definition; s++) {
+            /* Skips a state that a new definition has added since `states` was read above. */
+            if (definition->state_numbers[s] < states) {
+                live[definition->state_numbers[s]] = !machine_state_final(definition->machine, s);
+            }
+        }
+    }
+    for (uint32_t s = 0; s < states; s++) {
+        count += live[s] ? (uint64_t)store_state_count(context, (uint16_t)machine, (uint16_t)s) : 0;
+    }
+    mem_free(live);
+    return count;
+}
+
+/* -- Orders that a shorter `keep` removes ------------------------------------------------------ */
+
+/* `keep` in a definition is the period after which ended orders are removed. Adds a warning if the
+ * new definition has a shorter period than the previous version, and some ended orders are already
+ * older than the new period. */
+static void
+warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_findings *found)
+{
+    struct machine *machine = machine_open(compiled);
+    const struct registry *registry = store_registry(store_view_store(view));
+    QO_ASSERT(machine != NULL);
+    struct bytes text;
+    int64_t keep_us = machine_keep(machine, &text), oldest;
+    int32_t number = registry_machine(registry, REGISTRY_PUBLISHED, machine_name(machine));
+    int64_t last_us =
+        number < 0
+            ? 0
+            : machine_keep(
+                  registry_find(registry, REGISTRY_PUBLISHED, machine_name(machine), 0)->machine,
+                  &text);
+    bool is_shorter = number >= 0 && keep_us > 0 && (last_us == 0 || keep_us < last_us);
+    if (is_shorter && found->warnings_count < MACHINE_FINDINGS_MAX) {
+        uint64_t first = keep_first(store_view_keep(view), (uint16_t)number);
+        uint64_t end = keep_find_time(view, first, clock_wall_us() - keep_us, &oldest);
+        bool complete;
+        uint32_t count =
+            keep_count_ended(view, (uint16_t)number, end, QO_KEEP_COUNT_MAX, &complete);
+        struct machine_error *warning = &found->warnings[found->warnings_count];
+        *warning = (struct machine_error){.line = machine_version_line(machine),
+                                          .column = machine_version_column(machine)};
+        (void)snprintf(warning->why, sizeof warning->why,
+                       "within 24 hours, the new `keep` period removes %u%s ended orders", count,
+                       complete ? "" : " or more");
+        found->warnings_count += count > 0;
+    }
+    machine_close(machine);
+}
+
+/* -- Compiling --------------------------------------------------------------------------------- */
+
+static void
+compile_definition(struct reading *reading)
+{
+    struct read_job *job = reading->job;
+    struct compilation *compilation = job->context;
+    const struct machine_others others = {find_latest, count_live, reading->store};
+    struct bytes source = job->wire.source;
+    struct machine_findings found;
+    struct machine_error error;
+    buf_clear(&job->out);
+    compilation->succeeded = machine_check(source, &others, &job->out, &found) == QO_OK;
+    if (!compilation->succeeded) {
+        (void)machine_compile(source, &job->out, &error); /* Stores the first error in `error`. */
+        fail_compilation(job, (struct wire_failure){.line = error.line,
+                                                    .column = error.column,
+                                                    .why = bytes_text(error.why)});
+    } else {
+        warn_of_removal(reading->view, buf_bytes(&job->out), &found);
+        append_warnings(&compilation->warnings, &found);
+    }
+}
+
+static void
+reject_for_level(struct node *node, struct request *request)
+{
+    const struct wire_failure failure = {
+        .error = QO_INVALID_MACHINE,
+        .line = 1,
+        .column = 1,
+        .why = bytes_text(
+            "This definition needs a higher cluster level: run quorderctl cluster upgrade."),
+        .reason = bytes_text(WIRE_REASON_LEVEL)};
+    if (engine_level_is_known(node->engine)) {
+        request_fail(node, request, &failure);
+    } else {
+        request_fail_for_now(node, request, QO_UNAVAILABLE);
+    }
+}
+
+static void
+propose_definition(struct node *node, struct read_job *job)
+{
+    struct request *request = job->request;
+    struct engine_failure failure;
+    const struct compilation *compilation = request->state;
+    if (!compilation->succeeded) {
+        request_answer(node, request, buf_bytes(&job->out));
+    } else if (machine_level(buf_bytes(&job->out)) > node->view->level) {
+        reject_for_level(node, request);
+    } else if (!request->core.answered && !node->view->ready) {
+        request_fail_for_now(node, request, QO_UNAVAILABLE);
+    } else if (!request->core.answered && !engine_admit(node->engine, false, 1, &failure)) {
+        request_fail_engine(node, request, &failure);
+    }
+    if (request->core.answered) {
+        request_release(node, request);
+    } else {
+        const struct command command = {
+            .kind = COMMAND_DEFINITION,
+            .compiled = buf_bytes(&job->out),
+            .source = job->wire.source,
+        };
+        write_commands(node, request, &command, 1);
+    }
+    read_job_free(node, job);
+}
+
+static void
+start_put(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct read_job *job = read_job_copy(node, request, wire);
+    if (job != NULL) {
+        job->context = request->state = mem_zalloc(sizeof(struct compilation));
+        job->run = compile_definition;
+        job->done = propose_definition;
+        readers_submit(node, job);
+    }
+}
+
+static void
+put_decided(struct node *node, struct request *request, const struct command_result *result,
+            uint32_t count)
+{
+    const struct compilation *compilation = request->state;
+    QO_PRE(count == 1);
+    if (result->failed) {
+        write_refused(node, request, result, RENDER_ALONE);
+        return;
+    }
+    const struct machine *machine = result->outcomes->definition->machine;
+    const struct wire_machine put = {
+        .machine = machine_name(machine),
+        .version = machine_version(machine),
+        .checksum = bytes_text(machine_checksum(machine)),
+        .changed = result->outcomes->changed,
+        .warnings = buf_bytes(&compilation->warnings),
+    };
+    wire_put_machine_put(request_result_begin(node, request), &put);
+    request_answer_end(node, request);
+}
+
+static void
+free_compilation(struct node *node, void *state)
+{
+    struct compilation *compilation = state;
+    (void)node;
+    buf_free(&compilation->warnings);
+    mem_free(compilation);
+}
+
+HANDLER(WIRE_MACHINE_PUT) = {
+    .start = start_put, .decided = put_decided, .free_state = free_compilation, .logged = true};

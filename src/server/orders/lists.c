@@ -1,0 +1,305 @@
+/* order.list, see reading.h. Thread: reader.
+ *
+ * The store lists the orders of each state by the seq of the event with which they entered it. Time
+ * never goes back in the log, so the list is also sorted by the time at which the orders entered
+ * the state. Imported orders are the exception: their time was supplied by the importer, and may be
+ * earlier than their position suggests. If the request has the parameter `match`, orders are sorted
+ * by time of creation instead (read_matching.h). */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/assert.h"
+#include "machine/machine.h"
+#include "orders/matching.h"
+#include "requests/handler.h"
+#include "store/keep.h"
+
+/* -- Cursors of `match` ------------------------------------------------------------------------ */
+
+/* Reads a cursor: the time of creation and the id of the last order that was examined. */
+bool
+matching_cursor_read(struct bytes cursor, struct matching_place *place_out)
+{
+    const uint8_t *dot = memchr(cursor.data, '.', cursor.size);
+    size_t head = dot == NULL ? 0 : (size_t)(dot - cursor.data);
+    uint64_t created_at;
+    if (!cursor_read(bytes_make(cursor.data, head), &created_at)) {
+        return false;
+    }
+    place_out->created_at = (int64_t)created_at;
+    place_out->id = bytes_make(dot + 1, cursor.size - head - 1);
+    return place_out->id.size >= 1 && place_out->id.size <= QO_ID_MAX;
+}
+
+/* Returns false if no orders are left to examine. */
+bool
+matching_cursor_write(const struct matching *matching, char cursor[QO_CURSOR_MAX + 1])
+{
+    struct matching_place place;
+    if (!matching_place(matching, &place)) {
+        return false;
+    }
+    cursor_write((uint64_t)place.created_at, cursor);
+    size_t head = strlen(cursor);
+    (void)snprintf(cursor + head, QO_CURSOR_MAX + 1 - head, ".%.*s", BYTES_FORMAT(place.id));
+    return true;
+}
+
+static_assert(1 + 16 + 1 + QO_ID_MAX <= QO_CURSOR_MAX, "a place fits in a cursor");
+
+/* -- By state ---------------------------------------------------------------------------------- */
+
+/* Stores the numbers of the requested states in `listing`. Returns false and makes the response an
+ * error if `states` contains an unknown one. */
+static bool
+find_states(struct reading *reading, struct store_listing *listing)
+{
+    const struct wire_request *wire = reading->wire;
+    const struct wire_texts *names = &wire->states.names;
+    if (wire->state.data == NULL && !wire->states.present) {
+        return true;
+    }
+    uint16_t *numbers = arena_alloc(&reading->job->arena, (names->count + 1) * sizeof *numbers);
+    listing->states = numbers;
+    if (wire->state.data != NULL) {
+        int32_t number = registry_state_number(reading->registry, REGISTRY_PUBLISHED,
+                                               listing->machine, wire->state);
+        numbers[0] = (uint16_t)number;
+        listing->states_count = number >= 0; /* An unknown `state` gives an empty list. */
+        return true;
+    }
+    for (uint32_t i = 0; i < names->count; i++) {
+        int32_t number = registry_state_number(reading->registry, REGISTRY_PUBLISHED,
+                                               listing->machine, names->items[i]);
+        if (number < 0) {
+            reading_fail_not_found(reading, "state");
+            return false;
+        }
+        numbers[listing->states_count++] = (uint16_t)number;
+    }
+    return true;
+}
+
+/* The next two functions convert a time to a seq, a position in the lists, by searching the events.
+ * Old events may have been removed (store/keep.h), including the event with which a listed order
+ * entered its state. So the resulting range of seqs may be too wide, and the caller still checks
+ * the time of each order in it. */
+
+/* Returns the seq of the last existing event that is not later than `time`, or 0. */
+static uint64_t
+find_last_event_until(struct reading *reading, int64_t time)
+{
+    int64_t oldest;
+    return time == INT64_MAX ? reading->applied_seq
+                             : keep_find_time(reading->view, 0, time + 1, &oldest) - 1;
+}
+
+/* Returns the seq of the first existing event that is not earlier than `time`. If there is no such
+ * event, returns the seq that the next new event will get. */
+static uint64_t
+find_first_event_from(struct reading *reading, int64_t time)
+{
+    int64_t oldest;
+    uint64_t seq;
+    struct bytes event;
+    struct store_events *events =
+        store_events_begin(reading->view, keep_find_time(reading->view, 0, time, &oldest), false);
+    bool found = store_events_next(events, &seq, &event);
+    store_events_end(events);
+    return found ? seq : reading->applied_seq + 1;
+}
+
+/* Returns the seq at which a list without a cursor begins: the list has the orders after this seq,
+ * or those before it if the list is descending. `last_imported` is the seq of the last event that
+ * imported an order. Up to that seq, the list may not be sorted by time (see the top of this
+ * file). */
+static uint64_t
+find_first_position(struct reading *reading, uint64_t last_imported)
+{
+    const struct wire_request *wire = reading->wire;
+    if (!wire->descending) {
+        return wire->has_entered_after ? find_last_event_until(reading, wire->entered_after) : 0;
+    }
+    if (!wire->has_entered_before) {
+        return UINT64_MAX;
+    }
+    uint64_t end = find_first_event_from(reading, wire->entered_before);
+    return end > last_imported ? end : last_imported + 1;
+}
+
+static bool
+entered_in_range(const struct wire_request *wire, const struct order_record *record)
+{
+    return (!wire->has_entered_before || record->entered_at < wire->entered_before) &&
+           (!wire->has_entered_after || record->entered_at > wire->entered_after);
+}
+
+/* Returns whether this order and all that follow it entered their state outside the requested
+ * range. */
+static bool
+range_is_over(const struct wire_request *wire, const struct order_record *record,
+              uint64_t last_imported)
+{
+    return record->entered_seq > last_imported &&
+           (wire->descending
+                ? wire->has_entered_after && record->entered_at <= wire->entered_after
+                : wire->has_entered_before && record->entered_at >= wire->entered_before);
+}
+
+/* Appends a page of orders and moves `*position` to the last one that was read. Returns true if no
+ * orders follow. */
+static bool
+append_page(struct reading *reading, struct store_list *rows, uint64_t last_imported,
+            struct wire_list *list, uint64_t *position)
+{
+    struct bytes id, encoded;
+    bool at_end;
+    while (store_list_next(rows, &id, &encoded)) {
+        struct order_record record;
+        reading_decode(id, encoded, &record);
+        if (range_is_over(reading->wire, &record, last_imported)) {
+            return true;
+        }
+        if (entered_in_range(reading->wire, &record)) {
+            /* A full page may still be the last one. So the function reports that more orders
+             * follow only when it has found an order that does not fit. */
+            if (list->count == reading->wire->limit || !reading_put_order(reading, id, &record)) {
+                return false;
+            }
+            wire_list_added(list);
+        }
+        *position = store_list_position(rows, &at_end);
+    }
+    *position = store_list_position(rows, &at_end);
+    return at_end;
+}
+
+static void
+list_by_state(struct reading *reading, struct store_listing *listing)
+{
+    char cursor[QO_CURSOR_MAX + 1];
+    QO_PRE(reading->wire->match.data == NULL);
+    uint64_t last_imported = store_view_last_imported(reading->view);
+    if (reading->wire->cursor.data == NULL) {
+        listing->behind_seq = find_first_position(reading, last_imported);
+    }
+    uint64_t position = listing->behind_seq;
+    wire_put_result(reading->out, reading->wire->msgid);
+    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_ORDERS);
+    struct store_list *rows = store_list_open(reading->view, listing);
+    bool at_end = append_page(reading, rows, last_imported, &list, &position);
+    store_list_end(rows);
+    QO_ASSERT(list.count <= reading->wire->limit);
+    cursor_write(position, cursor);
+    wire_end_list(&list, (struct wire_page){.cursor = at_end ? BYTES_NONE : bytes_text(cursor),
+                                            .applied_seq = reading->applied_seq});
+}
+
+/* -- By attributes ----------------------------------------------------------------------------- */
+
+/* Returns whether an order that was found by its attributes also passes the request's filters for
+ * the state and for the time at which it entered the state. */
+static bool
+match_passes(const struct reading *reading, const struct order_record *record)
+{
+    const struct wire_request *wire = reading->wire;
+    struct bytes state =
+        machine_state_name(reading_definition(reading, record->definition)->machine, record->state);
+    return (wire->state.data == NULL || bytes_equal(state, wire->state)) &&
+           reading_name_passes(&wire->states, state) && entered_in_range(wire, record);
+}
+
+/* Lists the live (not yet ended) order that has the requested value of a unique attribute, if there
+ * is one. */
+static void
+list_by_value(struct reading *reading, uint16_t machine)
+{
+    const struct wire_request *wire = reading->wire;
+    int32_t attribute =
+        registry_attribute_number(reading->registry, REGISTRY_PUBLISHED, machine, wire->attribute);
+    if (attribute < 0) {
+        const struct wire_failure failure = {.error = QO_BAD_REQUEST,
+                                             .field = bytes_text("attribute")};
+        reading_fail_attribute(reading, &failure, machine, wire->attribute,
+                               "is not unique, which `attribute` requires; `match` also accepts "
+                               "indexed attributes");
+        return;
+    }
+    struct buf id = {0};
+    struct order_record record;
+    wire_put_result(reading->out, wire->msgid);
+    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_ORDERS);
+    if (store_view_get_unique(reading->view, machine, (uint16_t)attribute, wire->value, &id) &&
+        reading_get_record(reading, buf_bytes(&id), &record) && match_passes(reading, &record) &&
+        reading_put_order(reading, buf_bytes(&id), &record)) {
+        wire_list_added(&list);
+    }
+    wire_end_list(&list,
+                  (struct wire_page){.cursor = BYTES_NONE, .applied_seq = reading->applied_seq});
+    buf_free(&id);
+}
+
+/* Appends a page of matching orders and sets the cursor. Returns true if this is the last page. */
+static bool
+append_matches(struct reading *reading, struct matching *matching, struct wire_list *list,
+               char cursor[QO_CURSOR_MAX + 1])
+{
+    struct order_record record;
+    struct bytes id;
+    while (matching_next(matching, &id, &record)) {
+        if (match_passes(reading, &record)) {
+            if (list->count == reading->wire->limit || !reading_put_order(reading, id, &record)) {
+                return false;
+            }
+            wire_list_added(list);
+        }
+        (void)matching_cursor_write(matching, cursor);
+    }
+    return !matching_cursor_write(matching, cursor);
+}
+
+static void
+list_by_match(struct reading *reading, uint16_t machine, const struct matching_place *from)
+{
+    char cursor[QO_CURSOR_MAX + 1] = "";
+    struct matching matching;
+    if (!matching_begin(&matching, reading, machine, from)) {
+        return;
+    }
+    wire_put_result(reading->out, reading->wire->msgid);
+    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_MATCHES);
+    bool at_end = append_matches(reading, &matching, &list, cursor);
+    QO_ASSERT(list.count <= reading->wire->limit);
+    wire_end_list(&list, (struct wire_page){.cursor = at_end ? BYTES_NONE : bytes_text(cursor),
+                                            .complete = matching.complete,
+                                            .applied_seq = reading->applied_seq});
+    matching_end(&matching);
+}
+
+/* -- order.list -------------------------------------------------------------------------------- */
+
+static void
+read_list(struct reading *reading)
+{
+    const struct wire_request *wire = reading->wire;
+    int32_t machine = registry_machine(reading->registry, REGISTRY_PUBLISHED, wire->machine);
+    struct store_listing listing = {.machine = (uint16_t)machine, .descending = wire->descending};
+    struct matching_place place = {.id = BYTES_NONE};
+    if (wire->cursor.data != NULL &&
+        !(wire->match.data != NULL ? matching_cursor_read(wire->cursor, &place)
+                                   : cursor_read(wire->cursor, &listing.behind_seq))) {
+        reading_fail_field(reading, "cursor", "`cursor` must come from an order.list response.");
+    } else if (machine < 0) {
+        reading_fail_not_found(reading, "machine");
+    } else if (!reading_admits(reading, wire->machine) || !find_states(reading, &listing)) {
+        return;
+    } else if (wire->match.data != NULL) {
+        list_by_match(reading, (uint16_t)machine, &place);
+    } else if (wire->attribute.data != NULL) {
+        list_by_value(reading, (uint16_t)machine);
+    } else {
+        list_by_state(reading, &listing);
+    }
+}
+
+HANDLER(WIRE_ORDER_LIST) = {.read = read_list};

@@ -1,0 +1,167 @@
+/* See matching.h. Thread: reader. */
+#include "orders/matching.h"
+
+#include "common/assert.h"
+#include "common/attributes.h"
+
+/* A candidate is an order that has the requested value of one attribute. The search uses the
+ * attribute with the fewest candidates. To find it, at most this many candidates are counted in
+ * each index, which is estimated to take a millisecond. */
+enum { CANDIDATES_MAX = 256 };
+
+/* -- The attribute that selects the candidates ------------------------------------------------- */
+
+/* Returns the index of an attribute, or NULL if this read's snapshot of the store (`reading->view`)
+ * has no such index. */
+static const struct machine_index *
+find_index(const struct reading *reading, uint16_t machine, struct bytes name)
+{
+    const struct machine_indexes *indexes =
+        registry_indexes(reading->registry, REGISTRY_PUBLISHED, machine);
+    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct machine_index *index = &indexes->items[i];
+        if (bytes_equal(index->name, name)) {
+            /* The definition that added this index may be newer than the snapshot. In that case,
+             * the snapshot has no rows of the index. */
+            const struct definition *since =
+                registry_get(reading->registry, REGISTRY_PUBLISHED, index->since);
+            bool there = since != NULL && since->at <= store_view_applied(reading->view)->time;
+            return there ? index : NULL;
+        }
+    }
+    return NULL;
+}
+
+/* Counts the orders that an index selects, up to CANDIDATES_MAX. */
+static uint32_t
+count_candidates(const struct reading *reading, const struct store_indexed *lead)
+{
+    uint32_t looks = CANDIDATES_MAX;
+    struct bytes id, record;
+    struct store_matches *rows = store_matches_begin(reading->view, lead, false);
+    while (store_matches_next(rows, &looks, &id, &record)) {
+    }
+    store_matches_end(rows);
+    QO_ASSERT(looks <= CANDIDATES_MAX);
+    return CANDIDATES_MAX - looks;
+}
+
+/* Chooses the attribute with the fewest candidates. If the request contains an attribute that is
+ * neither unique nor indexed, makes the response an error and returns false. */
+static bool
+choose_lead(struct matching *matching, uint16_t machine)
+{
+    struct reading *reading = matching->reading;
+    QO_PRE(attributes_count(reading->wire->match) > 0);
+    bool alone = attributes_count(reading->wire->match) == 1;
+    struct attributes_iterator iterator = attributes_begin(reading->wire->match);
+    struct attribute wanted;
+    uint32_t least = UINT32_MAX;
+    while (attributes_next(&iterator, &wanted)) {
+        const struct machine_index *index = find_index(reading, machine, wanted.name);
+        int32_t number = index != NULL
+                             ? index->number
+                             : registry_attribute_number(reading->registry, REGISTRY_PUBLISHED,
+                                                         machine, wanted.name);
+        if (number < 0) {
+            const struct wire_failure failure = {.error = QO_NOT_FOUND,
+                                                 .what = bytes_text("attribute")};
+            reading_fail_attribute(reading, &failure, machine, wanted.name,
+                                   "is not indexed; `match` needs attributes that the machine "
+                                   "declares as `indexed` or `unique`");
+            return false;
+        }
+        const struct store_indexed lead = {
+            .machine = machine, .attribute = (uint16_t)number, .value = wanted.value};
+        uint32_t candidates = index == NULL || alone ? 0 : count_candidates(reading, &lead) + 1;
+        if (candidates < least) {
+            least = candidates;
+            matching->lead = lead;
+            matching->unique = index == NULL;
+        }
+    }
+    return true;
+}
+
+/* -- Candidates -------------------------------------------------------------------------------- */
+
+bool
+matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,
+               const struct matching_place *from)
+{
+    *matching = (struct matching){.reading = reading, .looks = QO_LIST_LOOK_MAX, .complete = true};
+    if (!choose_lead(matching, machine)) {
+        return false;
+    }
+    if (!matching->unique) {
+        matching->lead.created_at = from->created_at;
+        matching->lead.id = from->id;
+        matching->rows =
+            store_matches_begin(reading->view, &matching->lead, reading->wire->descending);
+        matching->complete = store_index_complete(reading->view, machine, matching->lead.attribute);
+    }
+    return true;
+}
+
+/* The first call returns the order that has the requested value of the unique attribute, if there
+ * is one. Later calls return false. */
+static bool
+next_unique(struct matching *matching, struct bytes *id_out, struct order_record *record_out)
+{
+    const struct store_indexed *lead = &matching->lead;
+    if (matching->looks == 0 ||
+        !store_view_get_unique(matching->reading->view, lead->machine, lead->attribute, lead->value,
+                               &matching->id)) {
+        return false;
+    }
+    matching->looks = 0;
+    *id_out = buf_bytes(&matching->id);
+    bool there = reading_get_record(matching->reading, *id_out, record_out);
+    QO_ASSERT(there);
+    return true;
+}
+
+static bool
+next_indexed(struct matching *matching, struct bytes *id_out, struct order_record *record_out)
+{
+    struct bytes encoded;
+    if (!store_matches_next(matching->rows, &matching->looks, id_out, &encoded)) {
+        return false;
+    }
+    reading_decode(*id_out, encoded, record_out);
+    return true;
+}
+
+bool
+matching_next(struct matching *matching, struct bytes *id_out, struct order_record *record_out)
+{
+    while (matching->unique ? next_unique(matching, id_out, record_out)
+                            : next_indexed(matching, id_out, record_out)) {
+        if (attributes_have(record_out->attributes, matching->reading->wire->match)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+matching_place(const struct matching *matching, struct matching_place *place_out)
+{
+    struct store_indexed row;
+    if (matching->unique) {
+        return false;
+    }
+    bool more = store_matches_place(matching->rows, &row);
+    *place_out = (struct matching_place){row.created_at, row.id};
+    return more;
+}
+
+void
+matching_end(struct matching *matching)
+{
+    if (matching->rows != NULL) {
+        store_matches_end(matching->rows);
+    }
+    buf_free(&matching->id);
+}

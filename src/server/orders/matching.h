@@ -1,0 +1,53 @@
+/*
+ * matching: finds the orders of a machine that have all the attribute values in the request's
+ * parameter `match`, sorted by their time of creation.
+ *
+ * One of the attributes selects the candidates: the orders that have the requested value of this
+ * attribute. Then each candidate's record is compared with the whole `match`. A unique attribute
+ * selects at most one order, which is live (not in a final state); any other attribute selects the
+ * orders in its index.
+ *
+ * Thread: reader.
+ */
+#ifndef SERVER_ORDERS_MATCHING_H
+#define SERVER_ORDERS_MATCHING_H
+
+#include "requests/reading.h"
+#include "store/index.h"
+
+/* The position of an order in the result. */
+struct matching_place {
+    int64_t created_at;
+    struct bytes id; /* BYTES_NONE for the position before the first order. */
+};
+
+struct matching {
+    struct reading *reading;
+    struct store_indexed lead; /* The attribute that selects the candidates, and its value. */
+    bool unique;               /* That attribute is unique and has no index. */
+    struct store_matches *rows;
+    struct buf id;  /* The id of the order that has the unique value. */
+    uint32_t looks; /* Candidates that may still be read; QO_LIST_LOOK_MAX at the start. */
+    bool complete;  /* False while the index is still being filled and may miss orders. */
+};
+
+/* Starts after the position `from`, whose id is borrowed until matching_end(). If an attribute in
+ * `match` cannot be used for the search, writes an error response and returns false. */
+bool matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,
+                    const struct matching_place *from);
+/* Returns the next order, valid until the next call. Returns false at the end, or after
+ * QO_LIST_LOOK_MAX candidates. */
+bool matching_next(struct matching *matching, struct bytes *id_out,
+                   struct order_record *record_out);
+/* Returns the position of the last candidate, which may not have matched, so that the client can
+ * continue after it. Returns false if there are no further candidates. */
+bool matching_place(const struct matching *matching, struct matching_place *place_out);
+void matching_end(struct matching *matching);
+
+/* The next page of a search begins after the last order that was examined. These functions convert
+ * between this position and a cursor. matching_cursor_read() returns false if `cursor` is invalid.
+ * matching_cursor_write() returns false if no orders are left to examine. Both are in lists.c. */
+bool matching_cursor_read(struct bytes cursor, struct matching_place *place_out);
+bool matching_cursor_write(const struct matching *matching, char cursor_out[QO_CURSOR_MAX + 1]);
+
+#endif

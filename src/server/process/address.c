@@ -1,0 +1,116 @@
+/* See address.h. Thread: any. */
+#include "process/address.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/dial.h"
+#include "common/host_port.h"
+
+enum { CONNECT_TIMEOUT_MS = 1000 };
+
+bool
+address_valid(const char *address, char *why_out)
+{
+    struct host_port parts;
+    char all[QO_ADDRESS_MAX + 1] = "";
+    const char *colon = strrchr(address, ':');
+    /* Rejects "*" and an empty host. The user means all local addresses, but the resolver
+     * would return only the loopback address. `all` is the address to suggest instead. */
+    if (colon == address || strncmp(address, "*:", 2) == 0) {
+        (void)snprintf(all, sizeof all, "0.0.0.0%s", colon);
+    }
+    if (host_port_split(bytes_text(all), &parts)) {
+        (void)snprintf(why_out, ADDRESS_WHY_MAX,
+                       "\"%.64s\" is not host:port; use %.64s for all local addresses", address,
+                       all);
+        return false;
+    }
+    if (!host_port_split(bytes_text(address), &parts) || strpbrk(parts.host, "/ ") != NULL) {
+        (void)snprintf(why_out, ADDRESS_WHY_MAX,
+                       "\"%.64s\" is not host:port with a port from 1 to 65535", address);
+        return false;
+    }
+    return true;
+}
+
+bool
+address_resolve(const char *address, struct sockaddr_storage *out, char *why_out)
+{
+    struct addrinfo *found = NULL;
+    int failed = host_port_look_up(address, &found);
+    if (failed != 0) {
+        (void)snprintf(why_out, ADDRESS_WHY_MAX, "%s", gai_strerror(failed));
+        return false;
+    }
+    memset(out, 0, sizeof *out);
+    memcpy(out, found->ai_addr, found->ai_addrlen);
+    freeaddrinfo(found);
+    return true;
+}
+
+static socklen_t
+sockaddr_size(const struct sockaddr_storage *where)
+{
+    return where->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+}
+
+int
+address_listen(const struct sockaddr_storage *where)
+{
+    const int yes = 1;
+    int fd = socket(where->ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
+        bind(fd, (const struct sockaddr *)where, sockaddr_size(where)) != 0 ||
+        listen(fd, ADDRESS_BACKLOG) != 0) {
+        int why = errno;
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return -why;
+    }
+    return fd;
+}
+
+bool
+address_served(const struct sockaddr_storage *where)
+{
+    int fd = dial_socket(where->ss_family), error = 0;
+    socklen_t size = sizeof error;
+    if (fd < 0) {
+        return true;
+    }
+    if (connect(fd, (const struct sockaddr *)where, sockaddr_size(where)) != 0) {
+        struct pollfd wait = {.fd = fd, .events = POLLOUT};
+        error = errno;
+        /* A connection to the same host succeeds or fails at once, unless a listener's queue is
+         * full. So a timeout also means that a program listens. */
+        if (error == EINPROGRESS && poll(&wait, 1, CONNECT_TIMEOUT_MS) == 1) {
+            (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
+        }
+    }
+    bool served = error != ECONNREFUSED && !(error == 0 && dial_met_itself(fd));
+    (void)close(fd);
+    return served;
+}
+
+bool
+address_can_listen(const char *address, char *why_out)
+{
+    struct sockaddr_storage where;
+    if (!address_resolve(address, &where, why_out)) {
+        return false;
+    }
+    int fd = address_listen(&where);
+    if (fd >= 0) {
+        (void)close(fd);
+        return true;
+    }
+    (void)snprintf(why_out, ADDRESS_WHY_MAX, "%s", strerror(-fd));
+    return fd == -EADDRINUSE && !address_served(&where);
+}

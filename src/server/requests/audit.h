@@ -1,0 +1,26 @@
+/*
+ * audit: logs requests and their answers. Administrative requests, such as machine.put and
+ * member.change, are logged at level `info` on the node to which the client is connected. All other
+ * requests are logged at level `debug`, and so is any request that another node has forwarded.
+ *
+ * Thread: loop.
+ */
+#ifndef SERVER_REQUESTS_AUDIT_H
+#define SERVER_REQUESTS_AUDIT_H
+
+#include <stdbool.h>
+
+#include "common/bytes.h"
+#include "node.h"
+#include "requests/request.h"
+
+/* Logs a request before it is handled. */
+void audit_asked(struct node *node, const struct request *request, const struct wire_request *wire);
+
+/* Returns whether audit_answered() would log this request. */
+bool audit_wants(const struct request *request);
+/* Logs whether a request has succeeded. For an administrative request, also logs the contents of
+ * the result. `response` is the complete encoded response message. */
+void audit_answered(struct node *node, const struct request *request, struct bytes response);
+
+#endif

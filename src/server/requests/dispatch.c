@@ -1,0 +1,346 @@
+/* See dispatch.h. Thread: loop. */
+#include "requests/dispatch.h"
+
+#include "common/assert.h"
+#include "common/level.h"
+#include "common/limits.h"
+#include "requests/audit.h"
+#include "requests/guard.h"
+#include "requests/handler.h"
+#include "requests/old_leader.h"
+#include "requests/read_job.h"
+#include "requests/records.h"
+#include "requests/writes.h"
+#include "sessions/identity.h"
+#include "sessions/level_check.h"
+#include "wire/response.h"
+#include "wire/writer.h"
+
+static void
+start_request(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    if (request->handler->start != NULL) {
+        request->handler->start(node, request, wire);
+        return;
+    }
+    QO_PRE(request->handler->read != NULL && wire->class != WIRE_CLASS_WRITE);
+    struct read_job *job = read_job_copy(node, request, wire);
+    if (job == NULL) {
+        return;
+    }
+    job->run = request->handler->read;
+    job->done = read_job_answer;
+    if (wire->class == WIRE_CLASS_LOCAL) {
+        job->may_lack_entries = consensus_may_lack_entries(node->consensus);
+        read_job_start(node, job);
+    } else {
+        engine_read(node->engine, &job->read);
+    }
+}
+
+/* -- Requests that a leader answers ------------------------------------------------------------ */
+
+static bool
+creates_orders(const struct wire_request *wire)
+{
+    for (uint32_t i = 0; i < wire->operations_count; i++) {
+        if (wire->operations[i].kind == WIRE_CREATE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+answer_as_leader(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct engine_failure failure;
+    QO_PRE(!request->core.answered && wire->class != WIRE_CLASS_LOCAL);
+    if (request->core.write && !guard_admits(node, request, wire)) {
+        return;
+    }
+    if (request->core.write && !request->handler->needs_no_room &&
+        !engine_admit(node->engine, creates_orders(wire), wire->operations_count, &failure)) {
+        request_fail_engine(node, request, &failure);
+        request_release(node, request);
+    } else {
+        start_request(node, request, wire);
+    }
+}
+
+/* Forwards a request to the leader. If the client has authenticated, adds its identity. */
+static void
+forward_to_leader(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    if (request->handler->forward == NULL && request->identity == NULL) {
+        engine_forward(node->engine, &request->core, wire->encoded);
+        return;
+    }
+    struct buf more = {0};
+    if (request->identity != NULL) {
+        identity_put(&more, request->identity);
+    }
+    if (request->handler->forward != NULL) {
+        request->handler->forward(node, request, wire, &more);
+    } else {
+        buf_append(&more, wire->encoded.data, wire->encoded.size);
+    }
+    engine_forward(node->engine, &request->core, buf_bytes(&more));
+    buf_free(&more);
+}
+
+/* Answers if this node leads. Otherwise forwards the request to the leader, or rejects it if no
+ * leader is known. */
+static void
+answer_by_leader(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    uint32_t leader_id = node_leader_id(node);
+    if (engine_leads(node->engine, request->core.write)) {
+        answer_as_leader(node, request, wire);
+    } else if (leader_id == 0 || leader_id == node->identity->node_id) {
+        request_refuse_for_now(node, request, QO_UNAVAILABLE);
+    } else if (request->peer) {
+        request_send_to_leader(node, request);
+    } else if (old_leader_is_needed(node)) {
+        old_leader_forward(node, request, wire->encoded);
+    } else {
+        forward_to_leader(node, request, wire);
+    }
+}
+
+void
+dispatch_again(struct node *node, struct request *request, struct bytes message)
+{
+    struct wire_request wire;
+    struct wire_refusal refusal;
+    QO_PRE(!request->core.answered);
+    arena_reset(&node->arena);
+    /* The message was accepted before, so its level need not be checked again. */
+    node->decoder.level = LEVEL_NEWEST;
+    bool decoded = wire_decode_request(&node->decoder, message, &node->arena, &wire, &refusal);
+    QO_ASSERT(decoded);
+    answer_by_leader(node, request, &wire);
+}
+
+/* -- Dispatch ---------------------------------------------------------------------------------- */
+
+static void
+begin_request(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    QO_PRE(request->in_use && !request->core.answered && wire->class != WIRE_CLASS_PEER);
+    request->method = wire->method;
+    request->handler = node->handlers[wire->method];
+    request->msgid = wire->msgid;
+    request->core.write = wire->class == WIRE_CLASS_WRITE;
+    audit_asked(node, request, wire);
+}
+
+/* Passes a request to its handler. The method's class (wire/methods.h) decides
+ * whether this node or the leader answers. */
+static void
+route(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    begin_request(node, request, wire);
+    if (wire_method_recorded(wire->method)) {
+        records_note_target(request, wire);
+    }
+    if (wire->class == WIRE_CLASS_LOCAL && !guard_admits(node, request, wire)) {
+        return;
+    }
+    if (request->handler->prepare != NULL && !request->handler->prepare(node, request, wire)) {
+        return;
+    }
+    if (wire->class == WIRE_CLASS_LOCAL) {
+        start_request(node, request, wire);
+    } else {
+        answer_by_leader(node, request, wire);
+    }
+}
+
+void
+dispatch_refuse(struct node *node, const struct arrival *arrival, uint32_t msgid,
+                const struct wire_failure *failure)
+{
+    struct buf *out = session_output(node, arrival->session);
+    if (out != NULL) {
+        wire_put_error(out, msgid, failure);
+    }
+    session_request_answered(node, arrival->session, msgid);
+}
+
+void
+dispatch_refuse_full(struct node *node, const struct arrival *arrival, uint32_t msgid)
+{
+    const struct wire_failure failure = {
+        .error = QO_OVERLOADED, .has_retry_after_ms = true, .retry_after_ms = QO_RETRY_AFTER_MS};
+    dispatch_refuse(node, arrival, msgid, &failure);
+}
+
+/* Just after an upgrade, the leader may have access control while this node has not. If the request
+ * is for that leader to decide, it must still learn that the client knows the cluster's secret. */
+static struct identity *
+identity_of_arrival(struct node *node, const struct arrival *arrival)
+{
+    const struct offered_token *token = arrival->unchecked_token;
+    bool is_root = arrival->is_above_level && token != NULL && token->is_root &&
+                   consensus_level_of(node->consensus, node_leader_id(node)) >= LEVEL_5;
+    return is_root ? identity_new_root() : identity_share(arrival->identity);
+}
+
+void
+dispatch_request(struct node *node, const struct arrival *arrival, const struct wire_request *wire)
+{
+    if (wire->notification || wire->class == WIRE_CLASS_PEER) {
+        node->handlers[wire->method]->receive(node, arrival, wire);
+        return;
+    }
+    struct request *request = request_new(node, arrival->session);
+    if (request == NULL) {
+        dispatch_refuse_full(node, arrival, wire->msgid);
+        return;
+    }
+    request->identity = identity_of_arrival(node, arrival);
+    request->core.deadline_us =
+        arrival->started_us + ((int64_t)wire->timeout_ms + wire->wait_ms) * 1000;
+    if (arrival->is_above_level && wire->class == WIRE_CLASS_LOCAL) {
+        /* The leader only checks the level: see dispatch_forwarded(). */
+        begin_request(node, request, wire);
+        engine_forward(node->engine, &request->core, wire->encoded);
+    } else if (arrival->unchecked_token != NULL && !node->caught_up &&
+               wire->class != WIRE_CLASS_LOCAL) {
+        /* Access control may be on. The leader would then answer `unauthorized`, which is final. */
+        begin_request(node, request, wire);
+        request_refuse_for_now(node, request, QO_UNAVAILABLE);
+    } else {
+        route(node, request, wire);
+    }
+}
+
+void
+dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_us,
+                   struct bytes message)
+{
+    struct wire_request wire;
+    struct wire_refusal refusal;
+    int64_t latest_us = node_now_us(node) + QO_TIMEOUT_MS_MAX * INT64_C(1000);
+    request->core.deadline_us = deadline_us < latest_us ? deadline_us : latest_us;
+    /* Only links authenticate members. Any client can send a peer.forward (members/old_peers.h),
+     * so its message must contain neither an audit record nor an identity. */
+    bool from_link = request->core.origin.member != 0;
+    if (from_link && records_accept(node, request, message)) {
+        return;
+    }
+    request->identity = from_link ? identity_take(&message) : NULL;
+    node->decoder.level = node->view->level;
+    bool decoded = wire_decode_request(&node->decoder, message, &node->arena, &wire, &refusal);
+    if (decoded && (wire.class == WIRE_CLASS_WRITE || wire.class == WIRE_CLASS_LINEARIZABLE)) {
+        route(node, request, &wire);
+        return;
+    }
+    /* A member forwards only writes and linearizable reads that it has found valid, and requests
+     * that need a higher level than it has seen (sessions/level_check.h). If a local read is valid
+     * here, that member is behind, and the client must repeat the request there. */
+    const struct wire_failure failure = {.error = QO_BAD_REQUEST, .field = bytes_text("method")};
+    request->msgid = decoded ? wire.msgid : refusal.msgid;
+    if (decoded ? from_link : level_check_is_unsure(node, message, &refusal)) {
+        request_fail_for_now(node, request, QO_UNAVAILABLE);
+    } else {
+        request_fail(node, request, decoded ? &failure : &refusal.failure);
+    }
+    request_release(node, request);
+}
+
+/* -- Callbacks of the engine ------------------------------------------------------------------- */
+
+static bool
+on_is_present(void *node, const struct engine_request *request)
+{
+    return request_present(node, (const struct request *)request);
+}
+
+static void
+on_decided(void *context, struct engine_request *core, const struct apply_results *results,
+           uint32_t first, uint32_t count)
+{
+    struct node *node = context;
+    struct request *request = request_of(core);
+    const struct handler *handler = request->handler;
+    const struct command_result *result = &results->commands[first];
+    arena_reset(&node->arena);
+    if (handler->decided != NULL) {
+        handler->decided(node, request, result, count);
+    } else if (result->failed) {
+        write_refused(node, request, result, RENDER_ALONE);
+    } else {
+        struct buf *out = request_result_begin(node, request);
+        if (handler->put_result != NULL) {
+            handler->put_result(out, result);
+        } else {
+            wire_put_map(out, 0);
+        }
+        request_answer_end(node, request);
+    }
+}
+
+static void
+on_failed(void *node, struct engine_request *core, const struct engine_failure *failure)
+{
+    const struct handler *handler = request_of(core)->handler;
+    (handler->failed != NULL ? handler->failed : request_fail_engine)(node, request_of(core),
+                                                                      failure);
+}
+
+static void
+on_done(void *node, struct engine_request *request)
+{
+    request->answered = true; /* Counts as answered even if the client has gone. */
+    request_release(node, request_of(request));
+}
+
+static void
+on_read_ready(void *node, struct engine_read *read)
+{
+    read_job_start(node, (struct read_job *)read);
+}
+
+static void
+on_read_dropped(void *node, struct engine_read *read)
+{
+    read_job_drop(node, (struct read_job *)read);
+}
+
+static void
+on_relayed(void *node, struct engine_request *core, struct bytes response)
+{
+    struct request *request = request_of(core);
+    if (request->handler->relayed == NULL || !request->handler->relayed(node, request, response)) {
+        request_answer(node, request, response);
+    }
+}
+
+static bool
+on_forwarded(void *context, const struct engine_origin *origin, int64_t deadline_us,
+             struct bytes message)
+{
+    struct node *node = context;
+    struct request *request = request_new_forwarded(node, origin);
+    if (request != NULL) {
+        arena_reset(&node->arena);
+        dispatch_forwarded(node, request, deadline_us, message);
+    }
+    return request != NULL;
+}
+
+struct engine_client
+dispatch_engine_client(struct node *node)
+{
+    return (struct engine_client){.context = node,
+                                  .present = on_is_present,
+                                  .decided = on_decided,
+                                  .failed = on_failed,
+                                  .done = on_done,
+                                  .read = on_read_ready,
+                                  .dropped = on_read_dropped,
+                                  .relayed = on_relayed,
+                                  .forwarded = on_forwarded};
+}

@@ -1,0 +1,37 @@
+/* See metrics.h. Thread: loop. */
+#include "requests/metrics.h"
+
+#include "common/assert.h"
+#include "common/bytes.h"
+
+static const enum qo_error errors[METRICS_ERRORS] = {QO_OK,
+#define X(name, number, code) name,
+                                                     QO_ERROR_MAP(X)
+#undef X
+};
+
+struct metrics *
+metrics_open(void)
+{
+    return mem_zalloc(sizeof(struct metrics));
+}
+
+enum qo_error
+metrics_error(uint32_t index)
+{
+    QO_PRE(index < METRICS_ERRORS);
+    return errors[index];
+}
+
+void
+metrics_answered(struct metrics *metrics, enum wire_method method, enum qo_error error,
+                 int64_t took_us)
+{
+    uint32_t index = 0;
+    QO_PRE((uint32_t)method < WIRE_METHODS_COUNT);
+    while (metrics_error(index) != error) {
+        index++;
+    }
+    metrics->answers[method][index]++;
+    histogram_add(&metrics->durations[method], &histogram_us, took_us);
+}

@@ -1,0 +1,154 @@
+/* See read_job.h. Thread: loop. */
+#include "requests/read_job.h"
+
+#include "common/assert.h"
+#include "common/limits.h"
+#include "common/thread.h"
+#include "requests/guard.h"
+#include "requests/readers.h"
+#include "requests/wait.h"
+#include "store/principals.h"
+
+struct read_jobs {
+    struct list pool;
+    uint32_t count;         /* Jobs in use, that is, not in `pool`. */
+    uint64_t bytes;         /* Size of their requests. */
+    uint64_t waiting_bytes; /* The part of `bytes` that waits for the watermark. */
+    uint64_t waiting_seq;   /* No waiting job needs a lower seq. */
+};
+
+struct read_jobs *
+read_jobs_open(void)
+{
+    return mem_zalloc(sizeof(struct read_jobs));
+}
+
+struct read_job *
+read_job_new(struct node *node, struct request *request, size_t bytes)
+{
+    struct read_jobs *jobs = node->read_jobs;
+    QO_PRE(thread_is(THREAD_LOOP) && jobs->count <= QO_READS_QUEUED_MAX);
+    if (jobs->count == QO_READS_QUEUED_MAX || jobs->bytes + bytes > QO_READS_BYTES_MAX) {
+        if (request != NULL) {
+            request_refuse_for_now(node, request, QO_OVERLOADED);
+        }
+        return NULL;
+    }
+    jobs->count++;
+    jobs->bytes += bytes;
+    struct read_job *job = LIST_ITEM(list_pop(&jobs->pool), struct read_job, link);
+    job = job != NULL ? job : mem_zalloc(sizeof *job);
+    *job = (struct read_job){.read.request = request == NULL ? NULL : &request->core,
+                             .request = request,
+                             .until_us = WAIT_FOREVER,
+                             .message = job->message,
+                             .arena = job->arena,
+                             .bytes = bytes,
+                             .out = job->out};
+    return job;
+}
+
+struct read_job *
+read_job_copy(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct read_job *job = read_job_new(node, request, wire->encoded.size);
+    if (job != NULL) {
+        buf_append(&job->message, wire->encoded.data, wire->encoded.size);
+        job->min_seq = wire->has_min_seq ? wire->min_seq : 0;
+    }
+    return job;
+}
+
+void
+read_job_free(struct node *node, struct read_job *job)
+{
+    struct read_jobs *jobs = node->read_jobs;
+    QO_PRE(jobs->count > 0 && jobs->bytes >= job->bytes);
+    jobs->count--;
+    jobs->bytes -= job->bytes;
+    principal_release(job->principal);
+    job->principal = NULL;
+    arena_reset(&job->arena);
+    buf_clear(&job->message);
+    buf_clear(&job->out);
+    /* Pooled jobs keep their buffers only up to a limit, so that one large answer does not hold
+     * memory forever. The limit is lower if the pool already has many jobs, as after a burst. */
+    size_t keep = jobs->pool.count < QO_READ_CHUNK_MAX ? QO_FEED_CHUNK_BYTES : QO_SMALL_ANSWER_MAX;
+    if (job->out.capacity > keep) {
+        buf_free(&job->out);
+    }
+    if (job->message.capacity > keep) {
+        buf_free(&job->message);
+    }
+    if (arena_capacity(&job->arena) > keep) {
+        arena_free(&job->arena);
+    }
+    list_prepend(&jobs->pool, &job->link);
+}
+
+void
+read_job_drop(struct node *node, struct read_job *job)
+{
+    QO_PRE(job->request != NULL);
+    job->request->core.answered = true;
+    request_release(node, job->request);
+    read_job_free(node, job);
+}
+
+void
+read_job_answer(struct node *node, struct read_job *job)
+{
+    request_answer(node, job->request, buf_bytes(&job->out));
+    read_job_drop(node, job);
+}
+
+/* -- Waiting for the watermark ----------------------------------------------------------------- */
+
+static void
+resume_job(struct node *node, struct request *request)
+{
+    struct read_job *job = request->wait.context;
+    node->read_jobs->waiting_bytes -= job->bytes;
+    read_job_start(node, job);
+}
+
+static const struct wait_kind watermark = {.resume = resume_job};
+
+static void
+park_job(struct node *node, struct read_job *job)
+{
+    struct read_jobs *jobs = node->read_jobs;
+    struct wait_queue *queue = wait_queue_of(node, &watermark, BYTES_NONE);
+    if (queue->requests.count == QO_READS_QUEUED_MAX / 2 ||
+        jobs->waiting_bytes + job->bytes > QO_READS_BYTES_MAX / 2) {
+        request_fail_for_now(node, job->request, QO_OVERLOADED);
+        read_job_drop(node, job);
+        return;
+    }
+    if (queue->requests.count == 0 || job->min_seq < jobs->waiting_seq) {
+        jobs->waiting_seq = job->min_seq;
+    }
+    jobs->waiting_bytes += job->bytes;
+    job->request->wait.context = job;
+    wait_park(queue, job->request, job->until_us);
+}
+
+void
+read_job_start(struct node *node, struct read_job *job)
+{
+    if (!request_awaited(node, job->request)) {
+        read_job_drop(node, job);
+    } else if (job->min_seq > node->view->seq && node_now_us(node) < job->until_us) {
+        park_job(node, job);
+    } else if (guard_admits_read(node, job)) {
+        readers_submit(node, job);
+    }
+}
+
+void
+read_jobs_progress(struct node *node)
+{
+    if (node->read_jobs->waiting_seq <= node->view->seq) {
+        wait_each_queue(node, &watermark, wait_wake);
+    }
+}

@@ -1,0 +1,70 @@
+/*
+ * read_job: one read. It has a function that runs on a reader thread (readers.h), and a function
+ * that the loop calls afterwards. Before that, it may wait for a read point (engine/engine.h), and
+ * for the watermark to reach an event.
+ *
+ * Limits: QO_READS_QUEUED_MAX jobs, QO_READS_BYTES_MAX bytes of requests. Jobs that wait for the
+ * watermark can use half of each, so that other reads have the other half. Above a limit, a request
+ * fails with `overloaded`.
+ *
+ * Thread: loop, except `run`.
+ */
+#ifndef SERVER_REQUESTS_READ_JOB_H
+#define SERVER_REQUESTS_READ_JOB_H
+
+#include "common/arena.h"
+#include "node.h"
+#include "requests/request.h"
+
+struct principal;
+struct reading;
+
+struct read_job {
+    struct engine_read read; /* Must be the first field: the engine returns a pointer to it. */
+    /* Called on a reader: writes the answer to `out`. May use only the job and its reading. */
+    void (*run)(struct reading *reading);
+    /* Called on the loop after `run`. Owns the job until it calls read_job_free(). */
+    void (*done)(struct node *node, struct read_job *job);
+    void *context; /* For `run` and `done`. */
+
+    struct request *request; /* The request to answer, or NULL. Not used on the reader. */
+    /* The authenticated client (guard.h). The read may see only the machines to which this client
+     * has access. If NULL, it may see all machines. */
+    const struct principal *principal;
+    /* This is a local read, and the node is still catching up after a restart. So data that is not
+     * found may exist nevertheless. */
+    bool may_lack_entries;
+    bool is_bulk;     /* One of many jobs in a row without a request, so other jobs go first. */
+    uint64_t min_seq; /* The job waits until the store has this event. */
+    int64_t until_us; /* At this time it runs without that event. */
+
+    struct buf message; /* If not empty, the reader decodes `wire` from it. */
+    struct wire_request wire;
+    struct arena arena; /* Holds the strings of `wire`, and `context`. */
+    size_t bytes;
+    struct buf out; /* A whole response or notification. */
+    struct list_link link;
+};
+
+struct read_jobs *read_jobs_open(void);
+
+/* Returns a job with empty buffers. `bytes` is the size of the request's data that the caller will
+ * store in the job. `request` may be NULL. If a limit is reached, rejects and releases the request,
+ * and returns NULL. */
+struct read_job *read_job_new(struct node *node, struct request *request, size_t bytes);
+/* Like read_job_new(), for a job that has a copy of the whole request. */
+struct read_job *read_job_copy(struct node *node, struct request *request,
+                               const struct wire_request *wire);
+void read_job_free(struct node *node, struct read_job *job);
+/* Frees the job and releases its request, which may have been answered or not. */
+void read_job_drop(struct node *node, struct read_job *job);
+/* Answers the request with `out`, and drops the job. */
+void read_job_answer(struct node *node, struct read_job *job);
+
+/* Starts a job that has a request, once the store has `min_seq` and the client's rights allow it.
+ * For a linearizable read, call engine_read() instead, which leads here. */
+void read_job_start(struct node *node, struct read_job *job);
+/* Called when the watermark has moved. */
+void read_jobs_progress(struct node *node);
+
+#endif

@@ -1,0 +1,21 @@
+/* writes: proposes the commands of a request on the leader. Thread: loop. */
+#ifndef SERVER_REQUESTS_WRITES_H
+#define SERVER_REQUESTS_WRITES_H
+
+#include "node.h"
+#include "render/render.h"
+#include "requests/request.h"
+
+/* Proposes the commands in one entry, and takes ownership of the request. Its handler receives the
+ * results. */
+void write_commands(struct node *node, struct request *request, const struct command *commands,
+                    uint32_t count);
+/* Answers with the refusal in `result`. `operation` is as in render_failure(). Does not release the
+ * request. */
+void write_refused(struct node *node, struct request *request, const struct command_result *result,
+                   int operation);
+/* Sets the operations of `command` and the digest of their content. They borrow from `wire`. */
+void write_operations_into(struct command *command, const struct wire_request *wire,
+                           struct arena *arena);
+
+#endif

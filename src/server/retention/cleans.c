@@ -1,0 +1,330 @@
+/* See cleans.h. Thread: loop; run_find(), run_clean() and run_end() on a worker thread
+ * (consensus/host.h). */
+#include "retention/cleans.h"
+
+#include "apply/refusals.h"
+#include "common/assert.h"
+#include "common/clock.h"
+#include "common/limits.h"
+#include "consensus/host.h"
+#include "consensus/parcels.h"
+#include "requests/handler.h"
+#include "requests/wait.h"
+#include "store/clean.h"
+#include "wire/response.h"
+#include "wire/writer.h"
+
+enum { CLEAN_QUESTION = 0, CLEAN_ANSWER = 1 };
+
+enum step {
+    STEP_FIND, /* Checks whether files still contain data that an earlier process erased. */
+    STEP_IDLE,
+    STEP_STORE, /* The store rewrites its files. */
+    STEP_LOG,   /* The Raft log deletes its old files. This needs new entries and a checkpoint. */
+    STEP_END,   /* Waits until no member or backup reads older copies of the files. */
+};
+
+/* The state of a keep.clean. */
+struct waiter {
+    /* The number of the first question (ask_leader()) that is sent after the request arrived. */
+    uint64_t asked;
+    uint64_t index; /* The log's last index, from the leader's answer; 0 until it arrives. */
+    uint64_t run;   /* The run at whose end the request is answered; 0 before it is known. */
+};
+
+struct cleans {
+    struct node *node;
+    enum step step;
+    bool working; /* `work` is in progress. */
+    bool done;    /* Whether `work` has succeeded. */
+    struct host_work work;
+    int64_t next_us;    /* When to try the step again. */
+    uint64_t run;       /* The number of the current run, or of the last one. */
+    uint64_t questions; /* Number of questions to the leader so far. */
+    /* When the leader was last asked. In STEP_LOG, a question serves only to get new log entries.
+     * So if new entries are executed anyway, this time is reset to delay the next question. */
+    int64_t asked_us;
+    uint64_t seen_index; /* The applied index at `asked_us`. */
+    struct wait_queue *waiting;
+};
+
+struct cleans *
+cleans_open(struct node *node)
+{
+    static const struct wait_kind runs = {.resume = NULL};
+    struct cleans *cleans = mem_zalloc(sizeof *cleans);
+    cleans->node = node;
+    cleans->waiting = wait_queue_of(node, &runs, BYTES_NONE);
+    cleans->waiting->users++;
+    return cleans;
+}
+
+int64_t
+cleans_unclean_us(const struct node *node)
+{
+    int64_t since_us = store_unclean_since(node->store);
+    int64_t age_us = clock_wall_us() - since_us;
+    return since_us == 0 ? 0 : age_us > 0 ? age_us : 1;
+}
+
+/* -- Questions to the leader ------------------------------------------------------------------- */
+
+static uint64_t
+last_index(struct node *node)
+{
+    struct consensus_status status;
+    consensus_status(node->consensus, &status);
+    return status.last_index;
+}
+
+/* Stores the last index of the leader's log, from the answer to question `number`. The index is
+ * valid for all requests that arrived before the question was asked. */
+static void
+set_index(struct cleans *cleans, uint64_t number, uint64_t index)
+{
+    LIST_EACH (struct request, request, &cleans->waiting->requests, wait.link) {
+        struct waiter *waiter = request->state;
+        if (waiter->index == 0 && waiter->asked <= number) {
+            waiter->index = index;
+        }
+    }
+}
+
+static void
+send_parcel(struct node *node, uint32_t to, struct bytes body)
+{
+    bool sent = consensus_send_parcel(node->consensus, to, PARCEL_CLEAN, body);
+    (void)sent; /* If it was not sent, the question is soon asked again. */
+}
+
+/* Sends a *question* to the leader: a message that asks it to propose an entry that changes
+ * nothing, and to answer with the last index of its log. Questions are numbered. */
+static void
+ask_leader(struct cleans *cleans, int64_t now_us)
+{
+    struct node *node = cleans->node;
+    uint32_t leader = node_leader_id(node);
+    uint8_t question[1 + 8] = {CLEAN_QUESTION};
+    if (now_us - cleans->asked_us < (int64_t)QO_CLEAN_STEP_MS * 1000) {
+        return;
+    }
+    cleans->asked_us = now_us;
+    cleans->seen_index = engine_applied_index(node->engine);
+    cleans->questions++;
+    if (node->view->ready) {
+        engine_write_nothing(node->engine);
+        set_index(cleans, cleans->questions, last_index(node));
+    } else if (leader != 0 && leader != node->identity->node_id) {
+        put_le64(question + 1, cleans->questions);
+        send_parcel(node, leader, bytes_make(question, sizeof question));
+    }
+}
+
+void
+cleans_parcel(struct node *node, uint32_t from, struct bytes body)
+{
+    struct cursor cursor = cursor_of(body);
+    uint8_t kind = cursor_u8(&cursor);
+    uint64_t number = cursor_le64(&cursor);
+    if (cursor.failed) {
+        return;
+    }
+    if (kind == CLEAN_ANSWER) {
+        set_index(node->cleans, number, cursor_le64(&cursor));
+    } else if (kind == CLEAN_QUESTION && node->view->ready) {
+        uint8_t answer[1 + 8 + 8] = {CLEAN_ANSWER};
+        engine_write_nothing(node->engine);
+        put_le64(answer + 1, number);
+        put_le64(answer + 9, last_index(node));
+        send_parcel(node, from, bytes_make(answer, sizeof answer));
+    }
+}
+
+/* -- Requests ---------------------------------------------------------------------------------- */
+
+static void
+start_clean(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct cleans *cleans = node->cleans;
+    (void)wire;
+    if (cleans->waiting->requests.count == QO_CLEANS_WAITING_MAX) {
+        request_refuse_for_now(node, request, QO_OVERLOADED);
+        return;
+    }
+    struct waiter *waiter = mem_zalloc(sizeof *waiter);
+    waiter->asked = cleans->questions + 1;
+    request->state = waiter;
+    wait_park(cleans->waiting, request, WAIT_FOREVER);
+}
+
+static void
+clean_failed(struct node *node, struct request *request, const struct engine_failure *failure)
+{
+    const struct wire_failure timeout = {
+        .error = QO_TIMEOUT,
+        .message = bytes_text("The time limit has expired, but the cleaning continues. Repeat the "
+                              "request to wait for it.")};
+    if (failure->error == QO_TIMEOUT) {
+        request_fail(node, request, &timeout);
+    } else {
+        request_fail_engine(node, request, failure);
+    }
+}
+
+HANDLER(WIRE_KEEP_CLEAN) = {.start = start_clean, .failed = clean_failed};
+
+/* Chooses the cleaning run (cleans.h) at whose end the request is answered. Returns false if
+ * nothing has to be cleaned.
+ */
+static bool
+choose_run(const struct cleans *cleans, struct waiter *waiter)
+{
+    bool runs = cleans->step > STEP_IDLE;
+    if (!runs && store_unclean_since(cleans->node->store) == 0) {
+        return false;
+    }
+    waiter->run =
+        runs && !store_erased_since_clean(cleans->node->store) ? cleans->run : cleans->run + 1;
+    return true;
+}
+
+/* Answers and releases requests that are done. Returns whether any request needs another run. */
+static bool
+review_waiters(struct cleans *cleans)
+{
+    struct node *node = cleans->node;
+    uint64_t finished = cleans->step > STEP_IDLE ? cleans->run - 1 : cleans->run;
+    bool wanted = false;
+    LIST_EACH (struct request, request, &cleans->waiting->requests, wait.link) {
+        struct waiter *waiter = request->state;
+        bool executed = waiter->index != 0 && engine_applied_index(node->engine) >= waiter->index;
+        bool clean = waiter->run != 0
+                         ? waiter->run <= finished
+                         : executed && cleans->step != STEP_FIND && !choose_run(cleans, waiter);
+        if (clean) {
+            wait_unpark(request);
+            wire_put_map(request_result_begin(node, request), 0);
+            request_finish(node, request);
+        } else {
+            wanted = wanted || waiter->run > cleans->run;
+        }
+    }
+    return wanted;
+}
+
+/* -- Steps ------------------------------------------------------------------------------------- */
+
+static void
+run_find(struct host_work *work)
+{
+    struct cleans *cleans = work->owner;
+    store_find_unclean(cleans->node->store);
+    cleans->done = true;
+}
+
+static bool
+is_of_removed(struct store_view *view, struct bytes encoded)
+{
+    struct arena arena = {0};
+    struct refusal refusal;
+    const struct registry *registry = store_registry(store_view_store(view));
+    bool removed = refusal_decode(encoded, registry, &arena, &refusal) &&
+                   refusal_is_of_removed(view, &refusal);
+    arena_free(&arena);
+    return removed;
+}
+
+static void
+run_clean(struct host_work *work)
+{
+    struct cleans *cleans = work->owner;
+    cleans->done = store_clean(cleans->node->store, is_of_removed);
+}
+
+static void
+run_end(struct host_work *work)
+{
+    struct cleans *cleans = work->owner;
+    cleans->done = store_cleaned(cleans->node->store);
+}
+
+static void
+work_done(struct host_work *work)
+{
+    struct cleans *cleans = work->owner;
+    struct node *node = cleans->node;
+    QO_ASSERT(cleans->working);
+    cleans->working = false;
+    if (!cleans->done) {
+        cleans->next_us = node_now_us(node) + (int64_t)QO_CLEAN_RETRY_MS * 1000;
+    } else if (cleans->step == STEP_STORE) {
+        store_replace_checkpoints(node->store, true);
+        consensus_clean(node->consensus);
+        cleans->step = STEP_LOG;
+    } else {
+        store_replace_checkpoints(node->store, false);
+        cleans->step = STEP_IDLE;
+    }
+}
+
+static void
+start_work(struct cleans *cleans, void (*run)(struct host_work *work))
+{
+    const struct host *host = consensus_host(cleans->node->consensus);
+    cleans->working = true;
+    cleans->work = (struct host_work){.run = run, .done = work_done, .owner = cleans};
+    host->work(host->context, &cleans->work);
+}
+
+/* Starts the next step of the run. */
+static void
+take_step(struct cleans *cleans, int64_t now_us)
+{
+    struct node *node = cleans->node;
+    switch (cleans->step) {
+    case STEP_FIND:
+        start_work(cleans, run_find);
+        return;
+    case STEP_IDLE:
+        return;
+    case STEP_STORE:
+        start_work(cleans, run_clean);
+        return;
+    case STEP_LOG:
+        if (consensus_is_clean(node->consensus)) {
+            cleans->step = STEP_END;
+        } else if (engine_applied_index(node->engine) == cleans->seen_index) {
+            ask_leader(cleans, now_us);
+        } else {
+            cleans->seen_index = engine_applied_index(node->engine);
+            cleans->asked_us = now_us;
+        }
+        return;
+    case STEP_END:
+        start_work(cleans, run_end);
+        return;
+    }
+}
+
+void
+cleans_tick(struct node *node, int64_t now_us)
+{
+    struct cleans *cleans = node->cleans;
+    /* If a waiter has no `index` yet, asks the leader. It is enough to check the last waiter,
+     * because an answer that is valid for it is also valid for all earlier ones. */
+    const struct request *last =
+        LIST_ITEM(cleans->waiting->requests.last, struct request, wait.link);
+    if (last != NULL && ((const struct waiter *)last->state)->index == 0) {
+        ask_leader(cleans, now_us);
+    }
+    bool wanted = review_waiters(cleans);
+    bool due = cleans_unclean_us(node) > (int64_t)QO_CLEAN_AFTER_MS * 1000 ||
+               store_needs_repair(node->store);
+    if (cleans->step == STEP_IDLE && (wanted || due) && !node->disk_low) {
+        cleans->run++;
+        cleans->step = STEP_STORE;
+    }
+    if (!cleans->working && now_us >= cleans->next_us) {
+        take_step(cleans, now_us);
+    }
+}

@@ -99,8 +99,8 @@ print_bench_help(void)
            "Usage: quorder-bench [options]\n\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
     printf(
-        "\nThe machine and the orders stay in the cluster, because they cannot be deleted: use a\n"
-        "cluster that exists only for measuring.\n"
+        "\nThe machine and the orders stay in the cluster, unless the definition has `keep`,\n"
+        "which removes ended orders. Use a cluster that exists only for measuring.\n"
         "\nExamples:\n"
         "  quorder-bench                                      the defaults\n"
         "  quorder-bench -c 64 -n 1 -s 60 --runs 5 -o json    median of five runs\n"

@@ -1,6 +1,6 @@
 /*
  * Writes random definitions with all keywords of rules, such as `when` and `set`
- * (src/machine/README.md, "Rules"). Each test includes this file once, so all functions are static
+ * (docs/reference/rules.md). Each test includes this file once, so all functions are static
  * inline. Include support/test.h first.
  */
 #ifndef MACHINE_AUTHOR_H

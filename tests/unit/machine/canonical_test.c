@@ -322,15 +322,14 @@ opens_what_was_compiled(void **state)
     }
 }
 
-/* Each block of YAML in the README is a complete definition. tests/integration/tools/flows_test.py
+/* Each block of YAML in a page is a complete definition. tests/integration/tools/flows_test.py
  * tests the flows in its comments, which are sequences of events with their results. */
 static void
-examples_of_the_readme_compile(void **state)
+compile_examples(const char *page)
 {
     static const char open[] = "```yaml\n", close[] = "```";
-    char *text = read_text("src/machine/README.md");
+    char *text = read_text(page);
     uint32_t count = 0;
-    (void)state;
     for (char *start = strstr(text, open); start != NULL; start = strstr(start, open)) {
         start += strlen(open);
         char *end = strstr(start, close);
@@ -342,6 +341,14 @@ examples_of_the_readme_compile(void **state)
     }
     assert_true(count > 1);
     mem_free(text);
+}
+
+static void
+examples_of_the_manual_compile(void **state)
+{
+    (void)state;
+    compile_examples("docs/reference/language.md");
+    compile_examples("docs/reference/rules.md");
 }
 
 static void
@@ -640,7 +647,7 @@ main(void)
         cmocka_unit_test(a_list_of_resources_needs_level_5),
         cmocka_unit_test(reads_the_retention_period),
         cmocka_unit_test(opens_what_was_compiled),
-        cmocka_unit_test(examples_of_the_readme_compile),
+        cmocka_unit_test(examples_of_the_manual_compile),
         cmocka_unit_test(rejects_shorter_and_longer_forms),
         cmocka_unit_test(rejects_forms_with_invalid_tables),
         cmocka_unit_test(rejects_forms_that_it_would_not_write),

@@ -1,7 +1,7 @@
 /*
  * Goal: every definition with rules has exactly one compiled form, and diagrams of it can be drawn.
  * A definition *has rules* if it uses keywords such as `when`, `set` or `resources`
- * (src/machine/README.md, "Rules"). Its compiled form is the byte string that the compiler
+ * (docs/reference/rules.md). Its compiled form is the byte string that the compiler
  * produces.
  * Method: random definitions. Each is compiled twice, the second time with its keys and sets in
  * another sequence. Both forms must have the same bytes. If a form is decoded and encoded again,

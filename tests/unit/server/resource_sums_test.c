@@ -1,7 +1,7 @@
 /*
  * Goal: the metrics of resources are the sums of a complete pass over all resources, even if the
  *     pass takes several steps. A resource is something that orders reserve, such as items in stock
- *     (src/machine/README.md).
+ *     (docs/reference/rules.md).
  * Method: a real store with more resources than one step reads.
  */
 #include "support/test.h"

@@ -2,7 +2,7 @@
  * Goal: values of type `counts`, such as {mug: 2}, can be typed in several forms. The notes of an
  * event describe its cause, and its effects on other orders and on resources. Notes are the remarks
  * that are printed with an event. Rules are the conditions and actions of a definition
- * (src/machine/README.md, "Rules").
+ * (docs/reference/rules.md).
  * Method: tables of counts and of events with their notes.
  */
 #include <stdlib.h>

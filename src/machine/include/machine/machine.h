@@ -1,7 +1,7 @@
 /*
  * machine: compiles the definition of a machine, and decides what a command does to an order.
  *
- * A definition is YAML (the language: src/machine/README.md). machine_compile() checks it and
+ * A definition is YAML (see docs/reference/language.md). machine_compile() checks it and
  * writes its compiled form, which the log and the store hold, so that no replica has to parse YAML
  * to execute an entry. machine_open() turns the compiled form into a `struct machine`: one
  * immutable version with tables for fast lookups. machine_create() and machine_transition() decide
@@ -139,7 +139,7 @@ const uint16_t *machine_uniques(const struct machine *machine, uint16_t *count_o
 
 /* Whether the definition has conditions, computed values, resources, effects or another feature
  * that definition_uses_rules() lists. The comments below call this a machine "with rules". For such
- * a machine, the checks of a command run in a different sequence (README.md), and whether an event
+ * a machine, the checks of a command run in a different sequence (rules.md), and whether an event
  * is accepted can depend on more than the order's state and attributes. */
 bool machine_has_rules(const struct machine *machine);
 /* Whether a condition depends on the time, so that a refused event may be possible later though
@@ -246,7 +246,7 @@ struct machine_command {
  *
  * If several attributes are wrong, the refusal of a machine without rules is about the one whose
  * name sorts first. If this attribute has several faults, the refusal has the one that comes first
- * in MACHINE_WHY_MAP. With rules, the checks run in a fixed sequence (README.md), and the refusal
+ * in MACHINE_WHY_MAP. With rules, the checks run in a fixed sequence (rules.md), and the refusal
  * is about the first one that fails.
  */
 enum qo_error machine_create(const struct machine *machine, const struct machine_command *command,

@@ -193,6 +193,7 @@ class Debian(unittest.TestCase):
             self.inside("test", "-e", f"/usr/lib/systemd/system/{unit}.service")
         for page in "man8/quorderd.8", "man1/quorderctl.1", "man8/quorder-gate.8":
             self.inside("test", "-e", f"/usr/share/man/{page}.gz")
+        self.assertIn("linking exception", self.inside("cat", "/usr/share/doc/quorder/libraft.copyright"))
         pages = self.debian / "usr/share/quorder"
         for page in pages.rglob("*.md"):
             for link in re.findall(r"\]\(([^)#:]+)\)", page.read_text()):

@@ -523,7 +523,6 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
     engine->decided = tally_new();
     engine->orders = tally_new();
     engine->stays = mem_zalloc(sizeof *engine->stays);
-    reads_open(&engine->reads);
 }
 
 void

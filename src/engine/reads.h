@@ -18,23 +18,18 @@
  * to do so, or until this node has executed the log up to its read point. */
 enum { ROUNDS_MAX = 4 };
 
-struct read_queue {
-    struct engine_read *first, **end;
-};
-
 /* Reads that share a read point. */
 struct round {
     struct engine *engine;
-    struct engine_read *first; /* NULL if the round is unused. */
-    uint64_t index;            /* The read point, or 0 until it is known. */
+    struct list reads; /* Empty if the round is unused. */
+    uint64_t index;    /* The read point, or 0 until it is known. */
 };
 
 struct reads {
-    struct read_queue arrived; /* Linearizable reads that need the next round. */
+    struct list arrived; /* Linearizable reads that need the next round. */
     struct round rounds[ROUNDS_MAX];
 };
 
-void reads_open(struct reads *reads);
 /* Starts a round for the reads in `arrived`. Called at the end of each turn of the loop. */
 void reads_flush(struct engine *engine);
 /* Runs the reads whose read point has been reached. Called in each turn. */

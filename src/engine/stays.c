@@ -40,11 +40,3 @@ stays_tally(const struct stays *stays, const struct registry *registry, struct t
         }
     }
 }
-
-void
-stays_free(struct stays *stays)
-{
-    for (uint32_t i = 0; i < QO_DEFINITIONS_MAX; i++) {
-        mem_free(stays->states[i]);
-    }
-}

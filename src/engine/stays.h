@@ -38,6 +38,4 @@ void stays_add(struct stays *stays, const struct definition *definition, uint16_
  * order has left gets rows with zeros, unless it is a final state, which is omitted. */
 void stays_tally(const struct stays *stays, const struct registry *registry, struct tally *tally);
 
-void stays_free(struct stays *stays);
-
 #endif

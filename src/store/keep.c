@@ -405,7 +405,7 @@ keep_find_last(struct store_view *view, uint16_t machine, bool missing_count, ui
     enum { FIRST_STEP = 64, LONGEST_STEP = 16384 };
     QO_PRE(from >= 1);
     uint64_t step = FIRST_STEP;
-    while (from<*end && * looks> 0) {
+    while (*looks > 0 && *end > from) {
         uint64_t count = *end - from < step ? *end - from : step;
         count = count < *looks ? count : *looks;
         uint64_t start = *end - count;

@@ -265,22 +265,6 @@ store_principal_of_token(struct store *store, const struct sha256 *token)
 }
 
 bool
-principal_has_role(const struct principal *principal, const struct bytes *roles,
-                   uint32_t roles_count)
-{
-    uint32_t a = 0, b = 0;
-    while (a < principal->roles_count && b < roles_count) {
-        int order = bytes_compare(principal->roles[a], roles[b]);
-        if (order == 0) {
-            return true;
-        }
-        a += order < 0;
-        b += order > 0;
-    }
-    return false;
-}
-
-bool
 principal_covers(const struct principal *principal, struct bytes machine)
 {
     bool covers = principal->machines_count == 0;

@@ -124,18 +124,3 @@ host_uv_open(uv_loop_t *loop)
     };
     return &host->table;
 }
-
-void
-host_uv_stop(struct host *table)
-{
-    struct host_uv *host = table->context;
-    if (host->ticking) {
-        uv_close((uv_handle_t *)&host->timer, NULL);
-    }
-}
-
-void
-host_uv_free(struct host *table)
-{
-    mem_free(table->context);
-}

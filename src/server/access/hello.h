@@ -19,11 +19,7 @@
 #ifndef SERVER_ACCESS_HELLO_H
 #define SERVER_ACCESS_HELLO_H
 
-#include <stdbool.h>
-
 #include "node.h"
-#include "requests/request.h"
-#include "wire/request.h"
 
 struct identity;
 struct offered_token;
@@ -37,8 +33,8 @@ bool hello_knows_bearer(struct node *node, struct bytes token);
 /* Ends the process if access control is on but this node has no secret. The tokens of `root` are
  * made with the cluster's secret, so the node could not check them. */
 void hello_check_secret(const struct node *node);
-/* Called on every tick: looks up unknown tokens again, and closes connections that are no longer
- * allowed, for example because their token was revoked. */
+/* Called on every tick: closes connections that are no longer allowed, for example because their
+ * token was revoked. */
 void hello_tick(struct node *node, int64_t now_us);
 
 #endif

@@ -11,11 +11,6 @@
 #ifndef SERVER_REQUESTS_REQUEST_H
 #define SERVER_REQUESTS_REQUEST_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "common/bytes.h"
-#include "common/list.h"
 #include "engine/engine.h"
 #include "sessions/session.h"
 #include "wire/request.h"

@@ -46,9 +46,5 @@ struct uv_loop_s;
 
 /* Returns a host that uses this loop and libuv's thread pool. */
 struct host *host_uv_open(struct uv_loop_s *loop);
-/* For tests: host_uv_stop() stops the ticks, so that the loop can end; call host_uv_free() after
- * the loop is closed. */
-void host_uv_stop(struct host *host);
-void host_uv_free(struct host *host);
 
 #endif

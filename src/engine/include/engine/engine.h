@@ -55,7 +55,7 @@ struct engine_request {
 /* A read. The client embeds it in its own read struct. */
 struct engine_read {
     struct engine_request *request;
-    struct engine_read *next;
+    struct list_link link;
 };
 
 struct engine_failure {

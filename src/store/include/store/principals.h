@@ -54,9 +54,6 @@ const struct principal *store_principal_of_token(struct store *store, const stru
 const struct principal *store_next_principal(struct store *store, struct bytes name);
 void principal_release(const struct principal *principal);
 
-/* Reports whether the principal has at least one of `roles`, which must be sorted. */
-bool principal_has_role(const struct principal *principal, const struct bytes *roles,
-                        uint32_t roles_count);
 /* Reports whether the principal may use orders of the machine. */
 bool principal_covers(const struct principal *principal, struct bytes machine);
 bool principal_has_token(const struct principal *principal, const struct sha256 *token);

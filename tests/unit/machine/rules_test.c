@@ -2,8 +2,8 @@
  * Goal: the compiler accepts valid conditions, resources and effects (changes that an event makes
  * to other orders), and rejects all others. It also rejects a definition in which the event of a
  * timeout could be refused. docs/reference/rules.md explains these parts of the language, and when
- * a definition "has rules". Method: for each rule of the language, definitions that follow it, and
- * ones that break it, with
+ * a definition "has rules".
+ * Method: for each rule of the language, definitions that follow it, and ones that break it, with
  * `^` before the place of the error.
  */
 #include "support/test.h"

@@ -15,3 +15,7 @@ foreach(page IN LISTS pages)
     set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 1800
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 endforeach()
+add_test(NAME manual/readme
+    COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py" "${PROJECT_SOURCE_DIR}/README.md")
+set_tests_properties(manual/readme PROPERTIES LABELS integration TIMEOUT 1800
+    ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")

@@ -19,7 +19,7 @@ import page
 import quorder
 from quorder import BUILD, ROOT
 
-PAGES = ("start.md", "build/*.md", "recipes/*.md")
+PAGES = ("../README.md", "start.md", "build/*.md", "recipes/*.md")
 PROGRAMS = ("src/server", "tools/ctl", "tools/gate", "tools/replay", "tools/bench")
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 # Ports that pages use for a node, a gateway and an application, with their offsets in the test's range.

@@ -15,7 +15,6 @@ import quorder
 from quorder import BUILD, ROOT
 
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
-REFUSED = "     # insufficient\n"  # In the pages, this comment marks a command that must be refused.
 
 
 class Pages(quorder.Test):
@@ -29,28 +28,19 @@ class Pages(quorder.Test):
         (self.directory / "build").mkdir()
         (self.directory / "build" / "release").symlink_to(BUILD)
 
-    def run_page(self, name, end=None):
-        """Runs the commands of a page up to the heading `end`. Returns their output."""
+    def run_page(self, name):
+        """Runs the commands of a page. Returns their output."""
         text = (ROOT / "cluster" / name).read_text()
-        if end:
-            text = text[:text.index(f"\n## {end}\n")]
         blocks = re.findall(r"^```(\w*)\n(.*?)^```$", text, re.M | re.S)
         commands = "".join(block for language, block in blocks if not language)
         self.assertIn(QUICKSTART, commands)
         commands = commands.replace(QUICKSTART, ",".join(self.cluster.addresses()))
-        commands = re.sub(rf"^(.*{REFUSED})", r"! \1", commands, flags=re.M)
         environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORDER_")}
         done = subprocess.run(["bash", "-exc", commands], cwd=self.directory, env=environment, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=quorder.HANG,
                               check=False)
         self.assertEqual(done.returncode, 0, done.stdout)
         return done.stdout
-
-    def test_first_steps(self):
-        output = self.run_page("first-steps.md", end="From a program")
-        self.assertIn("insufficient: `stock/mug` is not available", output)
-        self.assertIn("1 of 1 flows passed", output)
-        self.assertIn("r-1 finish DONE", output)
 
     def test_notifications(self):
         output = self.run_page("examples/notifications.md")

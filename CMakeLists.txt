@@ -67,23 +67,13 @@ if(QUORDER_CLIENT_ONLY)
     return()
 endif()
 add_subdirectory(tools)
-# The installed pages and the files that they link to are in one folder.
-foreach(name README.md security.md)
-    file(READ "cluster/${name}" page)
-    string(REGEX REPLACE "\\]\\(\\.\\./(include|docs)/" "](\\1/" page "${page}")
-    file(WRITE "${PROJECT_BINARY_DIR}/installed/${name}" "${page}")
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "cluster/${name}")
-    install(FILES "${PROJECT_BINARY_DIR}/installed/${name}" DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
+set(shared docs=docs include/PROTOCOL.md=include/PROTOCOL.md)
+foreach(name machines monitoring examples quorderd.service quorder-gate.service quorderd.yaml
+        Containerfile container-node kubernetes.yaml)
+    list(APPEND shared cluster/${name}=${name})
 endforeach()
-install(FILES include/PROTOCOL.md DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder/include")
-install(FILES
-    cluster/quorderd.service cluster/quorder-gate.service cluster/quorderd.yaml
-    cluster/Containerfile cluster/kubernetes.yaml
-    DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
-install(PROGRAMS cluster/container-node DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
-install(DIRECTORY cluster/machines cluster/monitoring cluster/runbooks
-    DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder")
-install(DIRECTORY docs DESTINATION "${CMAKE_INSTALL_DATADIR}/quorder" OPTIONAL)
+install(CODE "include(\"${PROJECT_SOURCE_DIR}/cluster/packaging/pages.cmake\")
+    install_pages(\"${PROJECT_SOURCE_DIR}\" \"${CMAKE_INSTALL_DATADIR}/quorder\" ${shared})")
 add_subdirectory(cluster/packaging)
 
 if(BUILD_TESTING)

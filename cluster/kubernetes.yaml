@@ -6,7 +6,7 @@
 #   kubectl delete configmap quorder-birth
 #
 # The config map allows nodes to initialize empty volumes. Once it is deleted, a node that has lost its
-# volume deliberately does not start (README.md, "The node directory is lost"). Programs in Kubernetes
+# volume deliberately does not start (docs/operate/troubleshooting.md). Programs in Kubernetes
 # connect to quorder-0.quorder:7401,quorder-1.quorder:7401.
 apiVersion: v1
 kind: Service

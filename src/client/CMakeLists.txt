@@ -59,8 +59,12 @@ install(TARGETS quorder EXPORT quorder-targets COMPONENT client
 install(FILES "${static_library}" DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT client)
 install(FILES "${PROJECT_SOURCE_DIR}/include/quorder.h"
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT client)
-install(FILES "${PROJECT_SOURCE_DIR}/include/PROTOCOL.md" "${PROJECT_SOURCE_DIR}/LICENSE"
-    DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT client OPTIONAL)
+install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT client OPTIONAL)
+if(EXISTS "${PROJECT_SOURCE_DIR}/docs/reference")
+    install(CODE "include(\"${PROJECT_SOURCE_DIR}/cluster/packaging/pages.cmake\")
+        install_pages(\"${PROJECT_SOURCE_DIR}\" \"${CMAKE_INSTALL_DOCDIR}\"
+            include/PROTOCOL.md=PROTOCOL.md docs/reference=reference)" COMPONENT client)
+endif()
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/quorder.pc"
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT client)
 install(EXPORT quorder-targets NAMESPACE quorder:: DESTINATION ${package_dir} COMPONENT client)

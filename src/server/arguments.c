@@ -80,7 +80,7 @@ static const char settings_text[] =
     "\n"
     "Exit status: 2 usage; 10 configuration, 11 data directory, 12 storage, 13 corruption,\n"
     "14 digest, 15 consensus, 16 memory, 17 newer entry, 18 network, 19 removed,\n"
-    "20 copy (cluster/README.md).\n";
+    "20 copy (docs/operate/troubleshooting.md).\n";
 
 void
 arguments_print_help(void)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: a cluster changes from plain connections to optional TLS, and then to required TLS. If clients
-follow cluster/security.md, none of their requests fails.
+follow docs/operate/security.md, none of their requests fails.
 Method: send requests all the time, while the nodes restart one after the other with new settings. The
 client is restarted once, to set the certificate of the authority that has signed the nodes' certificates.
 

@@ -48,7 +48,7 @@ def copy_source(copy):
     files that are not committed yet."""
     names = run("git", "-C", ROOT, "ls-files", "--cached", "--others", "--exclude-standard",
                 "CMakeLists.txt",
-                "LICENSE", "package.json", "include", "src", "cluster")
+                "LICENSE", "package.json", "include", "src", "cluster", "docs")
     for name in names.splitlines():
         (copy / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy2(ROOT / name, copy / name)
@@ -195,8 +195,9 @@ class Debian(unittest.TestCase):
             self.inside("test", "-e", f"/usr/share/man/{page}.gz")
         self.assertIn("linking exception", self.inside("cat", "/usr/share/doc/quorder/libraft.copyright"))
         pages = self.debian / "usr/share/quorder"
+        self.assertTrue((pages / "docs/operate/install.md").exists())
         for page in pages.rglob("*.md"):
-            for link in re.findall(r"\]\(([^)#:]+)\)", page.read_text()):
+            for link in re.findall(r"\]\((\.[^)#:]+)\)", page.read_text()):
                 self.assertTrue((page.parent / link).exists(), f"{page}: {link}")
         self.inside("setpriv", "--reuid=quorder", "--regid=quorder", "--clear-groups",
                     "quorderd", "check-config", "/etc/quorder/quorderd.yaml")

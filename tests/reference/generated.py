@@ -8,6 +8,7 @@ import subprocess
 
 import clients
 import openapi
+import operations
 import tour
 from description import RESULTS, Description
 from pages import Pages
@@ -42,5 +43,6 @@ class Sources:
         """Returns the new content of each file that differs from its sources."""
         files = {openapi.GATE / "schemas.json": openapi.schemas(),
                  **clients.files(self.description, self.tables),
+                 **operations.files(),
                  **{path: self.pages.filled(path) for path in self.pages.paths}}
         return {path: text for path, text in files.items() if text != path.read_text()}

@@ -2,7 +2,7 @@
 """
 Goal: a cluster that runs one of the two earlier releases can be updated one node at a time without a
 failed request, whether the leader is updated first or last. Nodes restart as in
-cluster/runbooks/restart-all-in-turn.md.
+docs/operate/runbooks/restart-all-in-turn.md.
 Method: build the earlier releases from the project's history. During each update, clients write, and each
 node has a client that reads only from that node. Every linearizable read must show the writes that were
 acknowledged before it. Between the two updates, the members return to the earlier release.

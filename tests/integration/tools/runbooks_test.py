@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """
-Goal: the commands on each page of cluster/runbooks work exactly as printed.
+Goal: the commands on each page of docs/operate/runbooks, and those for encrypted backups, work exactly as printed.
 Method: simulate the hosts of the pages, 10.0.0.1 to 10.0.0.4, in a network namespace and a mount
 namespace. Create the situation of each page, and run all its commands on the hosts that the page
 names.
@@ -19,7 +19,7 @@ import unittest
 
 import quorder
 
-PAGES = quorder.ROOT / "cluster" / "runbooks"
+PAGES = quorder.ROOT / "docs" / "operate" / "runbooks"
 NETWORK = "10.0.0"
 TOOLS = quorder.ROOT / "tests" / "support" / "machine"
 LINES = 60  # Maximum length of a page.
@@ -257,6 +257,32 @@ class Runbooks(unittest.TestCase):
         self.assertEqual(self.anywhere(check)[0], 0)
         status, output = self.anywhere("quorderctl order create o-1 toggle --request-id first")
         self.assertRegex(output, r"replayed +true")
+
+    def test_encrypted_backups(self):
+        page = (PAGES.parent / "encryption.md").read_text().split("## Encrypted disks")[0]
+        (_, keys), (_, backup), (_, decrypt) = steps_of(page)
+        self.run_on(4, keys)
+        self.run_on(4, backup)
+        (encrypted,) = (self.host(4) / "disk").iterdir()
+        self.assertNotIn(b"orders-eu", encrypted.read_bytes())
+        self.assertIn("The backup is intact", self.run_on(4, decrypt))
+        self.assertIn(b"orders-eu", (self.host(4) / "disk" / "backup.tar").read_bytes())
+
+        encrypted.unlink()
+        self.lose_all()
+        self.run_on(4, f"({backup}) && exit 1; true")
+        self.assertEqual(list((self.host(4) / "disk").glob("*.age")), [], "a failed backup has its name")
+
+    def test_a_standby_survives_all_voters(self):
+        """Shows the distant copy of docs/operate/zones.md."""
+        join = steps_of((PAGES / "add-a-member.md").read_text())[0][1]
+        self.run_on(4, join.replace("--no-start", "--no-start --standby"))
+        quorder.eventually(lambda: "joined" in (self.host(4) / "log").read_text(), what="a standby")
+        for n in 1, 2, 3:
+            self.lose(n)
+        for _, commands in steps_of((PAGES / "no-majority.md").read_text()):
+            self.run_on(4, commands.replace("10.0.0.1", "10.0.0.4"))
+        self.assertIn("healthy", self.run_on(4, "quorderctl -e 10.0.0.4:7401 cluster status --check"))
 
     def test_forget_a_person(self):
         machine = self.directory / "order.yaml"

@@ -2,7 +2,7 @@
 """
 Goal: systemd accepts cluster/quorderd.service, and a node works within the unit's limits.
 Method: check the unit with systemd-analyze. Then run the commands of the unit and of
-cluster/README.md with the paths of this test, and with those limits of the unit that can be set
+docs/operate/install.md with the paths of this test, and with those limits of the unit that can be set
 without systemd.
 """
 
@@ -21,7 +21,7 @@ UNIT = quorder.ROOT / "cluster" / "quorderd.service"
 # A test checks that a core file does not contain this customer data. The string is too long to fit
 # in the processor's registers, whose contents are in every core file.
 NOTE = "".join(f"{n} of a customer, " for n in range(20))
-README = quorder.ROOT / "cluster" / "README.md"
+PAGE = quorder.ROOT / "docs" / "operate" / "install.md"
 SERVER = quorder.BUILD / "src" / "server" / "quorderd"
 
 
@@ -50,9 +50,9 @@ class Service(quorder.Test):
         self.address = f"127.0.0.1:{self.cluster.base + 10}"
 
     def adapted(self, line):
-        """Returns the words of a command from the unit or README.md, with the paths and the address of
+        """Returns the words of a command from the unit or the page, with the paths and the address of
         this test."""
-        line = re.sub(r"^runuser -u quorder -- ", "", line)
+        line = re.sub(r"^runuser -u quorder -- ", "/usr/local/bin/", line)
         line = re.sub(r"--member .*", f"--member 1={self.address}", line.replace("\\\n", ""))
         for there, here in (("/usr/local/bin/quorderd", SERVER), ("/var/lib/quorder", self.place),
                             ("/etc/quorder", self.place)):
@@ -60,14 +60,14 @@ class Service(quorder.Test):
         return line.split()
 
     def make_node(self):
-        """Creates a node with the commands of README.md. Returns the unit's command that starts the
+        """Creates a node with the commands of the page. Returns the unit's command that starts the
         node."""
         shutil.copy(quorder.ROOT / "cluster" / "quorderd.yaml", self.place)
         config = self.place / "quorderd.yaml"
         config.write_text(config.read_text().replace("/var/lib/quorder", str(self.place)))
-        text = README.read_text()
+        text = PAGE.read_text()
         for pattern in (r"runuser -u quorder -- \S+ init(?:.*\\\n)*.*",
-                        r"runuser -u quorder -- \S+ check-config [^`]*"):
+                        r"runuser -u quorder -- \S+ check-config .*"):
             subprocess.run(self.adapted(re.search(pattern, text).group(0)), timeout=quorder.HANG,
                            check=True)
         return self.adapted(setting("ExecStart"))
@@ -97,7 +97,7 @@ class Service(quorder.Test):
         unit.write_text(UNIT.read_text().replace("/usr/local/bin/quorderd", str(SERVER)))
         drop_in = self.place / f"{UNIT.name}.d" / "override.conf"
         drop_in.parent.mkdir()
-        elsewhere = README.read_text().split("### Data elsewhere")[1]
+        elsewhere = PAGE.read_text().split("### Data elsewhere")[1]
         drop_in.write_text(re.search(r"```\n(.*?)```", elsewhere, re.S).group(1))
         done = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True,
                               text=True, timeout=quorder.HANG, check=False)

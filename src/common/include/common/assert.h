@@ -35,7 +35,7 @@ _Noreturn void assert_failed(const char *kind, const char *cond, const char *fil
 void assert_set_log_index(unsigned long long index);
 
 /* Errors that end a node, but are not bugs. The number is the exit status of quorderd.
- * cluster/README.md explains each one. */
+ * docs/operate/troubleshooting.md explains each one. */
 #define QO_FATAL_MAP(X)                                                                            \
     X(FATAL_CONFIG, 10, "configuration")                                                           \
     X(FATAL_DIRECTORY, 11, "data directory")                                                       \

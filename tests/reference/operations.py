@@ -1,0 +1,108 @@
+"""Generates the references for operators: quorderctl, settings, metrics and log events."""
+
+from __future__ import annotations
+
+import pathlib
+import re
+import shutil
+import subprocess
+
+import blocks
+from description import ROOT
+from pages import REFERENCE
+from tour import quorder
+
+PROGRAMS = {"quorderctl": "tools/ctl/quorderctl", "quorderd": "src/server/quorderd",
+            "gate": "tools/gate/quorder-gate"}
+COMMON_OPTIONS = re.compile(r"^Options of every command:\n((?:.+\n)+)\n?", re.M)
+# Matches the arguments before the event, the event or a choice of two, and the format.
+LOG_CALL = re.compile(r'\blog_(?:line|limited)\(([^";]*)"(\w+)"(?:\s*:\s*"(\w+)")?,'
+                      r'((?:\s*(?:"(?:[^"\\]|\\.)*"|PRI\w+))+)')
+
+
+def help_of(program: str, *words: str) -> str:
+    return subprocess.run([quorder.BUILD / PROGRAMS[program], *words, "--help"], stdout=subprocess.PIPE,
+                          text=True, check=True).stdout
+
+
+def fenced(text: str) -> str:
+    return f"```text\n{text.strip(chr(10))}\n```\n"
+
+
+def commands(_argument: str, _present: str) -> str:
+    overview = help_of("quorderctl")
+    listing = overview.split("\n\n")[2]
+    names = re.findall(r"^  ([a-z]+(?: [a-z]+(?= ))?)", listing, re.M)
+    nouns: dict[str, list[str]] = {}
+    for name in names:
+        noun, _, verb = name.partition(" ")
+        nouns.setdefault(noun, []).append(f"[{verb or noun}](#{name.replace(' ', '-')})")
+    text = "| noun | commands |\n| --- | --- |\n"
+    text += "".join(f"| `{noun}` | {', '.join(links)} |\n" for noun, links in nouns.items())
+    text += "\n## Options of every command\n" + fenced(COMMON_OPTIONS.findall(overview)[0])
+    text += "\n## Exit status\n" + overview.split("Exit status: ")[1] + "\n## Commands\n"
+    for name in names:
+        summary, details = COMMON_OPTIONS.sub("", help_of("quorderctl", *name.split())).split("\n\n", 1)
+        text += f"\n### {name}\n{summary}\n{fenced(details)}"
+    return text
+
+
+def described_settings() -> list[tuple[list[str], str]]:
+    """Returns the lines `key: value` and the comment of each paragraph of the example configuration."""
+    found = []
+    for paragraph in (ROOT / "cluster" / "quorderd.yaml").read_text().split("\n\n"):
+        if lines := re.findall(r"^#?(\w+: .*)", paragraph, re.M):
+            found.append((lines, " ".join(re.findall(r"^# (.*)", paragraph, re.M))))
+    return found
+
+
+def settings(_argument: str, _present: str) -> str:
+    text = ""
+    for lines, comment in described_settings():
+        keys = ", ".join(f"`{line.split(':')[0]}`" for line in lines)
+        text += f"### {keys}\n{comment}\n```yaml\n" + "\n".join(lines) + "\n```\n\n"
+    return text[:-1]
+
+
+def metrics(_argument: str, _present: str) -> str:
+    cluster = quorder.Cluster("reference-metrics", nodes=1)
+    try:
+        page = cluster.ask_http(cluster.leader(), "/metrics")[1]
+    finally:
+        cluster.end()
+    shutil.rmtree(cluster.directory)
+    rows = sorted(re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)", page, re.M))
+    return "| metric | type | meaning |\n| --- | --- | --- |\n" + "".join(
+        f"| `{name}` | {kind} | {meaning} |\n" for name, meaning, kind in rows)
+
+
+def logged_events() -> dict[str, tuple[set[str], list[str]]]:
+    """Returns the levels and the keys of each event in the source of a node."""
+    found: dict[str, tuple[set[str], list[str]]] = {}
+    for path in sorted((ROOT / "src").rglob("*.c")):
+        if path.is_relative_to(ROOT / "src" / "client"):
+            continue
+        for before, first, second, form in LOG_CALL.findall(path.read_text()):
+            # The level of a request's events depends on its method.
+            levels = [one.lower() for one in re.findall(r"\bLOG_([A-Z]+)\b", before)] or ["debug", "info"]
+            for place, event in enumerate(filter(None, (first, second))):
+                known_levels, keys = found.setdefault(event, (set(), []))
+                known_levels.update([levels[place]] if second and len(levels) == 2 else levels)
+                keys += [key for key in re.findall(r"\b([a-z_]+)=", form) if key not in keys]
+    return found
+
+
+def events(_argument: str, present: str) -> str:
+    """Keeps the last column, which is written by hand."""
+    meanings = dict(re.findall(r"^\| `(\w+)` \|[^|]*\|[^|]*\| (.*) \|$", present, re.M))
+    return "| event | level | keys | meaning |\n| --- | --- | --- | --- |\n" + "".join(
+        f"| `{event}` | {', '.join(sorted(levels))} | {', '.join(f'`{key}`' for key in keys)} "
+        f"| {meanings.get(event, '')} |\n" for event, (levels, keys) in sorted(logged_events().items()))
+
+
+def files() -> dict[pathlib.Path, str]:
+    generators: dict[str, blocks.Generator] = {
+        "commands": commands, "settings": settings, "metrics": metrics, "events": events,
+        "help": lambda program, _present: fenced(help_of(program))}
+    paths = [REFERENCE / f"{name}.md" for name in ("quorderctl", "settings", "metrics", "log-events")]
+    return {path: blocks.filled(path.read_text(), generators) for path in paths}

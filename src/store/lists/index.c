@@ -270,17 +270,17 @@ put_index_row(struct batch *batch, struct buf *filled, struct store_indexed *row
 }
 
 /* Adds the rows of the orders that were created by the events from `next` to `last`. Reads at most
- * `events_max` events. Returns the seq at which the next call continues. */
+ * `*budget` events, and subtracts them. Returns the seq at which the next call continues. */
 static uint64_t
 fill_with_events(struct store_view *view, struct batch *batch, struct buf *filled,
-                 struct store_indexed *row, uint64_t next, uint64_t last, uint32_t events_max)
+                 struct store_indexed *row, uint64_t next, uint64_t last, uint32_t *budget)
 {
     struct store_events *events = store_events_begin(view, next, true);
     struct bytes name = index_name(view->store, row->machine, row->attribute);
     struct buf encoded = {0};
     struct event_record event;
-    for (uint32_t i = 0; i < events_max && next <= last && view_next_event(events, &event);
-         i++, next = event.seq + 1) {
+    for (; *budget > 0 && next <= last && view_next_event(events, &event);
+         --*budget, next = event.seq + 1) {
         struct order_record record;
         if (event.version != 1 ||
             registry_get(view->store->registry, REGISTRY_PUBLISHED, event.definition)
@@ -303,13 +303,13 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
  * seq. */
 static uint64_t
 fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled,
-                struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t orders_max)
+                struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t *budget)
 {
     struct store_list *list = store_list_begin(view, row->machine, RECORD_NONE, next - 1);
     struct bytes name = index_name(view->store, row->machine, row->attribute), id, encoded;
     struct order_record record;
     bool end;
-    for (uint32_t i = 0; i < orders_max && store_list_next(list, &id, &encoded); i++) {
+    for (; *budget > 0 && store_list_next(list, &id, &encoded); --*budget) {
         bool decoded = order_record_decode(encoded, &record);
         QO_ASSERT(decoded);
         put_index_row(batch, filled, row, name, id, &record);
@@ -379,7 +379,7 @@ correct_rows(struct store *store, const struct store_indexed *of, struct buf *fi
 /* Continues to fill the index that a row of `meta` describes. */
 static void
 fill_index(struct store *store, struct store_view *view, struct key *key, struct bytes value,
-           uint32_t events_max)
+           uint32_t *budget)
 {
     struct batch batch = {.has_range = false};
     struct store_indexed row = {.machine = get_be16(key->bytes + 1),
@@ -387,8 +387,8 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
     uint64_t next = get_le64(value.data + 1), last = get_le64(value.data + 9);
     struct buf filled = {0};
     next = keep_first(store_view_keep(view), row.machine) == 0
-               ? fill_with_events(view, &batch, &filled, &row, next, last, events_max)
-               : fill_with_lists(view, &batch, &filled, &row, next, &last, events_max);
+               ? fill_with_events(view, &batch, &filled, &row, next, last, budget)
+               : fill_with_lists(view, &batch, &filled, &row, next, &last, budget);
     rocks_write(store->rocks, &batch);
     for (uint32_t round = 0; filled.size > 0 && round < QO_INDEX_CORRECTIONS_MAX; round++) {
         correct_rows(store, &row, &filled, true);
@@ -413,14 +413,15 @@ store_fill_indexes(struct store *store, uint32_t events_max)
     const struct rocks_range range = {
         .family = FAMILY_META, .snapshot = view->snapshot, .end = &end};
     struct rocks_walk *rows = rocks_walk(store->rocks, &range);
-    if (rocks_seek(rows, &first)) {
+    uint32_t budget = events_max;
+    for (bool found = rocks_seek(rows, &first); found && budget > 0; found = rocks_next(rows)) {
         struct rocks_row row = rocks_row(rows);
         struct key key = {.size = (uint32_t)row.key.size};
         if (row.key.size != first.size || row.value.size != 17 || row.value.data[0] != KEY_FORMAT) {
             qo_fatal(FATAL_CORRUPT, "store: the state of a new index does not decode");
         }
         memcpy(key.bytes, row.key.data, row.key.size);
-        fill_index(store, view, &key, row.value, events_max);
+        fill_index(store, view, &key, row.value, &budget);
     }
     rocks_walk_end(rows);
     store_view_end(view);

@@ -145,12 +145,51 @@ corrects_the_index_row_of_a_value_that_changes_during_filling(void **state)
     }
 }
 
+static uint32_t
+count_complete_indexes(struct world *world)
+{
+    struct store_view *view = store_view_begin(world->store);
+    const struct machine_indexes *indexes =
+        registry_indexes(store_registry(world->store), REGISTRY_PUBLISHED, 0);
+    uint32_t complete = 0;
+    for (uint32_t i = 0; i < indexes->count; i++) {
+        complete += store_index_complete(view, 0, indexes->items[i].number) ? 1 : 0;
+    }
+    store_view_end(view);
+    return complete;
+}
+
+static void
+new_indexes_share_the_budget_of_one_call(void **state)
+{
+    struct world world;
+    (void)state;
+    open_world(&world);
+    assert_applied(world_create(&world, "o", "job", "size=1", NULL));
+    assert_applied(world_create(&world, "p", "job", "size=1", NULL));
+    assert_true(world_define(&world, "machine: job\nversion: 2\nkeep: 10s\ninitial: OPEN\n"
+                                     "attributes:\n"
+                                     "  a: {type: integer, indexed: true}\n"
+                                     "  b: {type: integer, indexed: true}\n"
+                                     "  c: {type: integer, indexed: true}\n"
+                                     "states: {OPEN: {}, LOST: {final: true}}\n"
+                                     "events: {lose: {from: OPEN, to: LOST}}\n")
+                    ->changed);
+    assert_int_equal(count_complete_indexes(&world), 1); /* `who`, of version 1. */
+    store_fill_indexes(world.store, 5);                  /* Each index needs two events. */
+    assert_int_equal(count_complete_indexes(&world), 3);
+    store_fill_indexes(world.store, 1);
+    assert_int_equal(count_complete_indexes(&world), 4);
+    world_close(&world);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leaves_no_index_row_of_an_order_that_is_removed_during_filling),
         cmocka_unit_test(corrects_the_index_row_of_a_value_that_changes_during_filling),
+        cmocka_unit_test(new_indexes_share_the_budget_of_one_call),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -169,6 +169,12 @@ class Operator(quorder.Test):
             except ValueError:
                 self.fail(f"{line}: {printed!r}")
 
+    def test_too_many_holds_are_named(self):
+        for n in range(16):
+            self.ctl(f"keep hold case-{n}")
+            self.addCleanup(self.ctl, f"keep release case-{n}")
+        self.assertIn("at most 16 holds", self.ctl("keep hold one-more", status=1).stderr)
+
     def test_an_empty_token_file_is_named(self):
         empty = self.write("empty.token", "\n")
         done = self.ctl("--token-file empty.token --timeout 1s machine list", status=7)

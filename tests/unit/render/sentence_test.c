@@ -132,12 +132,36 @@ shortens_long_lists(void **state)
                         "");
 }
 
+static void
+names_the_cause_of_a_rejected_object(void **state)
+{
+    static const struct {
+        enum command_kind kind;
+        const char *field, *expected;
+    } cases[] = {{COMMAND_CONSUMER, "name", "at most 256 consumers"},
+                 {COMMAND_KEEP, "name", "at most 16 holds"},
+                 {COMMAND_ACCESS, "name", "at most 1000 principals"},
+                 {COMMAND_ACCESS, "tokens", "belongs to another principal"},
+                 {COMMAND_ACCESS, "machines", "cannot have the right `operate` or `admin`"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct outcome outcome = {.error = QO_BAD_REQUEST, .field = cases[i].field};
+        struct command_result result = {
+            .kind = cases[i].kind, .failed = true, .outcomes_count = 1, .outcomes = &outcome};
+        struct bytes message = render_failure(&result, RENDER_ALONE, &arena).message;
+        char text[QO_ERROR_MESSAGE_MAX + 1];
+        (void)snprintf(text, sizeof text, "%.*s", BYTES_FORMAT(message));
+        assert_non_null(strstr(text, cases[i].expected));
+    }
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_what_an_attribute_may_be),
         cmocka_unit_test(shortens_long_lists),
+        cmocka_unit_test(names_the_cause_of_a_rejected_object),
     };
     return cmocka_run_group_tests_name("render/sentence", tests, open_machine, close_machine);
 }

@@ -4,7 +4,7 @@
 # ends after 30 days, when it can no longer be returned: erasure and retention wait for that end.
 #
 # The customer keeps the goods.
-#> o-1 create order {customer_id: c-7, total_cents: 1999, currency: EUR, address: {name: Eva, street: Hill Road 1}} -> CREATED
+#> o-1 create order {customer_id: c-7, total_cents: 1999, currency: EUR, address: {name: Ida, street: Mill Lane 12}} -> CREATED
 #> o-1 pay {payment_id: p-1} -> PAID
 #> o-1 ship {tracking_id: t-1} -> SHIPPED
 #> o-1 deliver -> DELIVERED

@@ -7,9 +7,11 @@ different principals (users) in requests, in a browser's cookie and for a feed.
 """
 
 import hashlib
+import json
 import os
 import secrets
 import subprocess
+import unittest.mock
 
 import gate
 import page
@@ -70,6 +72,26 @@ class Access(page.PageTest):
         event = self.ask(self.reader, "GET", "/orders/o-1/history").json["events"][0]
         self.assertEqual(event["actor"], "shop")
         self.assertEqual(self.ask(self.reader, "GET", "/orders?machine=order").json["needs"], "machine")
+
+    def test_events_name_the_principal_of_another_actor(self):
+        token = self.ctl("access", "put", "desk", "--may", "write,impersonate").strip()
+        self.cluster.caught_up()
+        order = {"id": "for-eva", "machine": "bench", "actor": "eva"}
+        self.assertEqual(self.ask(token, "POST", "/orders", order).status, 201)
+        [event] = self.ask(self.reader, "GET", "/orders/for-eva/history").json["events"]
+        self.assertEqual((event["actor"], event["principal"]), ("eva", "desk"))
+        self.assertEqual(json.loads(self.ctl("order", "history", "for-eva", "-o", "jsonl")), event)
+
+    def test_an_empty_token_file_for_webhooks_is_named(self):
+        empty = self.cluster.directory / "empty.token"
+        empty.touch(mode=0o600)
+        with unittest.mock.patch.dict(os.environ, QUORDER_TOKEN_FILE=str(empty)):
+            sender = gate.Gate(self.cluster, "--webhook-key", self.secret, "--webhook-allow",
+                               f"http://{self.gate.listen}", port=14)
+        self.addCleanup(sender.kill)
+        quorder.eventually(lambda: "the token file is empty" in sender.log.read_text(), what="the cause")
+        self.assertNotIn("unreachable", sender.log.read_text())
+        self.assertEqual(sender.stop(), 0)
 
     def test_a_new_token_works_at_once(self):
         """The gateway has already sent the token to the nodes before it is added, and they have rejected it.

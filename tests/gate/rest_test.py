@@ -445,6 +445,15 @@ events:
         finally:
             self.assertEqual(other.stop(), 0)
 
+    def test_a_gateway_on_all_addresses_warns_without_access_control(self):
+        exposed = gate.Gate(self.cluster, "--listen", f"0.0.0.0:{self.cluster.base + 14}", port=14)
+        self.addCleanup(exposed.kill)
+        eventually(lambda: "DNS rebinding" in exposed.log.read_text(), what="the warning")
+        page_at = {"Origin": "http://orders.example", "Host": "orders.example"}
+        self.assertEqual(exposed.ask("GET", "/machines", **page_at).status, 200)
+        self.assertEqual(exposed.stop(), 0)
+        self.assertNotIn("warning", self.gate.log.read_text())
+
     # -- Invalid requests ------------------------------------------------------------------------
 
     def test_invalid_requests(self):

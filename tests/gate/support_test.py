@@ -37,6 +37,7 @@ attributes: {sale: {type: string, indexed: true}}
 states: {ASKED: {}, GIVEN: {final: true}}
 events: {give: {from: ASKED, to: GIVEN}}
 """
+LETTER = MONEY.replace("money", "letter").replace("indexed", "personal")
 DINNER = """
 machine: dinner
 version: 1
@@ -130,6 +131,19 @@ class Support(page.PageTest):
         self.click("#referring a")
         self.see("money-1", "#order-title")
         self.see("sale-1 sale · NEW", "#detail dl")
+
+    def test_claims_an_erasure_only_if_attributes_are_personal(self):
+        self.assertEqual(self.gate.ask("PUT", "/machines", LETTER).status, 200)
+        for machine, label in (("letter", "personal attributes erased"),
+                               ("money", "forgotten, but no attribute is marked as personal")):
+            order = f"forgotten-{machine}"
+            self.create(order, None, machine, sale="for Ada")
+            self.assertEqual(self.gate.ask("POST", f"/orders/{order}/events/give").status, 200)
+            answer = self.gate.ask("POST", f"/orders/{order}/forget", {"reason": "asked"})
+            self.assertEqual(answer.status, 200, answer)
+            self.browser.look_at(f"{self.url}#{machine}//{order}")
+            self.see(label, "#detail")
+            self.assertEqual("for Ada" in self.text("#detail"), machine == "money")
 
     def test_corrects_an_order(self):
         self.create("wrong", "eva", points=7, note="first\nsecond")

@@ -24,7 +24,7 @@ RARE_ERRORS = {("backup.log", "not_found")}
 TOOLS = {
     "json_of_receipt": (["Receipt"], set()),
     "json_of_order": (["Order", "deadline"], {"applied_seq"}),
-    "json_of_event": (["Event"], {"attempt", "principal"}),
+    "json_of_event": (["Event"], {"attempt"}),
     "json_of_machine": (["Machine"], {"source"}),
     "json_of_status": (["Status", "member", "digest"], {
         "level", "time_ahead_ms", "change", "version", "disk", "disk_reserve", "clock", "fetched", "fetching",

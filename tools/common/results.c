@@ -100,11 +100,12 @@ json_of_order(const struct qo_order *order)
 }
 
 /* Copies the optional keys of an event to `object`. An event has these keys only if it used
- * resources, was caused by another order, or had optional effects that were refused. */
+ * resources, was caused by another order, had optional effects that were refused, or was sent by
+ * a principal for another actor. */
 static void
-set_rule_effects(json_t *object, const struct qo_event *event)
+set_optional_keys(json_t *object, const struct qo_event *event)
 {
-    static const char *const keys[] = {"cause", "resources", "not_done"};
+    static const char *const keys[] = {"cause", "resources", "not_done", "principal"};
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct qo_value value;
         if (qo_event_value(event, keys[i], &value)) {
@@ -134,7 +135,7 @@ json_of_event(const struct qo_event *event)
     json_set(object, "request_id", json_text(event->request_id));
     json_set(object, "trace", json_text(event->trace));
     json_set(object, "attributes", json_of_attributes(event->attributes, event->attributes_count));
-    set_rule_effects(object, event);
+    set_optional_keys(object, event);
     return object;
 }
 

@@ -9,6 +9,7 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "http/origins.h"
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"
@@ -26,6 +27,7 @@ struct cluster {
     pthread_cond_t changed;
     struct exchange *waiting;
     bool ending;
+    bool warned;        /* About the missing access control. */
     json_t *status;     /* The latest result; NULL before the first request. */
     int64_t status_us;  /* The time of the result. */
     int64_t sampled_us; /* The time of the latest sample. */
@@ -224,6 +226,14 @@ sample_anonymously(struct cluster *cluster)
     enum qo_code code = collect_sample(cluster, cluster->gate->client);
     if (code == QO_CODE_OK || code == QO_CODE_UNAUTHORIZED) {
         atomic_store(&cluster->gate->access_on, code == QO_CODE_UNAUTHORIZED);
+    }
+    if (code == QO_CODE_OK && !cluster->warned && origin_trusts_any_name(cluster->gate)) {
+        cluster->warned = true;
+        fprintf(stderr,
+                "quorder-gate: warning: the cluster has no access control, so everyone who can "
+                "reach %s can read and change orders, and so can the web sites that they visit "
+                "(DNS rebinding); run `quorderctl access on`, or listen on 127.0.0.1\n",
+                cluster->gate->listen);
     }
 }
 

@@ -96,7 +96,9 @@
  * the limit of leases that the gateway holds at once. Each has one POST in flight. The value is an
  * estimate. */
 #define GATE_WEBHOOK_LEASES_MAX 256u
-#define GATE_WEBHOOK_LIST_MS 2000  /* Between two requests for the list of consumers. */
+#define GATE_WEBHOOK_LIST_MS 2000 /* Between two requests for the list of consumers. */
+/* The time limit of such a request. Problems such as an empty token file are reported after it. */
+#define GATE_WEBHOOK_LIST_DEADLINE_MS 5000
 #define GATE_WEBHOOK_WAIT_MS 20000 /* How long a node waits for an event. */
 #define GATE_WEBHOOK_TICK_MS 100   /* The longest sleep of the webhook thread. */
 /* The pause before the next request for a lease, after an error or while a consumer is stopped. */

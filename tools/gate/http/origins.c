@@ -86,6 +86,12 @@ origin_allowed(const struct gate *gate, struct MHD_Connection *connection, const
 }
 
 bool
+origin_trusts_any_name(const struct gate *gate)
+{
+    return gate->cert_file == NULL && !listens_on_loopback(gate);
+}
+
+bool
 origin_uses_https(const struct gate *gate, struct MHD_Connection *connection)
 {
     const char *origin = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Origin");

@@ -2,13 +2,13 @@
  * origins: decides which web pages may send requests.
  *
  * A browser sends the origin of the page in the header `Origin`; other programs do not send it. The
- * gateway allows its own page and the origins given with --allow-origin.
- * A page is its own if the
+ * gateway allows its own page and the origins given with --allow-origin. A page is its own if the
  * browser reports that, or if the origin has the name in the header `Host`.
  *
  * There is one exception. Any web site can point its name at 127.0.0.1 (DNS rebinding), and its
  * page then looks like the gateway's own. So a gateway on loopback, without TLS and without access
- * control, accepts only `localhost` and IP addresses as its names.
+ * control, accepts only `localhost` and IP addresses as its names. On other addresses, the gateway
+ * does not know its names, and can only warn.
  *
  * Thread: any.
  */
@@ -28,6 +28,9 @@ bool origin_allowed(const struct gate *gate, struct MHD_Connection *connection, 
 
 /* Reports whether --allow-origin names the origin. */
 bool origin_is_listed(const struct gate *gate, const char *origin);
+
+/* Reports whether only access control protects this gateway against DNS rebinding. */
+bool origin_trusts_any_name(const struct gate *gate);
 
 /* Reports whether the client uses HTTPS, to the gateway or to a proxy in front of it. */
 bool origin_uses_https(const struct gate *gate, struct MHD_Connection *connection);

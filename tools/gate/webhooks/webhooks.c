@@ -530,6 +530,7 @@ list_consumers(struct webhooks *webhooks, int64_t now_us)
         (now_us >= webhooks->list_us || atomic_exchange(&webhooks->outdated, false))) {
         struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
         (void)qo_request_set_text(list, "consistency", "local");
+        list->deadline_ms = GATE_WEBHOOK_LIST_DEADLINE_MS;
         webhooks->listing = call_cluster(webhooks, list, handle_list, NULL);
     }
 }

@@ -6,7 +6,9 @@ import re
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
 FILE_NAME = re.compile(r"(?:#|//|--) ([\w@./-]+\.\w+|[\w-]+)\n")
 HERE_DOCUMENT = re.compile(r"<<-?\s*['\"]?(\w+)")
-TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?Z?")
+# A time, with the duration that follows it in a history; or a generated request id.
+VARIABLE = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?Z?(?: +\d[\d.]*[a-zµ]\w*\b)?|"
+                      r"\b[0-9a-f]{32}\b")
 ANYTHING = "…"
 
 
@@ -58,8 +60,8 @@ def steps_of(page: str) -> list[File | Command]:
 
 
 def normalized(lines: list[str]) -> list[str]:
-    """Removes the differences between two runs: times, and the widths of columns."""
-    return [" ".join(TIME.sub("TIME", line).split()) for line in lines if line.strip()]
+    """Removes the differences between two runs: times, request ids and the widths of columns."""
+    return [" ".join(VARIABLE.sub("*", line).split()) for line in lines if line.strip()]
 
 
 def matches(expected: list[str], output: str) -> bool:

@@ -74,7 +74,8 @@ class Installed(unittest.TestCase):
         top = self.install("Unspecified")
         for source in (ROOT / "docs").rglob("*.md"):
             installed = top / "share/quorder" / source.relative_to(ROOT)
-            self.assertEqual(*(re.findall(r"```.*?```", one.read_text(), re.S) for one in (source, installed)))
+            code = [re.findall(r"```.*?```", one.read_text(), re.S) for one in (source, installed)]
+            self.assertEqual(*code)
         self.assertIn("](../../monitoring/alerts.yml)",
                       (top / "share/quorder/docs/operate/monitoring.md").read_text())
         self.assertEqual(dead_links(top), [])

@@ -240,6 +240,10 @@ class Quiet(quorder.Test):
         self.call("order.create", id=order, machine=machine)
         return self.call("order.transition", id=order, event="see")["seq"]
 
+    def tail(self, *words):
+        return subprocess.run([BUILD / "tools/ctl/quorderctl", "-e", self.cluster.address(1), "feed", "tail",
+                               "--limit", "1", *words], capture_output=True, text=True, check=True)
+
     def first_seqs(self):
         return {kept["machine"]: kept["first_seq"] for kept in self.call("keep.status")["machines"]}
 
@@ -265,6 +269,9 @@ class Quiet(quorder.Test):
         self.assertEqual(self.call("consumer.take", name="mail")["events"][0]["seq"], position)
         self.call("feed.read", from_seq=2, machines=["unused"])
         self.refused(210, self.call, "feed.read", from_seq=position - 1, machines=["refund"])
+        self.assertIn(f"starts at seq {position}", self.tail("--no-follow").stderr)
+        self.assertIn(f"starts at seq {position}", self.tail("--from-seq", "1").stderr)
+        self.assertEqual(self.tail("--from-seq", "1", "--machine", "paper").stderr, "")
 
         # The next removal has to search the events that the restarted node has not read yet.
         last = self.call("order.get", id="r-2")["seq"]

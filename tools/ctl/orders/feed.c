@@ -106,6 +106,32 @@ print_feed_events(struct tail *tail, const struct qo_event *events, size_t count
     return is_written && (ctl->limit == 0 || tail->printed < ctl->limit);
 }
 
+/* A feed that is asked for its first event starts after the last removed event of its machines.
+ * Prints a warning if this may skip events that another machine still keeps. */
+static void
+warn_about_late_start(struct ctl *ctl, const char *node)
+{
+    if (ctl->from_seq > 1 || ctl->machines_count == 1) {
+        return;
+    }
+    struct qo_request *request = qo_request_new("feed.read", QO_EFFECT_NONE);
+    request->node = node;
+    (void)qo_request_set_integer(request, "from_seq", 2); /* Position 1 is never lost. */
+    (void)qo_request_set_integer(request, "limit", 1);
+    if (ctl->machines_count > 0) {
+        (void)qo_request_set_texts(request, "machines", ctl->machines, ctl->machines_count);
+    }
+    struct qo_result *result = ctl_call(ctl, request);
+    if (result != NULL && qo_result_code(result) == QO_CODE_POSITION_LOST) {
+        fprintf(stderr,
+                "Warning: the feed starts at seq %llu, because retention has removed earlier "
+                "events. To see those that a machine still keeps, name only it with --machine.\n",
+                (unsigned long long)qo_result_failure(result)->first_seq);
+    }
+    qo_result_free(result);
+    qo_request_free(request);
+}
+
 /* -- Following ------------------------------------------------------------------------------- */
 
 static bool
@@ -266,6 +292,9 @@ follow_feed(struct tail *tail)
     if (status != EXIT_OK) {
         return status;
     }
+    if (has_start) {
+        warn_about_late_start(ctl, ctl->node);
+    }
     print_header(ctl);
     struct qo_feed *feed =
         qo_feed_open_orders(ctl->client, &options, ctl->ids_count > 0 ? ctl->ids : NULL,
@@ -387,6 +416,7 @@ read_feed(struct tail *tail)
             const struct qo_event *events = qo_result_events(result, &count);
             const struct qo_page *page = qo_result_page(result);
             if (end_seq == 0) {
+                warn_about_late_start(ctl, node);
                 print_header(ctl);
             }
             wants_more = print_feed_events(tail, events, count);

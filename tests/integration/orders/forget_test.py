@@ -158,6 +158,14 @@ class Forget(quorder.Test):
         self.assertIn('"forgotten": 300', again)
         self.assertEqual(self.client.call("order.get", id="m-000")["version"], 3)
 
+    def test_a_list_of_ids_from_windows(self):
+        for parcel in ("w-1", "w-2"):
+            self.create(parcel)
+            self.send(parcel, "deliver")
+        self.ctl("order", "forget", "-", "--reason", "request of May", lines="\ufeffw-1\r\n\r\nw-2\r\n")
+        self.assert_forgotten("w-1")
+        self.assert_forgotten("w-2")
+
     def test_ids_with_control_characters(self):
         parcel = "x\x9b2J\u202e\\n"
         self.create(parcel)

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/types.h>
 #include <unistd.h>
 
 #include "attributes.h"
@@ -130,14 +129,18 @@ forget_id(struct ctl *ctl, const char *id, bool skips, struct sum *sum)
 static int
 forget_lines(struct ctl *ctl, struct sum *sum)
 {
+    static const char byte_order_mark[] = "\xef\xbb\xbf";
+    const size_t mark_size = sizeof byte_order_mark - 1;
     char *line = NULL;
     size_t capacity = 0;
-    ssize_t size;
     int status = EXIT_OK;
-    while (status == EXIT_OK && (size = getline(&line, &capacity, stdin)) >= 0) {
+    for (bool first = true; status == EXIT_OK && getline(&line, &capacity, stdin) >= 0;
+         first = false) {
         line[strcspn(line, "\r\n")] = '\0';
-        if (line[0] != '\0') {
-            status = forget_id(ctl, line, true, sum);
+        bool marked = first && strncmp(line, byte_order_mark, mark_size) == 0;
+        const char *id = marked ? line + mark_size : line;
+        if (id[0] != '\0') {
+            status = forget_id(ctl, id, true, sum);
         }
     }
     if (ferror(stdin) != 0) {
@@ -217,7 +220,8 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
 {
     (void)fflush(stdout);
     if (sum->unknown > 0) {
-        fprintf(stderr, "%lld orders do not exist.\n", (long long)sum->unknown);
+        fprintf(stderr, "%lld %s not exist.\n", (long long)sum->unknown,
+                sum->unknown == 1 ? "order does" : "orders do");
     } else if (sum->forgotten + sum->waiting == 0 && ctl->machines_count > 0) {
         fprintf(stderr, "Warning: no order matches, so nothing is erased.\n");
     }

@@ -21,11 +21,11 @@ set_tests_properties(clients/node_packages PROPERTIES FIXTURES_REQUIRED "" FIXTU
 qo_node_test(check npm run check)
 qo_node_test(own npm test)
 qo_node_test(kills "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/kills_test.py"
-    "node test/player.js" "node examples/consumer.js")
+    "node test/player.js" "node examples/consumer.mjs")
 qo_node_test(consume "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/consume_test.py"
     node test/player.js)
 qo_node_test(notify "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/notify_test.py"
-    node examples/notify.js)
+    node examples/notify.mjs)
 qo_node_test(shop "${QO_PYTHON}" "${PROJECT_SOURCE_DIR}/tests/integration/tools/shop_test.py"
     "${PROJECT_SOURCE_DIR}/cluster/examples/shop.js" "${PROJECT_SOURCE_DIR}/cluster/examples/shop.py")
 qo_node_test(outdated "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/outdated_test.py"

@@ -1,9 +1,11 @@
 // Goal: the package can be installed outside the checkout as its README describes, and the first example of
-// the README runs there, twice.
+// the README runs there, twice. The files in examples/ run when they are copied into such a project.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { once } from 'node:events';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -25,6 +27,35 @@ async function copyPackage(copy) {
   await run('git', ['init', '--quiet', copy]);
   await run('git', ['-C', copy, 'add', '.']);
   await run('git', ['-C', copy, ...git, 'commit', '--quiet', '--message', 'copy']);
+}
+
+/**
+ * Runs examples in a project that does not use ES modules by default, like one from `npm init`.
+ * @param {string} project @param {string} endpoints
+ */
+async function checkCopiedExamples(project, endpoints) {
+  await run('npm', ['pkg', 'set', 'type=commonjs'], { cwd: project });
+  const examples = join(project, 'node_modules/quorder/examples');
+  await cp(examples, project, { recursive: true });
+  const names = await readdir(examples);
+  for (const name of names) await run(process.execPath, ['--check', name], { cwd: project });
+
+  const client = new Client(endpoints);
+  const service = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+  await once(service, 'listening');
+  try {
+    await client.putConsumer('notify', { machines: ['order'], fromSeq: 1 });
+    const { port } = /** @type {import('node:net').AddressInfo} */ (service.address());
+    const words = ['notify.mjs', endpoints, `http://127.0.0.1:${port}/messages`];
+    const worker = run(process.execPath, words, { cwd: project });
+    const received = await Promise.race([once(service, 'request').then(() => true), worker.then(() => false)]);
+    assert.ok(received, 'the worker ended before it sent a message');
+    worker.child.kill('SIGTERM');
+    await worker;
+  } finally {
+    service.close();
+    await client.close();
+  }
 }
 
 test('npm installs it from a folder and from a git address', async (t) => {
@@ -55,6 +86,7 @@ test('npm installs it from a folder and from a git address', async (t) => {
       assert.equal(stdout, 'paid, at version 2\nis PAID now and accepts cancel, correct, ship\n', time);
     }
   }
+  await checkCopiedExamples(join(place, 'copied'), cluster.addresses.join());
 });
 
 test('both package.json agree, and the lock file names no registry', async () => {

@@ -1,5 +1,5 @@
 // Stores each event of the feed in a database, exactly once:
-//     node consumer.js ENDPOINTS DATABASE
+//     node consumer.mjs ENDPOINTS DATABASE
 
 import Database from 'better-sqlite3';
 import { Client } from 'quorder';

@@ -5,7 +5,8 @@
  *
  *     #> o-1 ship {parcel_id: p-7} by eva -> SHIPPED
  *
- * tools/README.md lists all forms. A step is converted to the request that a client would send.
+ * docs/build/testing.md lists all forms. A step is converted to the request that a client would
+ * send.
  *
  * Thread: any.
  */

@@ -16,8 +16,8 @@ struct takes {
     uint64_t bytes; /* Total size of the messages of all takers, waiting or not. */
 };
 
-/* The workers that wait for one state. The key has the
- * names of the machine and the state, each after its size. */
+/* The workers that wait for one state. The key has the names of the machine and the state, each
+ * after its size. */
 struct take_queue {
     struct wait_queue waiting;
     /* If false, this node has no such state, and treats it as empty. The leader may have executed a
@@ -301,7 +301,9 @@ state_was_read(struct node *node, struct read_job *job)
     struct request *request = job->request;
     struct taker *taker = request->state;
     read_job_free(node, job);
-    if (state_is_empty(node, taker->queue)) {
+    if (!request_awaited(node, request)) {
+        request_release(node, request);
+    } else if (state_is_empty(node, taker->queue)) {
         wait_park(&taker->queue->waiting, request, taker->until_us);
     } else {
         dispatch_again(node, request, buf_bytes(&taker->message));

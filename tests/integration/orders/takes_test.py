@@ -306,5 +306,50 @@ class Takes(quorder.Test):
         self.finish("f-1")
 
 
+class BusyNode(quorder.Test):
+    nodes = 1
+    machines = (JOB, SHORT.replace("  key: ", "  note: {type: string}\n  key: "))
+    flags = quorder.CALM
+
+    def test_a_take_times_out_while_it_waits_for_a_reader(self):
+        """Large definitions occupy the readers while the take checks that the state is empty. By
+        the time that check ends, the take has timed out and the state has an order."""
+        slow = ("machine.put", {"source": "machine: [" + "a, " * 80000, "timeout_ms": 60000})
+        with self.cluster.at(1) as client, self.cluster.connect(1, quorder.HANG) as worker:
+            for n in range(4):
+                *puts, take, create = worker.send_many(
+                    [slow] * 8 + [("order.take", {**BEGIN, "wait_ms": 1, "timeout_ms": 5}),
+                                  ("order.create", {"id": f"late-{n}", "machine": "job"})])
+                for msgid in puts:
+                    self.assertIsNotNone(worker.wait_any([msgid])[1])
+                worker.wait(create)
+                error = worker.wait_any([take])[1]
+                self.assertTrue(error is None or Refused(error).number in quorder.UNSETTLED, error)
+                client.call("order.take", **BEGIN)
+
+    def test_the_messages_of_waiting_takes_are_limited(self):
+        take = {**BEGIN, "machine": "short", "attributes": {"note": "n" * 16000},
+                "match": {"note": "n" * 16000}, "wait_ms": 60000}
+        size = len(quorder.Connection.encode(1000, "order.take", take))
+        fit = (128 << 20) // size
+        workers = [self.cluster.connect(1, quorder.HANG) for _ in range(5)]
+        for n, worker in enumerate(workers):
+            worker.last_id = 1000  # All messages have the same size.
+            for _ in range(n, fit, len(workers)):
+                worker.send("order.take", take)
+            worker.call("ping")
+            self.assertEqual(worker.answers, {})
+        with self.cluster.connect(1, quorder.HANG) as late:
+            def error_of(**changes):
+                return late.wait_any([late.send("order.take", {**take, **changes})])[1]
+
+            late.last_id = 1000
+            self.assertEqual(Refused(error_of()).code, "overloaded")
+            self.assertIsNone(error_of(wait_ms=0))
+            for worker in workers:
+                worker.reset()
+            eventually(lambda: error_of(wait_ms=1000) is None, what="room for a waiting take")
+
+
 if __name__ == "__main__":
     quorder.main()

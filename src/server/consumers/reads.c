@@ -1,4 +1,4 @@
-/* consumer.list and consumer.parked, see reads/reading.h. Thread: reader. */
+/* Handles consumer.list and consumer.parked. Thread: reader. */
 #include "common/assert.h"
 #include "consumers/state.h"
 #include "requests/handler.h"

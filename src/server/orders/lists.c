@@ -4,7 +4,7 @@
  * never goes back in the log, so the list is also sorted by the time at which the orders entered
  * the state. Imported orders are the exception: their time was supplied by the importer, and may be
  * earlier than their position suggests. If the request has the parameter `match`, orders are sorted
- * by time of creation instead (read_matching.h). */
+ * by time of creation instead (matching.h). */
 #include <stdio.h>
 #include <string.h>
 

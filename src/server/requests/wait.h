@@ -6,8 +6,8 @@
  * woken, when the deadline has passed, or when the client no longer waits. Requests leave in the
  * sequence of their arrival.
  *
- * Limit: a request is in one queue at most, and unused queues are freed at the next tick. So
- * QO_REQUESTS_MAX bounds both. Thread: loop.
+ * Limit: a request is in one queue at most, so QO_REQUESTS_MAX bounds the parked requests and the
+ * queues in use. Unused queues are freed at the next tick. Thread: loop.
  */
 #ifndef SERVER_REQUESTS_WAIT_H
 #define SERVER_REQUESTS_WAIT_H

@@ -234,7 +234,7 @@
 /* Events that one scan examines after the upgrade to level 6 (struct store_repair). */
 #define QO_REPAIR_LOOK_MAX 100000u
 /* A node starts to remove erased data from its files this long after the erasure
- * (src/server/cleans.h). Documentation promises that the data is gone after 24 hours. */
+ * (src/server/retention/cleans.h). Documentation promises that the data is gone after 24 hours. */
 #define QO_CLEAN_AFTER_MS (12ll * 3600 * 1000)
 /* Before a node can remove erased data from its log, the leader must append a new entry. The node
  * asks the leader for that at this interval. */

@@ -60,7 +60,8 @@ def prepare(cluster):
     (programs / "python3").symlink_to(sys.executable)
     environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORDER_")}
     path = [programs, *(BUILD / name for name in PROGRAMS), os.environ["PATH"]]
-    return folder, dict(environment, PATH=os.pathsep.join(map(str, path)), QUORDER_ENDPOINTS=cluster.address(1),
+    return folder, dict(environment, PATH=os.pathsep.join(map(str, path)),
+                        QUORDER_ENDPOINTS=cluster.address(1),
                         PYTHONPATH=str(ROOT / "src" / "client" / "python"), PYTHONUNBUFFERED="1",
                         no_proxy="127.0.0.1", LC_ALL="C.UTF-8", TZ="UTC")
 
@@ -113,8 +114,10 @@ def check(path):
         cluster.end()
     if quorder.FAULTS.search(cluster.log(1).read_text(errors="replace")):
         faults.append(cluster.logs(60))
-    print("\n".join(faults) + f"\nthe files are in {cluster.directory}" if faults else f"{path}: ok", flush=True)
-    if not faults:
+    if faults:
+        print(*faults, f"the files are in {cluster.directory}", sep="\n", flush=True)
+    else:
+        print(f"{path}: ok", flush=True)
         shutil.rmtree(cluster.directory)
     return not faults
 

@@ -64,7 +64,12 @@ def normalized(lines: list[str]) -> list[str]:
     return [" ".join(VARIABLE.sub("*", line).split()) for line in lines if line.strip()]
 
 
+def pattern_of(line: str) -> str:
+    if line == ANYTHING:
+        return "(?:.*\n)*?"
+    return ".*".join(map(re.escape, line.split(ANYTHING))) + "\n"
+
+
 def matches(expected: list[str], output: str) -> bool:
-    pattern = "".join("(?:.*\n)*?" if line == ANYTHING else ".*".join(map(re.escape, line.split(ANYTHING))) + "\n"
-                      for line in normalized(expected))
+    pattern = "".join(map(pattern_of, normalized(expected)))
     return re.fullmatch(pattern, "".join(line + "\n" for line in normalized(output.splitlines()))) is not None

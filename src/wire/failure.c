@@ -322,6 +322,9 @@ failure_sentence(const struct wire_failure *f, char *out, size_t size)
     case QO_REQUEST_ID_REUSED:
         return reused_sentence(f, out, size);
     case QO_RESOURCE_TAKEN:
+        if (f->held_by.data == NULL) { /* Its capacity is 0. */
+            return snprintf(out, size, "`%.*s` is not available.", SHOWN(f->resource, "?"));
+        }
         return snprintf(out, size, "The resource `%.*s` is held by `%.*s`.",
                         SHOWN(f->resource, "?"), SHOWN(f->held_by, "?"));
     case QO_INSUFFICIENT:

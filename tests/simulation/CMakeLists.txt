@@ -16,6 +16,21 @@ add_library(qo_rebuild_small STATIC ${rebuild})
 target_include_directories(qo_rebuild_small PUBLIC "${src}/rebuild" "${src}/rebuild/include")
 target_link_libraries(qo_rebuild_small PUBLIC qo_store_small qo_consensus qo_common PRIVATE qo_flags)
 
+# The request handling of the server, with the handlers of takes, leases and feeds. node/ replaces the
+# parts that use sockets and threads.
+set(server
+    node.c consumers/commands.c consumers/leases.c feed/events.c feed/feeds.c orders/writes.c
+    queues/takes.c requests/audit.c requests/dispatch.c requests/guard.c requests/metrics.c
+    requests/read_job.c requests/reading.c requests/records.c requests/request.c requests/wait.c
+    requests/writes.c sessions/identity.c sessions/level_check.c)
+list(TRANSFORM server PREPEND "${src}/server/")
+add_library(qo_server_small STATIC ${server})
+target_compile_options(qo_server_small PRIVATE -include "${CMAKE_CURRENT_SOURCE_DIR}/node/small_limits.h")
+target_include_directories(qo_server_small PUBLIC "${src}/server")
+target_link_libraries(qo_server_small PUBLIC
+    qo_render qo_wire qo_engine qo_consumers qo_apply qo_feed qo_consensus qo_tls qo_store_small qo_machine
+    qo_common PkgConfig::UV PRIVATE qo_flags)
+
 # The simulator (README.md). The linker takes a symbol from the first object that has it: fatal.c
 # replaces common/assert.c, and media/media.c replaces RocksDB and the file system.
 add_library(qo_simulation OBJECT
@@ -23,17 +38,20 @@ add_library(qo_simulation OBJECT
     story.c stream.c
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
     faults/changes.c faults/network.c faults/scenes.c faults/weather.c
-    media/disk.c media/media.c media/media_care.c media/media_files.c workers.c)
+    media/disk.c media/media.c media/media_care.c media/media_files.c
+    node/connections.c node/real_node.c
+    users/listeners.c users/takers.c users/user.c users/users.c users/workers.c)
 # Private headers of consensus and store.
 target_include_directories(qo_simulation PUBLIC
     "${CMAKE_CURRENT_SOURCE_DIR}" "${src}/consensus" "${src}/consensus/links"
     "${src}/store")
 target_link_libraries(qo_simulation PUBLIC
+    qo_server_small qo_render qo_wire
     qo_rebuild_small qo_log_testing qo_engine qo_consumers qo_apply qo_feed qo_consensus qo_files qo_log qo_links
     qo_store_small # After everything that uses the store, and before the store with normal limits.
     qo_store qo_machine qo_test_support qo_common
     PkgConfig::RAFT PRIVATE qo_flags)
-target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_advance)
+target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_advance,--wrap=node_now_us)
 
 add_executable(quorder_simulation)
 target_link_libraries(quorder_simulation PRIVATE qo_simulation qo_flags)
@@ -155,6 +173,10 @@ simulation_finds_mistake(INDEXED_ONCE 20 apply/indexes.c)
 simulation_finds_mistake(FEED_ONE_OFF 20 feed/feed.c)
 simulation_finds_mistake(SWEEP_TRUSTS_OLD_BLOCK 20 store/lists/sweep.c)
 simulation_finds_mistake(DROPPED_BEFORE_DURABLE 200 store/removal.c)
+simulation_finds_mistake(TAKERS_NOT_WOKEN 40 server/queues/takes.c)
+simulation_finds_mistake(LEASE_NEWS_MISSED 60 server/consumers/leases.c)
+simulation_finds_mistake(CREDIT_NOT_SPENT 20 server/feed/feeds.c)
+simulation_finds_mistake(PARKED_WITHOUT_CLIENT 20 server/requests/wait.c)
 
 # Compares media.c with RocksDB. The executable contains both, so media_names.h renames the functions of
 # media.c. The test cannot link qo_simulation, because media.c replaces RocksDB in that library.

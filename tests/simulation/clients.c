@@ -12,7 +12,6 @@
 #include "member.h"
 #include "story.h"
 #include "stream.h"
-#include "workers.h"
 
 enum {
     HOT = 3,              /* The number of hot orders, which get more than half of the requests. */
@@ -327,9 +326,7 @@ answer_arrives(void *context)
 void
 clients_answer(unsigned id, const struct request *request, const struct answer *answer)
 {
-    if (request->client >= CLIENT_WORKER) {
-        workers_answered(request, answer);
-    } else if (request->client >= CLIENT_STREAM) {
+    if (request->client >= CLIENT_STREAM) {
         stream_answered(request, answer);
     } else if (!chance_permille(loss_permille)) {
         struct parcel *parcel = mem_alloc(sizeof *parcel);
@@ -456,6 +453,22 @@ clients_part(unsigned member, int64_t for_us)
 }
 
 void
+clients_write(const struct wish *wish)
+{
+    struct client *client = &clients[0];
+    client->request = (struct request){.kind = REQUEST_WRITE,
+                                       .number = ++requests_count,
+                                       .count = 1,
+                                       .wishes = {*wish},
+                                       .floor = truth_floor()};
+    client->first_attempt = client->attempt + 1;
+    client->asked_us = events_now_us();
+    client->busy = true;
+    client->reads_at_one = false;
+    send_request(client);
+}
+
+void
 clients_guard(void)
 {
     guards = true;
@@ -500,8 +513,7 @@ clients_describe(void)
     static const char *const kinds[] = {
         [REQUEST_DEFINE] = "defining",   [REQUEST_UPGRADE] = "upgrading",
         [REQUEST_WRITE] = "writing",     [REQUEST_READ] = "reading",
-        [REQUEST_FORGET] = "forgetting", [REQUEST_ACCESS] = "guarding",
-        [REQUEST_CONSUMER] = "consuming"};
+        [REQUEST_FORGET] = "forgetting", [REQUEST_ACCESS] = "guarding"};
     for (unsigned i = 0; i < count; i++) {
         const struct client *client = &clients[i];
         if (client->busy) {

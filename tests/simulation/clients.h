@@ -14,8 +14,7 @@
 #include "server.h"
 
 enum { CLIENTS_MAX = 12, CONSUMERS = 2 };
-/* Client numbers from CLIENT_STREAM upwards belong to other senders of requests: the writes of
- * stream.h and the workers of workers.h. */
+/* Client numbers from CLIENT_STREAM upwards belong to the writes of stream.h. */
 enum { CLIENT_STREAM = 1000 };
 
 /* Starts `count` clients and the consumers. `think_us` is the longest pause between two requests of
@@ -27,6 +26,8 @@ void clients_stop(void);
 void clients_forget(void);
 /* From now on, some requests of clients change access control (model_guards()). */
 void clients_guard(void);
+/* Makes the first client send this write, in place of any request that it still repeats. */
+void clients_write(const struct wish *wish);
 bool clients_idle(void);
 /* Returns how long the oldest unanswered request has waited. */
 int64_t clients_waiting_us(void);

@@ -63,6 +63,7 @@ struct member {
 static struct member members[MEMBERS_MAX + 1];
 static struct members_options options;
 static unsigned running; /* The member whose code is on the stack, or 0. */
+static bool skips_turn;
 static jmp_buf escape;
 static char last_words[STORY_LINE_BYTES];
 static uint32_t deaths_permille;
@@ -466,13 +467,22 @@ check_member(struct member *member)
 }
 
 void
+member_skip_turn(void)
+{
+    skips_turn = true;
+}
+
+void
 member_run(unsigned id, event_fn run, void *context)
 {
     QO_PRE(running == 0 && members[id].up);
     running = id;
+    skips_turn = false;
     if (setjmp(escape) == 0) {
         run(context);
-        server_turn(members[running].server);
+        if (!skips_turn) {
+            server_turn(members[running].server);
+        }
         check_member(&members[running]);
         running = 0;
     } else {

@@ -38,6 +38,7 @@ struct members_options {
     /* The cluster behaves as if an old release had created it, before clusters had feature
      * levels. */
     bool old;
+    bool real_nodes; /* Each member also runs the real handlers (node/real_node.h). */
     /* The safeguards that are turned on (run.h). The pointer must stay valid. */
     const struct world_rules *rules;
 };
@@ -63,6 +64,9 @@ void member_crash(unsigned id, const char *why);
 /* Calls `run` as code of member `id`. Then does the work that ends an iteration of the member's
  * event loop, and checks the member (truth.h). Calls cannot be nested. */
 void member_run(unsigned id, event_fn run, void *context);
+/* Declares that the current event simulates another thread than the event loop, so member_run()
+ * does not end an iteration after it. */
+void member_skip_turn(void);
 /* Crashes the member at this point, with the probability set by member_set_deaths(). Call it inside
  * member_run(). */
 void member_may_die(unsigned id);

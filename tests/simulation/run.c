@@ -27,13 +27,13 @@
 #include "state.h"
 #include "store/store.h"
 #include "story.h"
-#include "workers.h"
+#include "users/users.h"
 
 enum {
     CALM_US = 2000000, /* Clients continue for this time after all faults are repaired. */
     /* The time limits of the three steps that end a run, in the sequence of these steps. */
     ANSWERED_US = 30000000, /* Every request must be answered. */
-    /* The workers (workers.h) must process all events. This takes a long time if a worker has
+    /* The users (users/users.h) must receive all work. This takes a long time if a worker has
      * failed to process an event, because the later events of that order wait, and are then
      * delivered one at a time. */
     WORKED_US = 600000000,
@@ -182,7 +182,6 @@ describe_all(void)
         member_describe(id);
     }
     clients_describe();
-    workers_describe();
     story_add(0, "%u timers have not fired, last event %llu", model_overdue(INT64_MAX),
               (unsigned long long)model_seq());
 }
@@ -221,7 +220,7 @@ check_liveness(const struct climate *climate)
     run_until(events_now_us() + CALM_US);
     scenes_play_busy(climate->scene);
     clients_stop();
-    workers_stop();
+    users_stop();
     int64_t end_us = events_now_us() + ANSWERED_US;
     while (!clients_idle() && events_now_us() < end_us) {
         (void)event_next(end_us);
@@ -237,13 +236,14 @@ check_liveness(const struct climate *climate)
             (long long)clients_waiting_us() / 1000000, (ANSWERED_US + CALM_US) / 1000000);
     }
     scenes_play_quiet(climate->scene);
+    users_stop();
     end_us = events_now_us() + WORKED_US;
-    while (!workers_done() && events_now_us() < end_us) {
+    while (users_work_left() != NULL && events_now_us() < end_us) {
         run_until(events_now_us() + 100000);
     }
-    if (!workers_done()) {
+    if (users_work_left() != NULL) {
         describe_all();
-        finding("events of a consumer are left after %d s", WORKED_US / 1000000);
+        finding("not live: %s, after %d s", users_work_left(), WORKED_US / 1000000);
     }
     end_us = events_now_us() + LEVEL_US;
     while (!is_caught_up(climate) && events_now_us() < end_us) {
@@ -254,6 +254,7 @@ check_liveness(const struct climate *climate)
         finding("not level %d s after everything was answered", LEVEL_US / 1000000);
     }
     check_states();
+    users_check_end(climate->clocks_jump);
 }
 
 /* Mixes the bits, so that consecutive seeds give unrelated results. */
@@ -275,6 +276,7 @@ run_seed(uint64_t seed, const struct run_options *given)
     }
     struct members_options *members = &climate.members;
     members->old = chance_permille(300);
+    members->real_nodes = model_has_users(seed);
     members->rules = given->rules;
     story_add(
         0,
@@ -291,8 +293,8 @@ run_seed(uint64_t seed, const struct run_options *given)
     if (model_guards(seed)) {
         clients_guard();
     }
-    if (model_consumes(seed)) {
-        workers_start();
+    if (members->real_nodes) {
+        users_start();
     }
     clients_start(climate.clients_count, climate.think_us);
     run_until(climate.faults_us);

@@ -11,12 +11,12 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
-#include "common/right.h"
 #include "consensus/parcels.h"
-#include "consumers/choose.h"
 #include "engine/engine.h"
 #include "media/media.h"
 #include "member.h"
+#include "node/connections.h"
+#include "node/real_node.h"
 #include "rebuild/rebuild.h"
 #include "store/forget.h"
 #include "store/store.h"
@@ -30,8 +30,8 @@ struct server {
     /* The number of committed entries that the simulated state thread has yet to execute. */
     uint32_t to_execute;
     bool executing, waking;
-    /* The current event simulates the state thread, not an iteration of the event loop. */
-    bool elsewhere;
+    struct node *node;                /* NULL if the run has no real nodes. */
+    struct engine_client node_client; /* The node's callbacks. */
 };
 
 /* A request in progress on this member. */
@@ -43,8 +43,6 @@ struct asked {
     struct request request;
     /* A client may send a request several times. Each copy that arrives gets its own number. */
     uint32_t copy;
-    /* For REQUEST_CONSUMER, the events that the proposed lease would reserve for the worker. */
-    struct answer chosen;
 };
 
 /* The messages between a member that forwards a request and the leader that replies to it. */
@@ -97,7 +95,7 @@ execute(void *context)
     struct server *server = context;
     server->executing = false;
     server->to_execute--;
-    server->elsewhere = true;
+    member_skip_turn();
     engine_execute(server->engine);
     plan_execution(server);
 }
@@ -154,11 +152,16 @@ __wrap_apply_advance(struct apply *apply, uint64_t index, uint64_t term)
 /* -- Answers ----------------------------------------------------------------------------------- */
 
 static bool
+is_of_node(const struct server *server, const struct engine_request *request)
+{
+    return server->node != NULL && real_node_owns(server->node, request);
+}
+
+static bool
 present(void *context, const struct engine_request *request)
 {
-    (void)context;
-    (void)request;
-    return true;
+    const struct server *server = context;
+    return !is_of_node(server, request) || server->node_client.present(server->node, request);
 }
 
 /* Answers the client, or the member that has forwarded the request. */
@@ -177,6 +180,10 @@ static void
 relayed(void *context, struct engine_request *core, struct bytes bytes)
 {
     const struct server *server = context;
+    if (is_of_node(server, core)) {
+        server->node_client.relayed(server->node, core, bytes);
+        return;
+    }
     const struct asked *asked = (const struct asked *)core;
     struct reply reply;
     QO_ASSERT(bytes.size == sizeof reply);
@@ -186,34 +193,17 @@ relayed(void *context, struct engine_request *core, struct bytes bytes)
     clients_answer(server->id, &asked->request, &reply.answer);
 }
 
-/* Answers a request about a consumer, which a worker or an operator has sent. If the state machine
- * refuses the proposed lease, the answer has no events. */
-static void
-answer_consumer(const struct server *server, const struct asked *asked,
-                const struct command_result *result)
-{
-    struct answer found = asked->chosen;
-    found.decided = true;
-    found.error = result->failed ? result->outcomes[0].error : QO_OK;
-    if (result->failed || result->consumer->again) {
-        found.taken_count = 0;
-    } else {
-        memcpy(found.lease, result->consumer->lease, sizeof found.lease);
-    }
-    answer(server, asked, &found);
-}
-
 static void
 decided(void *context, struct engine_request *core, const struct apply_results *results,
         uint32_t first, uint32_t count)
 {
     const struct server *server = context;
-    const struct asked *asked = (const struct asked *)core;
-    const struct command_result *result = &results->commands[first];
-    if (result->kind == COMMAND_CONSUMER) {
-        answer_consumer(server, asked, result);
+    if (is_of_node(server, core)) {
+        server->node_client.decided(server->node, core, results, first, count);
         return;
     }
+    const struct asked *asked = (const struct asked *)core;
+    const struct command_result *result = &results->commands[first];
     const struct outcome *outcome = &result->outcomes[result->outcomes_count - 1];
     struct truth_answer about = {.member = server->id,
                                  .floor = asked->request.floor,
@@ -237,6 +227,10 @@ static void
 request_failed(void *context, struct engine_request *core, const struct engine_failure *failure)
 {
     const struct server *server = context;
+    if (is_of_node(server, core)) {
+        server->node_client.failed(server->node, core, failure);
+        return;
+    }
     const struct asked *asked = (const struct asked *)core;
     if (failure->error != QO_UNKNOWN_OUTCOME && asked->request.kind == REQUEST_WRITE) {
         truth_refused(server->id, asked->copy);
@@ -248,6 +242,10 @@ static void
 end_request(void *context, struct engine_request *core)
 {
     const struct server *server = context;
+    if (is_of_node(server, core)) {
+        server->node_client.done(server->node, core);
+        return;
+    }
     engine_end(server->engine, core);
     mem_free(core);
 }
@@ -256,6 +254,9 @@ static void
 flush_answers(void *context)
 {
     const struct server *server = context;
+    if (server->node != NULL) {
+        connections_flush(server->node);
+    }
     /* The member may crash after it has sent answers, and before the store has their effects. */
     member_may_die(server->id);
 }
@@ -331,13 +332,22 @@ static void
 begin_read(void *context, struct engine_read *read)
 {
     const struct server *server = context;
-    event_plan(chance_between(1, 200), server->id, read_order, read->request);
+    if (is_of_node(server, read->request)) {
+        server->node_client.read(server->node, read);
+    } else {
+        event_plan(chance_between(1, 200), server->id, read_order, read->request);
+    }
 }
 
 static void
 dropped(void *context, struct engine_read *read)
 {
-    end_request(context, read->request);
+    const struct server *server = context;
+    if (is_of_node(server, read->request)) {
+        server->node_client.dropped(server->node, read);
+    } else {
+        end_request(context, read->request);
+    }
 }
 
 /* -- Requests ---------------------------------------------------------------------------------- */
@@ -361,73 +371,7 @@ reject_request(struct server *server, struct asked *asked, const struct engine_f
     end_request(server, &asked->core);
 }
 
-static bool
-note_event(void *context, const struct event_record *event, const struct definition *definition,
-           uint32_t attempt)
-{
-    struct answer *chosen = context;
-    (void)definition;
-    QO_ASSERT(attempt >= 1);
-    if (chosen->taken_count == TAKEN_MAX) {
-        return false;
-    }
-    chosen->taken[chosen->taken_count++] = event->seq;
-    return true;
-}
-
-/* Returns the caller of a consumer's command. As in the real server, the commands of an operator
- * leave an audit record from level 6 on. */
-static const struct caller *
-consumer_caller(struct server *server, struct bytes encoded)
-{
-    static const struct caller root = {.principal = {(const uint8_t *)ACCESS_ROOT, 4},
-                                       .right = RIGHT_OPERATE,
-                                       .method = {(const uint8_t *)"consumer", 8}};
-    struct consumer_command command;
-    bool decoded = consumer_command_decode(encoded, &command);
-    QO_ASSERT(decoded);
-    bool of_operator = command.action <= CONSUMER_SKIP;
-    return of_operator && engine_view(server->engine)->level >= LEVEL_6 ? &root : NULL;
-}
-
-/* Proposes the consumer command that the request contains. If it contains none, a worker is asking
- * for events, and this function proposes the lease that consumers_choose() has chosen. */
-static void
-write_consumer(struct server *server, struct asked *asked)
-{
-    struct arena arena = {0};
-    struct buf encoded = {0};
-    struct choice choice = {0};
-    buf_append(&encoded, asked->request.command, asked->request.command_size);
-    if (encoded.size == 0) {
-        struct store_view *view = store_view_begin(server->store);
-        const struct choice_request request = {.name = bytes_text(SIMULATED_CONSUMER),
-                                               .limit = 1 + (uint32_t)chance_below(TAKEN_MAX),
-                                               .now = engine_time(server->engine)};
-        consumers_choose(view, &request, &arena, note_event, &asked->chosen, &choice);
-        store_view_end(view);
-        /* Only the first command can be a lease. The others only update the consumer's state. */
-        if (choice.commands_count > 0) {
-            consumer_command_encode(&choice.commands[0], &encoded);
-        }
-    }
-    if (encoded.size == 0) {
-        answer(server, asked, &(struct answer){.decided = true});
-        end_request(server, &asked->core);
-    } else {
-        const struct command command = {.kind = COMMAND_CONSUMER,
-                                        .consumer = buf_bytes(&encoded),
-                                        .caller = consumer_caller(server, buf_bytes(&encoded))};
-        bool taken = engine_write(server->engine, &asked->core, &command, 1);
-        QO_ASSERT(taken);
-    }
-    buf_free(&encoded);
-    arena_free(&arena);
-}
-
-/* Returns whether the cluster's feature level permits the request. Unlike the real server, this one
- * permits requests of consumers at every level, so that consumers also work in a cluster that was
- * not upgraded. */
+/* Returns whether the cluster's feature level permits the request. */
 static bool
 is_permitted(const struct server *server, enum request_kind kind)
 {
@@ -446,8 +390,6 @@ execute_request(struct server *server, struct asked *asked)
     } else if (!is_permitted(server, request->kind)) {
         answer(server, asked, &(struct answer){.error = QO_BAD_REQUEST, .decided = true});
         end_request(server, &asked->core);
-    } else if (request->kind == REQUEST_CONSUMER) {
-        write_consumer(server, asked);
     } else if (asked->core.write) {
         struct command command = commands_of(request, asked->copy);
         if (command.kind == COMMAND_GROUP && engine_view(server->engine)->level >= LEVEL_5) {
@@ -489,6 +431,11 @@ forwarded(void *context, const struct engine_origin *origin, int64_t deadline_us
           struct bytes message)
 {
     struct server *server = context;
+    /* A struct forwarded begins with a small enum. A message of the protocol begins with the head
+     * of a MessagePack array, or with a mark, and all of those are at least 0x80. */
+    if (message.data[0] >= 0x80) {
+        return server->node_client.forwarded(server->node, origin, deadline_us, message);
+    }
     struct forwarded forwarded;
     QO_ASSERT(message.size == sizeof forwarded);
     memcpy(&forwarded, message.data, sizeof forwarded);
@@ -522,6 +469,9 @@ tick_server(void *context)
 {
     struct server *server = context;
     engine_tick(server->engine);
+    if (server->node != NULL) {
+        real_node_tick(server->node);
+    }
     rebuild_tick(server->rebuild);
     event_plan(member_true_us(server->id, QO_TICK_MS * 1000), server->id, tick_server, server);
 }
@@ -529,8 +479,8 @@ tick_server(void *context)
 void
 server_turn(struct server *server)
 {
-    if (server->elsewhere) {
-        server->elsewhere = false;
+    if (server->node != NULL) {
+        real_node_turn(server->node);
         return;
     }
     engine_take_executed(server->engine);
@@ -600,6 +550,10 @@ server_open(struct server *server, struct consensus *consensus, struct store *st
                                             .ready = restart_with_state};
     engine_open(server->engine, consensus, store);
     server->rebuild = rebuild_open(&rebuild);
+    if (members_options()->real_nodes) {
+        server->node = real_node_open(server->engine, consensus, store);
+        server->node_client = real_node_client(server->node);
+    }
 }
 
 void

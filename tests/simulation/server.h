@@ -4,8 +4,10 @@
  *
  * The engine is the real one. The simulated state thread executes an entry some time after its
  * commit, and the results reach the event loop some time after that. A read starts with a delay
- * too. The member may crash during any of these delays. Thread: the simulator has only one. Called
- * inside member_run().
+ * too. The member may crash during any of these delays.
+ *
+ * In some runs the member also has a real node (node/real_node.h). The engine's reports on that
+ * node's requests are passed to it. Thread: the simulator has only one. Called inside member_run().
  */
 #ifndef SIMULATION_SERVER_H
 #define SIMULATION_SERVER_H
@@ -37,11 +39,7 @@ enum request_kind {
     REQUEST_UPGRADE,
     REQUEST_FORGET,
     REQUEST_ACCESS, /* The `note` of its first wish holds an enum model_access. */
-    REQUEST_CONSUMER,
 };
-
-#define SIMULATED_CONSUMER "workers"
-enum { TAKEN_MAX = 8 };
 
 /* A client's request. A client may send several copies of it, which differ in `attempt`. */
 struct request {
@@ -54,10 +52,6 @@ struct request {
      * sent. The answer to this request must not reflect an older state (checks/truth.h). */
     uint64_t floor;
     int64_t timeout_us;
-    /* For REQUEST_CONSUMER, the output of consumer_command_encode(). An empty command means that a
-     * worker asks for events. */
-    uint8_t command[512];
-    uint32_t command_size;
 };
 
 struct answer {
@@ -66,11 +60,6 @@ struct answer {
      * client must try again. */
     bool decided;
     uint64_t version; /* If `error` is QO_OK, the version of the last order in the request. */
-    /* If a worker has asked for events, the seqs of the events that it gets, and the lease that
-     * reserves them for this worker for a limited time. */
-    char lease[CONSUMER_LEASE_MAX];
-    uint64_t taken[TAKEN_MAX];
-    uint32_t taken_count;
 };
 
 struct server *server_make(unsigned id);

@@ -22,6 +22,8 @@ struct story_counts {
     uint64_t flips, lost, no_room, hints, stuck, transfers;
     uint64_t changes; /* Successful membership changes. */
     uint64_t abstained, installs;
+    /* Orders that takers have received, and events that workers and listeners have. */
+    uint64_t taken, leased, heard;
 };
 
 struct story {

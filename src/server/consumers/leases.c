@@ -407,6 +407,9 @@ events_were_looked_for(struct node *node, struct read_job *job)
                 latest_us = now_us + QO_CONSUMER_LOOK_MS * INT64_C(1000);
         int64_t due_us =
             choice->due == 0 ? latest_us : now_us + choice->due - choosing->request.now;
+#if defined(QO_MUTANT_LEASE_NEWS_MISSED)
+        choosing->index = UINT64_MAX; /* No later entry starts a search. */
+#endif
         queue->seen_index = choosing->index;
         queue->due_us = due_us < latest_us ? due_us : latest_us;
     } else if (request != NULL) {

@@ -258,7 +258,9 @@ send_events(struct node *node, struct read_job *job)
         buf_append(out, job->out.data, job->out.size);
         subscription->sent_us = node_now_us(node);
     }
+#if !defined(QO_MUTANT_CREDIT_NOT_SPENT)
     subscription->credit -= page->given;
+#endif
     subscription->wire.from_seq = page->next_seq;
     read_job_free(node, job);
     if (moved) {

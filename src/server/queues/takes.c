@@ -184,7 +184,9 @@ check_entered(struct node *node, struct wait_queue *waiting)
     uint64_t entered = count_entered(node, queue);
     QO_ASSERT(entered >= queue->seen);
     if (entered > queue->seen) {
+#if !defined(QO_MUTANT_TAKERS_NOT_WOKEN)
         wake_takers(node, queue, entered - queue->seen);
+#endif
     }
     queue->seen = entered;
 }

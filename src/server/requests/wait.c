@@ -60,6 +60,11 @@ wait_unpark(struct request *request)
 static bool
 has_ended(struct node *node, const struct request *request, int64_t now_us)
 {
+#if defined(QO_MUTANT_PARKED_WITHOUT_CLIENT)
+    if (!request_present(node, request) && now_us < request->wait.until_us) {
+        return false;
+    }
+#endif
     return now_us >= request->wait.until_us || !request_awaited(node, request) ||
            (request->wait.queue->kind->ends_with_input && !session_is_open(node, request->session));
 }

@@ -57,7 +57,7 @@ model_guards(uint64_t seed)
 }
 
 bool
-model_consumes(uint64_t seed)
+model_has_users(uint64_t seed)
 {
     return seed % 4 == 3;
 }
@@ -67,7 +67,7 @@ const int64_t model_timeout_us = 4000000;
 struct order {
     bool exists;
     enum model_state state;
-    uint64_t version, seq, entered_version;
+    uint64_t version, seq, entered_version, entered_seq;
     int64_t deadline; /* 0 if the order has no deadline. */
     uint32_t key, note;
     /* order.forget was accepted, but has not erased the personal data of all versions yet. */
@@ -248,6 +248,7 @@ move(uint32_t number, enum model_event_kind event, enum model_state to, uint32_t
     order->seq = events_count + 1;
     if (enters) {
         order->entered_version = order->version;
+        order->entered_seq = order->seq;
     }
     if (enters || event == EVENT_RENEW) {
         order->deadline = to == STATE_NEW ? now + model_timeout_us : 0;
@@ -437,6 +438,44 @@ timer(const struct command *command, struct model_result *result)
     }
 }
 
+/* Returns the order that has been in the state for the longest time, or MODEL_ORDERS if the state
+ * has none. A take does not see orders that have entered the state in its own entry. */
+static uint32_t
+oldest_in(struct bytes state, size_t events_before)
+{
+    uint32_t oldest = MODEL_ORDERS;
+    for (uint32_t i = 0; i < MODEL_ORDERS; i++) {
+        if (orders[i].exists && orders[i].entered_seq <= events_before &&
+            bytes_equal(state, bytes_text(model_state_name(orders[i].state))) &&
+            (oldest == MODEL_ORDERS || orders[i].entered_seq < orders[oldest].entered_seq)) {
+            oldest = i;
+        }
+    }
+    return oldest;
+}
+
+/* Executes a take whose event makes every order leave the state. */
+static void
+take_oldest(const struct take *take, size_t events_before, struct model_result *result)
+{
+    enum model_event_kind event = event_named(take->event);
+    QO_ASSERT(take->limit <= MODEL_GROUP_MAX);
+    if (!defined) {
+        result->failed = true;
+        result->count = 1;
+        result->outcomes[0].error = QO_NOT_FOUND;
+        return;
+    }
+    while (result->count < take->limit) {
+        uint32_t number = oldest_in(take->state, events_before);
+        if (number == MODEL_ORDERS) {
+            return;
+        }
+        result->outcomes[result->count++] =
+            move(number, event, leads_to(orders[number].state, event), 0);
+    }
+}
+
 /* Erases the personal data from the events of an ended order, as far as the limit for one entry
  * allows. Once all its events are erased, adds the event EVENT_FORGET. If `begins` is false, the
  * leader has generated the command to continue an earlier erasure. */
@@ -592,9 +631,11 @@ model_execute(uint64_t index, struct bytes entry)
                 level = command.level > level ? command.level : level;
                 epoch = command.ends_epoch == epoch ? (uint32_t)(now / 1000000) : epoch;
                 break;
+            case COMMAND_TAKE:
+                take_oldest(command.take, events_before, result);
+                break;
             case COMMAND_MEMBER: /* Clients of the simulator do not send these. */
             case COMMAND_RESOURCE:
-            case COMMAND_TAKE:
                 QO_ASSERT(false);
                 break;
             case COMMAND_ACCESS:
@@ -629,6 +670,12 @@ uint32_t
 model_epoch(void)
 {
     return epoch;
+}
+
+uint8_t
+model_level(void)
+{
+    return level;
 }
 
 uint64_t

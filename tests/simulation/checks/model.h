@@ -47,9 +47,9 @@ bool model_forgets(uint64_t seed);
 bool model_guards(uint64_t seed);
 enum model_access { ACCESS_ADD_GUEST = 1, ACCESS_REMOVE_GUEST, ACCESS_ON, ACCESS_OFF };
 #define MODEL_GUEST "guest"
-/* Returns true for one seed in four. In these runs, workers share the events of a consumer
- * (workers.h). */
-bool model_consumes(uint64_t seed);
+/* Returns true for one seed in four. In these runs, users take orders, lease events and follow the
+ * feed through the real handlers (users/users.h). */
+bool model_has_users(uint64_t seed);
 extern const int64_t model_timeout_us; /* The timeout of orders in the state NEW. */
 
 const char *model_state_name(enum model_state state);
@@ -108,6 +108,7 @@ struct model_entry model_execute(uint64_t index, struct bytes entry);
 /* Returns the epoch, which identifies the feed of events. The cluster assigns it before the first
  * event, so all events have the same epoch. */
 uint32_t model_epoch(void);
+uint8_t model_level(void);
 uint64_t model_seq(void);
 const struct model_event *model_event_at(uint64_t seq);
 /* Returns the order as of log index `index`, or NULL if it did not exist then. */

@@ -12,6 +12,7 @@
 #include "member.h"
 #include "state.h"
 #include "story.h"
+#include "wire/response.h"
 
 enum { TERMS_MAX = 1 << 14 };
 
@@ -485,4 +486,27 @@ truth_fed(unsigned id, uint64_t seq, const struct event_record *event,
     EXPECT(same, "member %u sends a different event than %llu: order %.*s version %llu", id, U(seq),
            BYTES_FORMAT(event->id), U(event->version));
     story->counts.fed++;
+}
+
+uint64_t
+truth_received(unsigned id, struct wire_reader *reader)
+{
+    struct wire_event event;
+    bool read = wire_read_event(reader, &event);
+    EXPECT(read, "member %u sends an invalid event", id);
+    const struct model_event *expected = model_event_at(event.seq);
+    EXPECT(expected != NULL, "member %u sends event %llu, which is not committed", id,
+           U(event.seq));
+    bool same = model_number_of(event.id) == expected->order &&
+                event.version == expected->version && event.at == expected->at &&
+                event.epoch == model_epoch() &&
+                model_number_of(event.request_id) == expected->request &&
+                bytes_equal(event.event, bytes_text(model_event_name(expected->event))) &&
+                bytes_equal(event.to, bytes_text(model_state_name(expected->to))) &&
+                (expected->from == STATE_NONE
+                     ? event.from.size == 0
+                     : bytes_equal(event.from, bytes_text(model_state_name(expected->from))));
+    EXPECT(same, "member %u sends a different event than %llu: order %.*s version %llu", id,
+           U(event.seq), BYTES_FORMAT(event.id), U(event.version));
+    return event.seq;
 }

@@ -29,6 +29,7 @@
 #include "checks/model.h"
 #include "feed/feed.h"
 #include "store/store.h"
+#include "wire/reader.h"
 
 /* Reports that member `id` knows this entry to be committed. `entry` is BYTES_NONE for an internal
  * entry of Raft, which has no commands. */
@@ -85,6 +86,9 @@ void truth_read(const struct truth_answer *answer, const struct truth_read *read
  * `seq`. */
 void truth_fed(unsigned id, uint64_t seq, const struct event_record *event,
                const struct definition *definition);
+
+/* Reads an event from a message of member `id`, compares it with the model, and returns its seq. */
+uint64_t truth_received(unsigned id, struct wire_reader *reader);
 
 /* Returns the highest index that any member knows to be committed. */
 uint64_t truth_head(void);

@@ -15,6 +15,9 @@
 
 struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 static bool votes_lost;
+static bool links_renewed;
+/* After network_renew_links(), the time at which the last parcel of each way arrives. */
+static int64_t last_parcel_us[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 /* The callbacks of each member, or zeros until the member starts its transport. */
 static struct transport_client clients[MEMBERS_MAX + 1];
 /* For each member, a bit mask of the members in its own view of the cluster. */
@@ -187,8 +190,13 @@ post_letter(unsigned from, unsigned to, struct letter *(*make)(unsigned from, co
         return;
     }
     for (unsigned copies = chance_permille(way->repeat_permille) ? 2 : 1; copies > 0; copies--) {
-        event_plan(chance_between(way->delay_us_min, way->delay_us_max), 0, letter_arrives,
-                   make(from, what));
+        struct letter *letter = make(from, what);
+        int64_t at_us = events_now_us() + chance_between(way->delay_us_min, way->delay_us_max);
+        if (letter->is_parcel && links_renewed) {
+            at_us = at_us > last_parcel_us[from][to] ? at_us : last_parcel_us[from][to];
+            last_parcel_us[from][to] = at_us;
+        }
+        event_plan(at_us - events_now_us(), 0, letter_arrives, letter);
     }
 }
 
@@ -325,6 +333,19 @@ break_link(void *context)
     }
 }
 
+void
+network_renew_links(void)
+{
+    links_renewed = true;
+    for (unsigned to = 1; to <= members_count(); to++) {
+        for (unsigned from = 1; from <= members_count(); from++) {
+            if (from != to) {
+                plan_news(to, from, break_link, 1000);
+            }
+        }
+    }
+}
+
 /* The simulated network loses and duplicates parcels like all other messages. A real link does
  * neither while it is up, but the senders must tolerate both. Sometimes the link breaks,
  * independently of the parcel. */
@@ -337,7 +358,7 @@ send_parcel(void *context, uint32_t to, uint8_t kind, struct bytes body)
     bool linked = !ways[from][to].cut && member_up(to);
     if (linked) {
         post_letter(from, to, note_make, &parcel);
-        if (chance_permille(5)) {
+        if (!links_renewed && chance_permille(5)) {
             plan_news(to, from, break_link, 1000000);
             plan_news(from, to, break_link, 1000000);
         }

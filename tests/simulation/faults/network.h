@@ -26,6 +26,10 @@ extern struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
  * So the term rises although no leader is elected. */
 void network_lose_votes(bool lost);
 
+/* Breaks and replaces all links, which fails the forwarded requests whose parcels were lost. From
+ * now on, parcels arrive in sequence as on a real link, and links no longer break at random. */
+void network_renew_links(void);
+
 /* Returns the transport of member `id` (links/transport.h), which stays the same when the member
  * restarts. */
 const struct transport *network_transport(unsigned id);

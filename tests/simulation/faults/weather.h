@@ -32,7 +32,7 @@
 #include "member.h"
 
 struct climate {
-    struct members_options members; /* run.c sets its fields `old` and `rules`. */
+    struct members_options members; /* run.c sets `old`, `real_nodes` and `rules`. */
     int64_t changes_us; /* The longest time between two membership changes, or 0 for no changes. */
     unsigned clients_count;
     int64_t think_us;  /* The longest pause between two requests of a client. */

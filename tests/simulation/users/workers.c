@@ -1,0 +1,195 @@
+/* See workers.h. Thread: the simulator has only one. */
+#include "users/workers.h"
+
+#include <stdio.h>
+
+#include "checks/truth.h"
+#include "common/assert.h"
+#include "common/limits.h"
+#include "events.h"
+#include "story.h"
+#include "users/user.h"
+#include "wire/response.h"
+#include "wire/writer.h"
+
+#define CONSUMER_NAME "workers"
+
+enum {
+    WORKERS = 6,
+    EVENTS_MAX = 1 << 16,
+    TAKEN_MAX = 8,
+    LEASE_MS = 1000,
+    RETRIES = 3,
+    RETRY_MS = 50,
+    OPERATOR_US = 1000000, /* The shortest time between two retries of the dead letters. */
+};
+
+struct worker {
+    struct user user;
+    char lease[CONSUMER_LEASE_MAX]; /* Empty unless the worker has results to report. */
+    uint64_t failed[TAKEN_MAX];     /* The seqs of the lease's events that have failed. */
+    uint32_t failed_count;
+};
+
+static struct worker workers[WORKERS];
+static struct user operator_user;
+static bool created;
+static bool processed[EVENTS_MAX]; /* Indexed by the seq of the event. */
+
+uint64_t
+workers_first_left(void)
+{
+    static uint64_t seq = 1;
+    QO_ASSERT(model_seq() < EVENTS_MAX);
+    while (seq <= model_seq() && processed[seq]) {
+        seq++;
+    }
+    return seq <= model_seq() ? seq : 0;
+}
+
+/* -- The operator ------------------------------------------------------------------------------ */
+
+static void
+put_consumer(struct user *user)
+{
+    struct buf *out = user_request(user, "consumer.put", 5);
+    user_put_text(out, "name", CONSUMER_NAME);
+    user_put_number(out, "from_seq", 1);
+    user_put_number(out, "lease_ms", LEASE_MS);
+    user_put_number(out, "max_failures", QO_CONSUMER_FAILURES_MAX);
+    wire_put_key(out, "retry_ms");
+    wire_put_array(out, RETRIES);
+    for (unsigned i = 0; i < RETRIES; i++) {
+        wire_put_natural(out, RETRY_MS);
+    }
+    user_send(user);
+}
+
+static void
+operate(struct user *user)
+{
+    if (!created) {
+        put_consumer(user);
+    } else if (workers_first_left() != 0) {
+        user_put_text(user_request(user, "consumer.retry", 1), "name", CONSUMER_NAME);
+        user_send(user);
+    } else {
+        user_pause(user, OPERATOR_US);
+    }
+}
+
+static void
+operator_answered(struct user *user, enum qo_error error, struct bytes result)
+{
+    (void)result;
+    created = created || error == QO_OK;
+    user_pause(user, OPERATOR_US + chance_between(0, OPERATOR_US));
+}
+
+/* -- Workers ----------------------------------------------------------------------------------- */
+
+static void
+report_results(struct worker *worker)
+{
+    struct buf *out = user_request(&worker->user, "consumer.done", 3);
+    user_put_text(out, "name", CONSUMER_NAME);
+    user_put_text(out, "lease", worker->lease);
+    wire_put_key(out, "failed");
+    wire_put_array(out, worker->failed_count);
+    for (uint32_t i = 0; i < worker->failed_count; i++) {
+        wire_put_map(out, 1);
+        user_put_number(out, "seq", worker->failed[i]);
+    }
+    user_send(&worker->user);
+}
+
+static void
+work(struct user *user)
+{
+    struct worker *worker = (struct worker *)user;
+    if (worker->lease[0] != '\0') {
+        report_results(worker);
+        return;
+    }
+    struct buf *out = user_request(user, "consumer.take", 3);
+    user_put_text(out, "name", CONSUMER_NAME);
+    user_put_number(out, "limit", 1 + chance_below(TAKEN_MAX));
+    user_put_wait(out);
+    user_send(user);
+}
+
+/* Returns the seq of the last event of `order` before `seq`, or 0 if there is none. */
+static uint64_t
+earlier_event(uint64_t seq, uint32_t order)
+{
+    do {
+        seq--;
+    } while (seq > 0 && model_event_at(seq)->order != order);
+    return seq;
+}
+
+/* Processes the events of a lease, and notes some as failed. After a failed event, skips the later
+ * events of the same order. The cluster delivers them again. */
+static void
+process_events(struct worker *worker, const struct wire_page *page)
+{
+    struct wire_reader reader = wire_reader_of(page->elements);
+    bool parked[MODEL_ORDERS] = {false};
+    worker->failed_count = 0;
+    for (uint32_t i = 0; i < page->count; i++) {
+        uint64_t seq = truth_received(worker->user.member, &reader);
+        QO_ASSERT(seq < EVENTS_MAX);
+        uint32_t order = model_event_at(seq)->order;
+        uint64_t earlier = earlier_event(seq, order);
+        if (parked[order]) {
+            continue;
+        }
+        EXPECT(earlier == 0 || processed[earlier],
+               "a worker gets event %llu of order %u before event %llu", (unsigned long long)seq,
+               order, (unsigned long long)earlier);
+        if (user_misbehaves(30)) {
+            worker->failed[worker->failed_count++] = seq;
+            parked[order] = true;
+        } else {
+            processed[seq] = true;
+        }
+    }
+    story->counts.leased += page->count;
+}
+
+static void
+worker_answered(struct user *user, enum qo_error error, struct bytes result)
+{
+    struct worker *worker = (struct worker *)user;
+    bool reported = worker->lease[0] != '\0';
+    worker->lease[0] = '\0';
+    if (reported) {
+        return;
+    }
+    if (error != QO_OK) { /* The consumer does not exist yet. */
+        user_pause(user, chance_between(1, OPERATOR_US));
+        return;
+    }
+    struct wire_reader reader = wire_reader_of(result);
+    struct wire_page page;
+    bool read = wire_read_page(&reader, &page);
+    EXPECT(read && page.count <= TAKEN_MAX, "member %u sends an invalid lease", user->member);
+    process_events(worker, &page);
+    /* A worker that dies reports nothing, so its lease expires. */
+    if (page.count > 0 && !user_misbehaves(50)) {
+        reader = wire_reader_of(user_field(result, "lease"));
+        struct bytes lease = wire_read_text(&reader);
+        (void)snprintf(worker->lease, sizeof worker->lease, "%.*s", BYTES_FORMAT(lease));
+    }
+}
+
+void
+workers_start(void)
+{
+    static const struct user_kind operator_kind = {.act = operate, .answered = operator_answered};
+    static const struct user_kind worker_kind = {.act = work, .answered = worker_answered};
+    user_start(&operator_user, &operator_kind);
+    for (unsigned i = 0; i < WORKERS; i++) {
+        user_start(&workers[i].user, &worker_kind);
+    }
+}

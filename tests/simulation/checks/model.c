@@ -590,6 +590,15 @@ removal_end(const struct keep *keep, uint64_t last_seq, uint64_t earlier_end)
     return keep->seq <= last_seq + 1 ? keep->seq : last_seq + 1;
 }
 
+static void
+raise_level(const struct command *command, struct model_result *result)
+{
+    result->count = 1;
+    result->outcomes[0].changed = command->level > level;
+    level = command->level > level ? command->level : level;
+    epoch = command->ends_epoch == epoch ? (uint32_t)(now / 1000000) : epoch;
+}
+
 struct model_entry
 model_execute(uint64_t index, struct bytes entry)
 {
@@ -626,10 +635,7 @@ model_execute(uint64_t index, struct bytes entry)
                 defined = true;
                 break;
             case COMMAND_LEVEL:
-                result->count = 1;
-                result->outcomes[0].changed = command.level > level;
-                level = command.level > level ? command.level : level;
-                epoch = command.ends_epoch == epoch ? (uint32_t)(now / 1000000) : epoch;
+                raise_level(&command, result);
                 break;
             case COMMAND_TAKE:
                 take_oldest(command.take, events_before, result);

@@ -340,7 +340,11 @@ network_renew_links(void)
     for (unsigned to = 1; to <= members_count(); to++) {
         for (unsigned from = 1; from <= members_count(); from++) {
             if (from != to) {
-                plan_news(to, from, break_link, 1000);
+                /* Both ends learn of the new link before a message arrives on it. Otherwise one end
+                 * would forget the level that the other has just reported. */
+                struct letter *letter = mem_zalloc(sizeof *letter);
+                *letter = (struct letter){.from = from, .to = to, .news = break_link};
+                event_plan(0, 0, news_arrives, letter);
             }
         }
     }

@@ -207,10 +207,10 @@ class Worker(quorder.Test):
 
     def test_sigterm_while_taking_the_next_order(self):
         """The worker has printed a finished order, so it is taking the next one or waiting for it."""
-        names = [f"end-{number}" for number in range(10)]
-        for name in names[:5]:
-            self.order(name, "end")
-        for name in names[5:]:
+        names = [f"end-{number}" for number in range(15)]
+        for first, second, name in zip(names[0::3], names[1::3], names[2::3]):
+            self.order(first, "end")  # The previous worker may have served all earlier orders.
+            self.order(second, "end")
             worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", "guest=end",
                                 "--exec", "true", "--done", "serve")
             self.assertIn("SERVED", worker.stdout.readline())

@@ -75,7 +75,7 @@ read_rights(const struct wire_names *names, uint64_t *rights_out)
 
 /* Returns the name of the parameter that is invalid, or NULL. */
 static const char *
-read_change(struct node *node, enum access_change change, const struct wire_request *wire,
+read_change(struct node *node, uint8_t change, const struct wire_request *wire,
             struct access *access)
 {
     struct arena *arena = &node->arena;
@@ -106,8 +106,7 @@ static void
 write_change(struct node *node, struct request *request, const struct wire_request *wire)
 {
     struct access access;
-    const char *field =
-        read_change(node, (enum access_change)request->handler->action, wire, &access);
+    const char *field = read_change(node, (uint8_t)request->handler->action, wire, &access);
     if (field != NULL) {
         request_refuse_field(node, request, field,
                              strcmp(field, "name") == 0  ? "`root` and `timer` are reserved."

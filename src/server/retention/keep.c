@@ -107,7 +107,7 @@ HANDLER(WIRE_KEEP_STATUS) = {.read = read_keep_status};
 static void
 write_hold(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    const struct keep keep = {.action = (enum keep_action)request->handler->action,
+    const struct keep keep = {.action = (uint8_t)request->handler->action,
                               .name = wire->name,
                               .machine = wire->machine,
                               .has_seq = wire->has_seq,

@@ -73,8 +73,10 @@ wait_for_chunk(struct readers *readers, struct list *chunk)
     readers->last_served = queue_kind;
     struct list *queue = &readers->queues[queue_kind];
     uint32_t share = queue->count / QO_READERS + 1;
-    while (chunk->count < share && chunk->count < QO_READ_CHUNK_MAX && queue->count > 0) {
-        list_append(chunk, list_pop(queue));
+    struct list_link *link;
+    while (chunk->count < share && chunk->count < QO_READ_CHUNK_MAX &&
+           (link = list_pop(queue)) != NULL) {
+        list_append(chunk, link);
     }
     pthread_mutex_unlock(&readers->lock);
     QO_POST(chunk->count > 0 && chunk->count <= QO_READ_CHUNK_MAX);
@@ -119,8 +121,8 @@ run_chunk(struct readers *readers, struct list *chunk)
     size_t bytes = 0;
     int64_t begun_us = clock_monotonic_us();
     struct store_view *view = store_view_begin(readers->store);
-    while (chunk->count > 0) {
-        struct read_job *job = queue_pop(chunk);
+    struct read_job *job;
+    while ((job = queue_pop(chunk)) != NULL) {
         reading_run(job, readers->store, view);
         list_append(&done, &job->link);
         bytes += job->out.size;

@@ -159,12 +159,12 @@ class Forget(quorder.Test):
         self.assertEqual(self.client.call("order.get", id="m-000")["version"], 3)
 
     def test_a_list_of_ids_from_windows(self):
-        for parcel in ("w-1", "w-2"):
+        for parcel in ("list-1", "list-2"):
             self.create(parcel)
             self.send(parcel, "deliver")
-        self.ctl("order", "forget", "-", "--reason", "request of May", lines="\ufeffw-1\r\n\r\nw-2\r\n")
-        self.assert_forgotten("w-1")
-        self.assert_forgotten("w-2")
+        self.ctl("order", "forget", "-", "--reason", "request of May", lines="\ufefflist-1\r\n\r\nlist-2\r\n")
+        self.assert_forgotten("list-1")
+        self.assert_forgotten("list-2")
 
     def test_ids_with_control_characters(self):
         parcel = "x\x9b2J\u202e\\n"

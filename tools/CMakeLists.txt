@@ -6,8 +6,14 @@ function(qo_builtin_machine file)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
     file(READ "${file}" machine_hex HEX)
     string(REGEX REPLACE "(..)" "0x\\1," machine_bytes "${machine_hex}")
-    file(CONFIGURE OUTPUT builtin.h CONTENT
-        "static const unsigned char builtin_machine[] = {@machine_bytes@};\n" @ONLY)
+    set(header builtin.h)
+    set(array builtin_machine)
+    if(ARGC GREATER 1) # A second machine of a tool has its own name, for the header and the array.
+        set(header "${ARGV1}.h")
+        set(array "${ARGV1}")
+    endif()
+    file(CONFIGURE OUTPUT "${header}" CONTENT
+        "static const unsigned char @array@[] = {@machine_bytes@};\n" @ONLY)
 endfunction()
 
 foreach(tool common ctl bench replay gate)

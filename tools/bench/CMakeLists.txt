@@ -1,8 +1,10 @@
 qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/machines/bench.yaml")
+qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/machines/order@2.yaml" shop_machine)
 
 # All sources except main.c, for the unit tests.
 add_library(qo_bench STATIC
-    connections.c cycle.c histogram.c load.c nodes.c op.c orders.c report.c run.c slots.c watch.c)
+    connections.c cycle.c histogram.c load.c nodes.c op.c orders.c report.c run.c shop.c slots.c
+    stock.c watch.c)
 target_include_directories(qo_bench
     PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_link_libraries(qo_bench

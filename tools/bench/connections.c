@@ -245,8 +245,8 @@ record_op(struct load *load, const struct slot *slot)
     uint64_t latency = load->now_ns - slot->intended_ns;
     histogram_record(&load->second, latency);
     if (load->phase == PHASE_MEASURED) {
-        result->ops++;
-        result->ops_by_kind[slot->op.kind]++;
+        result->ops += op_parts(load->world);
+        result->ops_by_kind[slot->op.kind] += op_parts(load->world);
         uint64_t pause = load->now_ns - load->last_done_ns;
         result->longest_pause_ns =
             pause > result->longest_pause_ns ? pause : result->longest_pause_ns;
@@ -263,7 +263,10 @@ record_op(struct load *load, const struct slot *slot)
 static void
 handle_unexpected(struct load *load, struct connection *connection, struct slot *slot)
 {
-    if (slot->op.kind == OP_CREATE) {
+    if (load->world->shop != NULL) {
+        slot->op.step = SHOP_DELIVER; /* Abandons the life, as if this was its last step. */
+        slot_finish(load, connection, slot);
+    } else if (slot->op.kind == OP_CREATE) {
         slot_finish(load, connection, slot);
     } else if (slot->op.kind == OP_REFRESH) {
         /* The read has failed too, so the order's state stays unknown and no other op may use the
@@ -317,7 +320,12 @@ handle_answer(struct load *load, struct connection *connection, const struct wir
     case OP_DONE:
         if (slot->op.kind != OP_REFRESH) {
             load->result->replays += verdict.replayed ? 1 : 0;
+            slot->op.seq = verdict.seq;
             record_op(load, slot);
+        } else if (slot->op.part + 1u < op_parts(load->world)) {
+            slot->op.part++;
+            slot_send(load, connection, slot);
+            break;
         }
         slot_finish(load, connection, slot);
         break;

@@ -41,7 +41,7 @@ handle_interrupt(int number)
 static uint64_t
 next_due_ns(const struct load *load)
 {
-    return load->start_ns + load->started * SECOND_NS / load->options->rate;
+    return load->start_ns + load->started * SECOND_NS / load->options->rate * op_parts(load->world);
 }
 
 /* Starts the ops that are due, as long as open connections have free slots. */
@@ -145,7 +145,7 @@ print_second(struct load *load)
         fprintf(stderr,
                 "%4llu s%s  %8llu ops/s  p50 %8.3f ms  p99 %8.3f ms  max %8.3f ms  errors %llu\n",
                 (unsigned long long)second, load->phase == PHASE_WARMUP ? " (warm-up)" : "",
-                (unsigned long long)load->second.total,
+                (unsigned long long)load->second.total * op_parts(load->world),
                 (double)histogram_quantile(&load->second, 0.5) / 1e6,
                 (double)histogram_quantile(&load->second, 0.99) / 1e6,
                 (double)load->second.max / 1e6, (unsigned long long)(errors - load->errors_before));
@@ -175,7 +175,7 @@ record_unstarted_ops(struct load *load)
     for (; load->options->rate > 0 && next_due_ns(load) < load->now_ns; load->started++) {
         uint64_t due = next_due_ns(load);
         if (due >= load->measured_ns) {
-            result->not_begun++;
+            result->not_begun += op_parts(load->world);
             histogram_record(&result->latency[OP_TRANSITION], load->now_ns - due);
         }
     }
@@ -195,6 +195,7 @@ end_measured_time(struct load *load)
     record_unstarted_ops(load);
     watch_sample(load->watch, &result->after);
     load->phase = PHASE_ENDING;
+    slots_complete_lives(load);
 }
 
 /* Runs every TICK_NS. */
@@ -342,7 +343,8 @@ load_open(const struct run_options *options, struct op_world *world, struct watc
 {
     QO_PRE(options->connections > 0 && options->connections <= CONNECTIONS_MAX);
     QO_PRE(options->outstanding > 0 && options->outstanding <= QO_OUTSTANDING_MAX);
-    QO_PRE(world->orders->count >= 2 * options->connections * options->outstanding);
+    QO_PRE(world->shop != NULL ||
+           op_groups(world) >= 2 * options->connections * options->outstanding);
     struct load *load = mem_zalloc(sizeof *load);
     load->options = options;
     load->world = world;

@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "load.h"
 #include "report.h"
+#include "stock.h"
 #include "tools/options.h"
 #include "tools/target.h"
 #include "tools/text.h"
@@ -22,6 +23,9 @@ enum {
     KEY_ENDPOINTS = 1,
     KEY_CONNECTIONS,
     KEY_OUTSTANDING,
+    KEY_WORKLOAD,
+    KEY_ARTICLES,
+    KEY_BATCH,
     KEY_MIX,
     KEY_ORDERS,
     KEY_PREFIX,
@@ -53,11 +57,18 @@ static const struct option_spec specs[] = {
     {KEY_CONNECTIONS, 'c', "connections", "N", "number of connections (default 64)"},
     {KEY_OUTSTANDING, 'n', "outstanding", "N",
      "requests in flight on each connection (default 32)"},
+    {KEY_WORKLOAD, 0, "workload", "WORD",
+     "plain (default): transitions of a machine without rules; shop: create,\npay, ship and "
+     "deliver orders of order@2.yaml, then check the stock"},
+    {KEY_ARTICLES, 0, "articles", "N",
+     "shop: number of articles, of which each order buys three; with 1, all\nbuy the same "
+     "(default 1000)"},
+    {KEY_BATCH, 0, "batch", "N", "send batches of N operations (default: single requests)"},
     {KEY_MIX, 0, "mix", "LIST",
      "percentage of each operation, such as transition=80,create=5,read=15\n(default "
      "transition=100)"},
     {KEY_ORDERS, 0, "orders", "N", "number of orders, created if missing (default 100000)"},
-    {KEY_PREFIX, 0, "prefix", "TEXT", "prefix of their ids (default bench)"},
+    {KEY_PREFIX, 0, "prefix", "TEXT", "prefix of their ids, and of the articles (default bench)"},
     {KEY_RATE, 0, "rate", "N",
      "operations per second, with latency counted from when each was due\n(default: a closed loop, "
      "as fast as possible)"},
@@ -80,12 +91,15 @@ static const struct option_spec specs[] = {
     {KEY_HELP, 'h', "help", NULL, "print this help"},
 };
 enum { SPECS_COUNT = sizeof specs / sizeof specs[0], RUNS_MAX = 100, PREPARE_MS = 60000 };
+enum { ARTICLES_DEFAULT = 1000 };
 
 struct settings {
     struct endpoints endpoints;
     struct run_options load;
     struct nodes nodes;
-    uint32_t orders, runs, timeout_ms;
+    uint32_t orders, runs, timeout_ms, batch, articles;
+    bool is_shop;
+    const char *plain_option; /* An option that was given, and is only for the plain workload. */
     const char *prefix, *machine_file;
     enum wire_consistency consistency;
     uint64_t seed;
@@ -98,16 +112,16 @@ print_bench_help(void)
     printf("Measure the speed of a Quorder cluster and check every receipt.\n\n"
            "Usage: quorder-bench [options]\n\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
-    printf(
-        "\nThe machine and the orders stay in the cluster, unless the definition has `keep`,\n"
-        "which removes ended orders. Use a cluster that exists only for measuring.\n"
-        "\nExamples:\n"
-        "  quorder-bench                                      the defaults\n"
-        "  quorder-bench -c 64 -n 1 -s 60 --runs 5 -o json    median of five runs\n"
-        "  quorder-bench --rate 10000 --mix transition=90,read=10\n"
-        "  quorder-bench -c 1 -n 1 --orders 1000              latency of a single client\n\n"
-        "Exit status: 0 all answers correct and all outcomes known, 1 otherwise, 2 invalid usage,\n"
-        "3 no node reachable, 5 no leader.\n");
+    printf("\nThe machine and the orders stay in the cluster, unless the definition has `keep`,\n"
+           "which removes ended orders. Use a cluster that exists only for measuring.\n"
+           "\nExamples:\n"
+           "  quorder-bench                                      the defaults\n"
+           "  quorder-bench -c 64 -n 1 -s 60 --runs 5 -o json    median of five runs\n"
+           "  quorder-bench --workload shop -n 1                 a shop with 64 clients\n"
+           "  quorder-bench --rate 10000 --mix transition=90,read=10\n"
+           "  quorder-bench -c 1 -n 1 --orders 1000              latency of a single client\n\n"
+           "Exit status: 0 all answers and the stock correct and all outcomes known, 1 otherwise,\n"
+           "2 invalid usage, 3 no node reachable, 5 no leader.\n");
 }
 
 /* Parses one item of --mix, such as `read=15`, and moves `at` past it. */
@@ -218,9 +232,17 @@ set_option(struct settings *settings, int key, const char *value)
     case KEY_OUTSTANDING:
         return parse_u32("--outstanding", value, 1, QO_OUTSTANDING_MAX,
                          &settings->load.outstanding);
+    case KEY_WORKLOAD:
+        return parse_word("--workload", value, "plain", "shop", &settings->is_shop);
+    case KEY_ARTICLES:
+        return parse_u32("--articles", value, 1, SHOP_ARTICLES_MAX, &settings->articles);
+    case KEY_BATCH:
+        return parse_u32("--batch", value, 1, OP_BATCH_MAX, &settings->batch);
     case KEY_MIX:
+        settings->plain_option = "--mix";
         return parse_mix(value, settings->load.mix);
     case KEY_ORDERS:
+        settings->plain_option = "--orders";
         return parse_u32("--orders", value, 2, ORDERS_MAX, &settings->orders);
     case KEY_PREFIX:
         return parse_prefix(value, &settings->prefix);
@@ -242,6 +264,7 @@ set_option(struct settings *settings, int key, const char *value)
     case KEY_TIMEOUT:
         return parse_timeout(value, &settings->timeout_ms);
     case KEY_MACHINE:
+        settings->plain_option = "--machine";
         settings->machine_file = value;
         return true;
     case KEY_PIDS:
@@ -262,6 +285,40 @@ set_option(struct settings *settings, int key, const char *value)
     }
 }
 
+static bool
+check_plain_options(const struct settings *settings)
+{
+    uint64_t in_flight = (uint64_t)settings->load.connections * settings->load.outstanding *
+                         (settings->batch > 0 ? settings->batch : 1);
+    if (settings->articles > 0) {
+        fprintf(stderr, "--articles needs --workload shop.\n");
+    } else if (settings->batch > 0 && settings->load.mix[OP_READ] > 0) {
+        fprintf(stderr, "--batch is only for writes; remove the reads from --mix.\n");
+    } else if (settings->orders < 2 * in_flight) {
+        fprintf(stderr,
+                "--orders must be at least %llu, twice the number of operations in flight, because "
+                "each operation needs its own order.\n",
+                2 * (unsigned long long)in_flight);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static bool
+complete_shop_options(struct settings *settings)
+{
+    if (settings->plain_option != NULL) {
+        fprintf(stderr, "%s cannot be combined with --workload shop.\n", settings->plain_option);
+        return false;
+    }
+    settings->articles = settings->articles > 0 ? settings->articles : ARTICLES_DEFAULT;
+    /* For the report. One of the four steps of a life is a creation. */
+    settings->load.mix[OP_CREATE] = 100 / SHOP_STEPS;
+    settings->load.mix[OP_TRANSITION] = 100 - 100 / SHOP_STEPS;
+    return true;
+}
+
 /* Reads the command line. Returns an exit status. */
 static int
 read_bench_options(struct settings *settings, int argc, char **argv)
@@ -279,13 +336,7 @@ read_bench_options(struct settings *settings, int argc, char **argv)
                 argv[options.rest]);
         return EXIT_USAGE;
     }
-    uint64_t slots = (uint64_t)settings->load.connections * settings->load.outstanding;
-    if (settings->orders < 2 * slots) {
-        fprintf(
-            stderr,
-            "--orders must be at least %llu, twice the number of requests in flight, because each "
-            "request needs its own order.\n",
-            2 * (unsigned long long)slots);
+    if (!(settings->is_shop ? complete_shop_options(settings) : check_plain_options(settings))) {
         return EXIT_USAGE;
     }
     bool has_endpoints = settings->endpoints.count > 0;
@@ -307,8 +358,9 @@ make_nonce(char nonce[OP_NONCE_SIZE])
 }
 
 static int
-run_all(const struct settings *settings, struct op_world *world, struct watch *watch)
+run_all(const struct settings *settings, struct op_world *world, struct qo_client *client)
 {
+    struct watch *watch = watch_open(&settings->endpoints, client);
     struct run_result *results = mem_zalloc(settings->runs * sizeof *results);
     const struct run_result *runs[RUNS_MAX];
     uint32_t done = 0;
@@ -322,11 +374,18 @@ run_all(const struct settings *settings, struct op_world *world, struct watch *w
         is_interrupted = results[done].interrupted;
     }
     load_close(load);
-    char machine[QO_NAME_MAX + 1];
-    (void)snprintf(machine, sizeof machine, "%.*s", BYTES_FORMAT(world->cycle->name));
+    watch_close(watch);
+    char machine[QO_NAME_MAX + 1] = SHOP_MACHINE;
+    if (world->shop == NULL) {
+        (void)snprintf(machine, sizeof machine, "%.*s", BYTES_FORMAT(world->cycle->name));
+    }
     struct report report = {.options = &settings->load,
                             .machine = machine,
                             .orders = world->orders->count,
+                            .batch = settings->batch,
+                            .articles = settings->articles,
+                            .stock_is_wrong =
+                                world->shop != NULL && !stock_check(world->shop, client),
                             .seed = world->seed,
                             .runs = runs,
                             .runs_count = done};
@@ -340,29 +399,38 @@ run_all(const struct settings *settings, struct op_world *world, struct watch *w
     return is_ok ? EXIT_OK : EXIT_ERROR;
 }
 
-/* Connects, creates the orders and runs the load. Returns the exit status. */
+/* Connects, creates the orders or the stock, and runs the load. `cycle` is NULL for the shop
+ * workload. Returns the exit status. */
 static int
 measure_runs(const struct settings *settings, const struct cycle *cycle)
 {
     int status = EXIT_OK;
-    struct orders orders = {.items = NULL};
+    struct orders orders = {.prefix = settings->prefix, .prefix_size = strlen(settings->prefix)};
+    struct shop shop = {
+        .prefix = settings->prefix, .seed = settings->seed, .articles_count = settings->articles};
     struct op_world world = {.cycle = cycle,
                              .orders = &orders,
+                             .batch = settings->batch,
                              .seed = settings->seed,
                              .timeout_ms = settings->timeout_ms,
                              .consistency = settings->consistency};
-    struct qo_client *client =
-        target_open("quorder-bench", &settings->endpoints, PREPARE_MS, cycle->source, &status);
+    struct qo_client *client = target_open("quorder-bench", &settings->endpoints, PREPARE_MS,
+                                           cycle != NULL ? cycle->source : shop_source(), &status);
     if (client == NULL) {
         return status;
     }
     make_nonce(world.nonce);
     status = EXIT_ERROR;
-    if (orders_prepare(&orders, cycle, client, settings->prefix, settings->orders,
-                       settings->load.quiet)) {
-        struct watch *watch = watch_open(&settings->endpoints, client);
-        status = run_all(settings, &world, watch);
-        watch_close(watch);
+    if (cycle == NULL) {
+        shop.articles = mem_zalloc(shop.articles_count * sizeof *shop.articles);
+        world.shop = &shop;
+        if (stock_prepare(&shop, client)) {
+            status = run_all(settings, &world, client);
+        }
+        mem_free(shop.articles);
+    } else if (orders_prepare(&orders, cycle, client, settings->prefix, settings->orders,
+                              settings->load.quiet)) {
+        status = run_all(settings, &world, client);
         orders_free(&orders);
     }
     arena_free(&world.arena);
@@ -387,6 +455,9 @@ main(int argc, char **argv)
     int status = read_bench_options(&settings, argc, argv);
     if (status != EXIT_OK) {
         return status;
+    }
+    if (settings.is_shop) {
+        return measure_runs(&settings, NULL);
     }
     struct buf source = {0};
     struct cycle cycle;

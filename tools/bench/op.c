@@ -46,19 +46,26 @@ make_note(const struct op_world *world, uint64_t number, char out[OP_NOTE_SIZE])
     put_characters(op_random(&state), 2, out + 30);
 }
 
-/* Writes the id of the order and returns its size. */
-static size_t
-make_id(const struct op_world *world, const struct op *op, char out[QO_ID_MAX])
+static uint32_t
+order_index(const struct op_world *world, const struct op *op, uint32_t part)
 {
-    if (op->kind != OP_CREATE) {
-        QO_ASSERT(op->order < world->orders->count);
-        return orders_id(world->orders, op->order, out);
+    uint32_t index = op->order + part * op_groups(world);
+    QO_ASSERT(index < world->orders->count);
+    return index;
+}
+
+/* Writes the id of the order of a part and returns it. */
+static struct bytes
+make_id(const struct op_world *world, const struct op *op, uint32_t part, char out[QO_ID_MAX])
+{
+    if (world->shop == NULL && op->kind != OP_CREATE) {
+        return bytes_make(out, orders_id(world->orders, order_index(world, op, part), out));
     }
     size_t size = world->orders->prefix_size;
     memcpy(out, world->orders->prefix, size);
     out[size] = '+';
-    op_request_id(world, op->number, out + size + 1);
-    return size + 1 + OP_REQUEST_ID_SIZE;
+    op_request_id(world, (world->shop != NULL ? op->life : op->number) + part, out + size + 1);
+    return bytes_make(out, size + 1 + OP_REQUEST_ID_SIZE);
 }
 static_assert(PREFIX_MAX + 1 + OP_REQUEST_ID_SIZE <= QO_ID_MAX, "the id of a new order fits");
 
@@ -75,14 +82,48 @@ put_request_header(struct buf *out, uint32_t msgid, struct bytes method, uint32_
     wire_put_map(out, pairs);
 }
 
-/* Appends the parameters that follow `id` in a transition or a creation. */
+/* Returns the number of pairs that put_command() appends. */
+static uint32_t
+command_pairs(const struct op_world *world, const struct op *op)
+{
+    if (op->kind == OP_TRANSITION) {
+        return 5;
+    }
+    return world->shop != NULL ? 4 : 3;
+}
+
 static void
-put_command(const struct op_world *world, const struct op *op, struct buf *out)
+put_shop_step(const struct op_world *world, const struct op *op, uint32_t part, struct buf *out)
 {
     char note[OP_NOTE_SIZE];
+    enum shop_step step = (enum shop_step)op->step;
+    if (step == SHOP_CREATE) {
+        wire_put_key(out, "machine");
+        wire_put_key(out, SHOP_MACHINE);
+    } else {
+        wire_put_key(out, "event");
+        wire_put_text(out, shop_event(step));
+        wire_put_key(out, "expect_version");
+        wire_put_natural(out, op->step);
+    }
+    wire_put_key(out, "attributes");
+    make_note(world, op->number + part, note);
+    shop_put_attributes(world->shop, op->life + part, step, bytes_make(note, sizeof note), out);
+}
+
+/* Appends the parameters of a transition or a creation. */
+static void
+put_command(const struct op_world *world, const struct op *op, uint32_t part, struct buf *out)
+{
+    char id[QO_ID_MAX];
+    char note[OP_NOTE_SIZE];
     char request_id[OP_REQUEST_ID_SIZE];
-    if (op->kind == OP_TRANSITION) {
-        const struct order *order = &world->orders->items[op->order];
+    wire_put_key(out, "id");
+    wire_put_text(out, make_id(world, op, part, id));
+    if (world->shop != NULL) {
+        put_shop_step(world, op, part, out);
+    } else if (op->kind == OP_TRANSITION) {
+        const struct order *order = &world->orders->items[order_index(world, op, part)];
         wire_put_key(out, "event");
         wire_put_text(out, world->cycle->steps[order->state].event);
         wire_put_key(out, "expect_version");
@@ -90,15 +131,31 @@ put_command(const struct op_world *world, const struct op *op, struct buf *out)
         wire_put_key(out, "attributes");
         wire_put_map(out, 1);
         wire_put_key(out, CYCLE_ATTRIBUTE);
-        make_note(world, op->number, note);
+        make_note(world, op->number + part, note);
         wire_put_text(out, bytes_make(note, sizeof note));
     } else {
         wire_put_key(out, "machine");
         wire_put_text(out, world->cycle->name);
     }
-    op_request_id(world, op->number, request_id);
+    op_request_id(world, op->number + part, request_id);
     wire_put_key(out, "request_id");
     wire_put_text(out, bytes_make(request_id, sizeof request_id));
+}
+
+/* Appends the two parameters of order.batch. */
+static void
+put_batch(const struct op_world *world, const struct op *op, struct buf *out)
+{
+    wire_put_key(out, "atomic");
+    wire_put_boolean(out, false);
+    wire_put_key(out, "operations");
+    wire_put_array(out, world->batch);
+    for (uint32_t part = 0; part < world->batch; part++) {
+        wire_put_map(out, 1 + command_pairs(world, op));
+        wire_put_key(out, "op");
+        wire_put_text(out, bytes_text(op_kind_name((enum op_kind)op->kind)));
+        put_command(world, op, part, out);
+    }
 }
 
 void
@@ -113,29 +170,24 @@ void
 op_encode(const struct op_world *world, const struct op *op, uint32_t msgid, struct buf *out)
 {
     QO_PRE(op->number >> 48 == 0); /* Request ids contain only 48 bits. */
-    char id[QO_ID_MAX];
-    size_t id_size = make_id(world, op, id);
     uint32_t timeouts = world->timeout_ms != 0 ? 1 : 0;
-    bool is_local = op->kind == OP_READ && world->consistency == WIRE_LOCAL;
-    switch ((enum op_kind)op->kind) {
-    case OP_TRANSITION:
-        put_request_header(out, msgid, bytes_text("order.transition"), 5 + timeouts);
-        break;
-    case OP_CREATE:
-        put_request_header(out, msgid, bytes_text("order.create"), 3 + timeouts);
-        break;
-    case OP_READ:
-    case OP_REFRESH:
+    if (op->kind == OP_READ || op->kind == OP_REFRESH) {
+        char id[QO_ID_MAX];
+        bool is_local = op->kind == OP_READ && world->consistency == WIRE_LOCAL;
         put_request_header(out, msgid, bytes_text("order.get"), (is_local ? 2u : 1u) + timeouts);
-        break;
-    }
-    wire_put_key(out, "id");
-    wire_put_text(out, bytes_make(id, id_size));
-    if (op->kind == OP_TRANSITION || op->kind == OP_CREATE) {
-        put_command(world, op, out);
-    } else if (is_local) {
-        wire_put_key(out, "consistency");
-        wire_put_key(out, "local");
+        wire_put_key(out, "id");
+        wire_put_text(out, make_id(world, op, op->part, id));
+        if (is_local) {
+            wire_put_key(out, "consistency");
+            wire_put_key(out, "local");
+        }
+    } else if (world->batch > 0) {
+        put_request_header(out, msgid, bytes_text("order.batch"), 2 + timeouts);
+        put_batch(world, op, out);
+    } else {
+        const char *method = op->kind == OP_CREATE ? "order.create" : "order.transition";
+        put_request_header(out, msgid, bytes_text(method), command_pairs(world, op) + timeouts);
+        put_command(world, op, 0, out);
     }
     if (timeouts > 0) {
         wire_put_key(out, "timeout_ms");
@@ -154,42 +206,84 @@ reject_answer(struct op_verdict *verdict, const char *what, struct bytes id, uin
                    BYTES_FORMAT(id), what, (unsigned long long)got, (unsigned long long)want);
 }
 
-static void
-check_receipt(struct op_world *world, const struct op *op, const struct wire_receipt *receipt,
-              struct bytes id, struct op_verdict *verdict)
+/* Returns the receipt that a part must get, without its id. `seq` is the lowest correct value. */
+static struct wire_receipt
+expected_receipt(const struct op_world *world, const struct op *op, uint32_t part)
 {
-    struct order *order = op->kind == OP_TRANSITION ? &world->orders->items[op->order] : NULL;
-    const struct cycle_step *step = order != NULL ? &world->cycle->steps[order->state] : NULL;
-    uint64_t version = order != NULL ? order->version + 1 : 1;
-    uint64_t seq = order != NULL ? order->seq : 0;
-    struct bytes to = order != NULL
-                          ? step->to_name
-                          : machine_state_name(world->cycle->machine, world->cycle->initial);
-    struct bytes event = order != NULL ? step->event : bytes_text("create");
-    if (!bytes_equal(receipt->id, id)) {
+    if (world->shop != NULL) {
+        enum shop_step step = (enum shop_step)op->step;
+        return (struct wire_receipt){
+            .machine = bytes_text(SHOP_MACHINE),
+            .version = op->step + 1u,
+            .seq = op->seq + 1,
+            .event = shop_event(step),
+            .from = step == SHOP_CREATE ? BYTES_NONE : shop_state((enum shop_step)(op->step - 1)),
+            .to = shop_state(step)};
+    }
+    const struct cycle *cycle = world->cycle;
+    if (op->kind == OP_CREATE) {
+        return (struct wire_receipt){.machine = cycle->name,
+                                     .version = 1,
+                                     .seq = 1,
+                                     .event = bytes_text("create"),
+                                     .to = machine_state_name(cycle->machine, cycle->initial)};
+    }
+    const struct order *order = &world->orders->items[order_index(world, op, part)];
+    const struct cycle_step *step = &cycle->steps[order->state];
+    return (struct wire_receipt){.machine = cycle->name,
+                                 .version = order->version + 1,
+                                 .seq = order->seq + 1,
+                                 .event = step->event,
+                                 .from = step->from_name,
+                                 .to = step->to_name};
+}
+
+static void
+accept_receipt(struct op_world *world, const struct op *op, uint32_t part,
+               const struct wire_receipt *receipt, struct op_verdict *verdict)
+{
+    verdict->outcome = OP_DONE;
+    verdict->replayed = receipt->replayed;
+    verdict->seq = receipt->seq > verdict->seq ? receipt->seq : verdict->seq;
+    if (world->shop != NULL) {
+        shop_confirm(world->shop, op->life + part, (enum shop_step)op->step);
+    } else if (op->kind == OP_TRANSITION) {
+        struct order *order = &world->orders->items[order_index(world, op, part)];
+        order->version = receipt->version;
+        order->seq = receipt->seq;
+        order->state = world->cycle->steps[order->state].to;
+    }
+}
+
+/* Reads and checks the receipt of a part. */
+static void
+check_receipt(struct op_world *world, const struct op *op, uint32_t part,
+              struct wire_reader *reader, struct op_verdict *verdict)
+{
+    char text[QO_ID_MAX];
+    struct bytes id = make_id(world, op, part, text);
+    struct wire_receipt want = expected_receipt(world, op, part);
+    struct wire_receipt got;
+    if (!wire_read_receipt(reader, &got)) {
+        reject_answer(verdict, "malformed receipt", id, 0, 0);
+    } else if (!bytes_equal(got.id, id)) {
         reject_answer(verdict, "the receipt belongs to another order", id, 0, 0);
-    } else if (!bytes_equal(receipt->machine, world->cycle->name)) {
+    } else if (!bytes_equal(got.machine, want.machine)) {
         reject_answer(verdict, "the receipt has another machine", id, 0, 0);
-    } else if (receipt->version != version) {
-        reject_answer(verdict, "the receipt has an unexpected version", id, receipt->version,
-                      version);
-    } else if (!bytes_equal(receipt->to, to) || !bytes_equal(receipt->event, event) ||
-               (order != NULL ? !bytes_equal(receipt->from, step->from_name)
-                              : receipt->from.data != NULL)) {
+    } else if (got.version != want.version) {
+        reject_answer(verdict, "the receipt has an unexpected version", id, got.version,
+                      want.version);
+    } else if (!bytes_equal(got.to, want.to) || !bytes_equal(got.event, want.event) ||
+               (want.from.data != NULL ? !bytes_equal(got.from, want.from)
+                                       : got.from.data != NULL)) {
         reject_answer(verdict, "the receipt has an unexpected event or state", id, 0, 0);
-    } else if (receipt->seq <= seq) {
-        reject_answer(verdict, "seq has not increased", id, receipt->seq, seq + 1);
-    } else if (receipt->replayed && op->copies < 2) {
-        reject_answer(verdict, "replayed, although the request was sent once", id, receipt->version,
-                      version);
+    } else if (got.seq < want.seq) {
+        reject_answer(verdict, "seq has not increased", id, got.seq, want.seq);
+    } else if (got.replayed && op->copies < 2) {
+        reject_answer(verdict, "replayed, although the request was sent once", id, got.version,
+                      want.version);
     } else {
-        verdict->outcome = OP_DONE;
-        verdict->replayed = receipt->replayed;
-        if (order != NULL) {
-            order->version = receipt->version;
-            order->seq = receipt->seq;
-            order->state = step->to;
-        }
+        accept_receipt(world, op, part, &got, verdict);
     }
 }
 
@@ -197,7 +291,7 @@ static void
 check_order(struct op_world *world, const struct op *op, const struct wire_order *got,
             struct bytes id, struct op_verdict *verdict)
 {
-    struct order *order = &world->orders->items[op->order];
+    struct order *order = &world->orders->items[order_index(world, op, op->part)];
     int32_t state =
         got->state.data != NULL ? machine_state_find(world->cycle->machine, got->state) : -1;
     bool is_exact = op->kind == OP_READ && world->consistency == WIRE_LINEARIZABLE;
@@ -246,28 +340,59 @@ check_failure(struct op_world *world, struct bytes body, struct bytes id,
     }
 }
 
+/* Checks the result of order.batch. Looks for errors first: if the batch has to be sent again, it
+ * must be the same request, so none of its receipts may have changed the expected orders. */
+static void
+check_batch(struct op_world *world, const struct op *op, struct bytes body,
+            struct op_verdict *verdict)
+{
+    char text[QO_ID_MAX];
+    struct bytes receipts[OP_BATCH_MAX];
+    struct wire_reader reader = wire_reader_of(body);
+    uint32_t count = world->batch;
+    QO_PRE(count <= OP_BATCH_MAX);
+    bool is_valid = wire_read_map(&reader) == 1 &&
+                    bytes_equal(wire_read_text(&reader), bytes_text("results")) &&
+                    wire_read_array(&reader) == count;
+    for (uint32_t part = 0; part < count; part++) {
+        is_valid = is_valid && wire_read_map(&reader) == 1;
+        struct bytes key = wire_read_text(&reader);
+        if (!is_valid || !wire_skip(&reader, &receipts[part])) {
+            reject_answer(verdict, "malformed batch", make_id(world, op, part, text), 0, 0);
+            return;
+        }
+        if (!bytes_equal(key, bytes_text("receipt"))) {
+            check_failure(world, receipts[part], make_id(world, op, part, text), verdict);
+            return;
+        }
+    }
+    verdict->outcome = OP_DONE;
+    for (uint32_t part = 0; part < count && verdict->outcome == OP_DONE; part++) {
+        reader = wire_reader_of(receipts[part]);
+        check_receipt(world, op, part, &reader, verdict);
+    }
+}
+
 void
 op_check(struct op_world *world, const struct op *op, bool is_error, struct bytes body,
          struct op_verdict *verdict)
 {
     char text[QO_ID_MAX];
-    struct bytes id = bytes_make(text, make_id(world, op, text));
     struct wire_reader reader = wire_reader_of(body);
-    struct wire_receipt receipt;
     struct wire_order order;
+    bool is_write = op->kind == OP_TRANSITION || op->kind == OP_CREATE;
     arena_reset(&world->arena);
     verdict->replayed = false;
+    verdict->seq = 0;
     if (is_error) {
-        check_failure(world, body, id, verdict);
-    } else if (op->kind == OP_TRANSITION || op->kind == OP_CREATE) {
-        if (wire_read_receipt(&reader, &receipt)) {
-            check_receipt(world, op, &receipt, id, verdict);
-        } else {
-            reject_answer(verdict, "malformed receipt", id, 0, 0);
-        }
+        check_failure(world, body, make_id(world, op, op->part, text), verdict);
+    } else if (is_write && world->batch > 0) {
+        check_batch(world, op, body, verdict);
+    } else if (is_write) {
+        check_receipt(world, op, 0, &reader, verdict);
     } else if (wire_read_order(&reader, &world->arena, &order)) {
-        check_order(world, op, &order, id, verdict);
+        check_order(world, op, &order, make_id(world, op, op->part, text), verdict);
     } else {
-        reject_answer(verdict, "malformed order", id, 0, 0);
+        reject_answer(verdict, "malformed order", make_id(world, op, op->part, text), 0, 0);
     }
 }

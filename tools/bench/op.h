@@ -4,6 +4,8 @@
  * Encodes the request and checks the answer. The request id and the attribute `note` are calculated
  * from the op's `number`, so that a request that is sent again differs only in its message id.
  *
+ * With batches, an op is one request that does the same to several orders, which are its parts.
+ *
  * Thread: main.
  */
 #ifndef BENCH_OP_H
@@ -16,6 +18,7 @@
 #include "common/bytes.h"
 #include "cycle.h"
 #include "orders.h"
+#include "shop.h"
 #include "wire/request.h"
 #include "wire/response.h"
 
@@ -29,11 +32,14 @@ enum op_kind {
 const char *op_kind_name(enum op_kind kind);
 
 enum { OP_REQUEST_ID_SIZE = 16, OP_NOTE_SIZE = 32, OP_NONCE_SIZE = 8 };
+enum { OP_BATCH_MAX = 500 }; /* The answer must fit the input buffer (connections.h). */
 
 /* Shared by all ops of a run. */
 struct op_world {
-    const struct cycle *cycle;
-    struct orders *orders;
+    const struct cycle *cycle; /* NULL in the shop workload. */
+    struct shop *shop;         /* NULL in the plain workload. */
+    struct orders *orders;     /* In the shop workload, only the prefix is set. */
+    uint32_t batch;            /* Operations in each order.batch, or 0 for single requests. */
     char nonce[OP_NONCE_SIZE]; /* Makes the request ids of this process unique. */
     uint64_t seed;
     uint32_t timeout_ms; /* If 0, the server's default applies. */
@@ -42,11 +48,30 @@ struct op_world {
 };
 
 struct op {
-    uint64_t number; /* Unique in this process; below 2^48. */
-    uint32_t order;  /* Index in world->orders; unused for OP_CREATE. */
+    uint64_t number; /* Below 2^48. `number + part` is unique in this process. */
+    uint64_t life;   /* Shop: the `number` of the op that created the orders. */
+    uint64_t seq;    /* Shop: the highest seq of the previous step. */
+    uint32_t order;  /* Index of the first part in world->orders; unused for OP_CREATE. */
+    uint16_t part;   /* The part that OP_REFRESH reads. */
     uint16_t copies; /* How often the request has been sent. */
     uint8_t kind;    /* enum op_kind */
+    uint8_t step;    /* Shop: enum shop_step */
 };
+
+static inline uint32_t
+op_parts(const struct op_world *world)
+{
+    return world->batch > 0 ? world->batch : 1;
+}
+
+/* Returns the number of values that `op.order` can have. It is also the distance between the orders
+ * of two parts: neighbours in the store would be cheaper to write than the orders of a real batch.
+ */
+static inline uint32_t
+op_groups(const struct op_world *world)
+{
+    return world->orders->count / op_parts(world);
+}
 
 /* Appends the request to `out`. */
 void op_encode(const struct op_world *world, const struct op *op, uint32_t msgid, struct buf *out);
@@ -64,6 +89,7 @@ struct op_verdict {
     enum op_outcome outcome;
     enum qo_error error; /* For OP_RETRY and OP_REFUSED. */
     uint32_t retry_after_ms;
+    uint64_t seq;  /* For OP_DONE of a write: the highest seq of the receipts. */
     bool replayed; /* For OP_DONE: an earlier copy of the request had been executed. */
     char why[160]; /* The problem (OP_WRONG), or the server's message (OP_REFUSED). */
 };

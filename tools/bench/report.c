@@ -42,7 +42,7 @@ report_median(const struct report *report)
 bool
 report_is_ok(const struct report *report)
 {
-    bool is_ok = true;
+    bool is_ok = !report->stock_is_wrong;
     for (uint32_t i = 0; i < report->runs_count; i++) {
         const struct run_result *run = report->runs[i];
         is_ok = is_ok && run->errors[RUN_CODES + RUN_WRONG_ANSWER] == 0 && run->refused == 0 &&
@@ -157,10 +157,31 @@ print_nodes(FILE *out, const struct report *report, const struct run_result *run
     }
 }
 
+static void
+print_load(FILE *out, const struct report *report)
+{
+    const struct run_options *options = report->options;
+    fprintf(out, "load           %u connections with %u requests each, %s, machine %s, ",
+            options->connections, options->outstanding,
+            options->rate > 0 ? "fixed rate" : "closed loop", report->machine);
+    if (report->articles > 0) {
+        fprintf(out, "whole lives, %u article%s\n", report->articles,
+                report->articles == 1 ? "" : "s");
+        fprintf(out, "stock          %s\n",
+                report->stock_is_wrong ? "NOT confirmed" : "matches the receipts");
+    } else {
+        fprintf(out, "%u orders, transitions %u %%, creates %u %%, reads %u %%\n", report->orders,
+                options->mix[OP_TRANSITION], options->mix[OP_CREATE], options->mix[OP_READ]);
+    }
+    if (report->batch > 0) {
+        fprintf(out, "batches        %u ops each; the latencies below count whole batches\n",
+                report->batch);
+    }
+}
+
 void
 report_table(FILE *out, const struct report *report)
 {
-    const struct run_options *options = report->options;
     uint32_t median = report_median(report);
     const struct run_result *run = report->runs[median];
     if (report->runs_count > 1) {
@@ -170,12 +191,7 @@ report_table(FILE *out, const struct report *report)
         }
         fprintf(out, " ops/s; * is the median, which is shown below\n");
     }
-    fprintf(out,
-            "load           %u connections with %u requests each, %s, machine %s, %u orders, "
-            "transitions %u %%, creates %u %%, reads %u %%\n",
-            options->connections, options->outstanding,
-            options->rate > 0 ? "fixed rate" : "closed loop", report->machine, report->orders,
-            options->mix[OP_TRANSITION], options->mix[OP_CREATE], options->mix[OP_READ]);
+    print_load(out, report);
     fprintf(out, "throughput     %.0f ops/s over %.1f s%s\n", ops_per_second(run), run->seconds,
             run->interrupted ? " (interrupted)" : "");
     fprintf(out, "longest pause  %.3f ms\n", (double)run->longest_pause_ns / 1e6);
@@ -350,6 +366,12 @@ report_json(FILE *out, const struct report *report)
     json_set(object, "rate", json_integer(report->options->rate));
     json_set(object, "warmup_s", json_integer(report->options->warmup_s));
     json_set(object, "seed", json_natural(report->seed));
+    json_set(object, "workload", json_string(report->articles > 0 ? "shop" : "plain"));
+    json_set(object, "batch", json_integer(report->batch));
+    if (report->articles > 0) {
+        json_set(object, "articles", json_integer(report->articles));
+        json_set(object, "stock_is_correct", json_boolean(!report->stock_is_wrong));
+    }
     json_set(object, "mix",
              json_pack("{s:i,s:i,s:i}", "transition", (int)report->options->mix[OP_TRANSITION],
                        "create", (int)report->options->mix[OP_CREATE], "read",

@@ -50,7 +50,7 @@ enum {
 
 struct run_result {
     double seconds; /* Length of the measured time, which follows the warm-up. */
-    uint64_t ops;   /* Completed during the measured time. */
+    uint64_t ops;   /* Completed during the measured time. Each part of a batch counts. */
     uint64_t ops_by_kind[OP_KINDS];
     /* Latencies, in nanoseconds, of the ops that were due during the measured time. If an op never
      * started, its latency is the time from when it was due to the end of the measured time. */

@@ -37,15 +37,16 @@ static uint32_t
 pick_order(struct load *load)
 {
     struct orders *orders = load->world->orders;
+    uint32_t count = op_groups(load->world);
     uint32_t order = 0;
     for (uint32_t i = 0; i < PICKS_MAX; i++) {
-        order = (uint32_t)(((op_random(&load->random) >> 32) * orders->count) >> 32);
+        order = (uint32_t)(((op_random(&load->random) >> 32) * count) >> 32);
         if (!orders->items[order].is_busy) {
             return order;
         }
     }
     while (orders->items[order].is_busy) {
-        order = (order + 1) % orders->count;
+        order = (order + 1) % count;
     }
     return order;
 }
@@ -61,21 +62,59 @@ slot_send(struct load *load, struct connection *connection, struct slot *slot)
     op_encode(load->world, &slot->op, slot->generation << SLOT_BITS | index, &connection->out);
 }
 
+/* Puts the next op into a free slot. In the shop workload, slot_finish() has chosen its step. */
+static void
+assign_op(struct load *load, struct slot *slot, uint64_t intended_ns)
+{
+    QO_PRE(slot->state == SLOT_FREE);
+    struct op op = {.number = load->next_number, .step = slot->op.step};
+    load->next_number += op_parts(load->world);
+    if (load->world->shop == NULL) {
+        op.kind = (uint8_t)pick_kind(load);
+        if (op.kind != OP_CREATE) {
+            op.order = pick_order(load);
+            load->world->orders->items[op.order].is_busy = true;
+        }
+    } else if (op.step == SHOP_CREATE) {
+        op.kind = OP_CREATE;
+        op.life = op.number;
+    } else {
+        op.kind = OP_TRANSITION;
+        op.life = slot->op.life;
+        op.seq = slot->op.seq;
+    }
+    slot->op = op;
+    slot->intended_ns = intended_ns;
+    load->in_flight++;
+    load->started++;
+}
+
 void
 slot_start(struct load *load, struct connection *connection, struct slot *slot,
            uint64_t intended_ns)
 {
-    QO_PRE(slot->state == SLOT_FREE);
-    enum op_kind kind = pick_kind(load);
-    slot->op = (struct op){.number = load->next_number++, .kind = (uint8_t)kind};
-    if (kind != OP_CREATE) {
-        slot->op.order = pick_order(load);
-        load->world->orders->items[slot->op.order].is_busy = true;
-    }
-    slot->intended_ns = intended_ns;
-    load->in_flight++;
-    load->started++;
+    assign_op(load, slot, intended_ns);
     slot_send(load, connection, slot);
+}
+
+void
+slots_complete_lives(struct load *load)
+{
+    for (uint32_t left = load->free_count; left > 0; left--) {
+        uint32_t index = load->free_slots[load->first_free];
+        struct connection *connection = &load->connections[index / load->options->outstanding];
+        struct slot *slot = &connection->slots[index % load->options->outstanding];
+        load->first_free = (load->first_free + 1) % load->slots_count;
+        load->free_count--;
+        if (slot->op.step == SHOP_CREATE) {
+            slot_queue(load, connection, slot);
+        } else { /* The connection may be closed, so connection_resume() sends the request. */
+            assign_op(load, slot, load->now_ns);
+            slot->state = SLOT_WAITING;
+            slot->due_ns = load->now_ns;
+            connection->waiting++;
+        }
+    }
 }
 
 void
@@ -92,14 +131,18 @@ void
 slot_finish(struct load *load, struct connection *connection, struct slot *slot)
 {
     QO_PRE(slot->state == SLOT_SENT && load->in_flight > 0);
-    if (slot->op.kind != OP_CREATE) {
+    if (load->world->shop != NULL) {
+        slot->op.step = (uint8_t)((slot->op.step + 1) % SHOP_STEPS);
+    } else if (slot->op.kind != OP_CREATE) {
         load->world->orders->items[slot->op.order].is_busy = false;
     }
     slot->state = SLOT_FREE;
     load->in_flight--;
-    if (load->options->rate > 0) {
-        slot_queue(load, connection, slot);
-    } else if (load->phase != PHASE_ENDING) {
+    bool continues =
+        load->phase == PHASE_ENDING ? slot->op.step != SHOP_CREATE : load->options->rate == 0;
+    if (continues) {
         slot_start(load, connection, slot, load->now_ns);
+    } else if (load->options->rate > 0) {
+        slot_queue(load, connection, slot);
     }
 }

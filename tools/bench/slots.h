@@ -5,6 +5,9 @@
  * more than one request in flight for an order, so that each answer can be checked against the
  * previous answer for the same order.
  *
+ * In the shop workload (shop.h), a slot plays the steps of one life after the other. At the end of
+ * a run, it completes the life that it has begun.
+ *
  * Thread: main.
  */
 #ifndef BENCH_SLOTS_H
@@ -18,6 +21,9 @@ void slot_queue(struct load *load, const struct connection *connection, const st
 /* Starts a new op, which was due at `intended_ns`, in a free slot. */
 void slot_start(struct load *load, struct connection *connection, struct slot *slot,
                 uint64_t intended_ns);
+/* At the end of a run with a fixed rate, starts the queued slots that are in the middle of a life.
+ */
+void slots_complete_lives(struct load *load);
 /* Appends the request of the slot to the output of its connection. */
 void slot_send(struct load *load, struct connection *connection, struct slot *slot);
 void slot_send_later(struct load *load, struct connection *connection, struct slot *slot,

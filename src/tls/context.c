@@ -196,3 +196,15 @@ tls_trust_directory(void *ssl_context, const char *directory)
 {
     (void)X509_STORE_load_path(SSL_CTX_get_cert_store(ssl_context), directory);
 }
+
+bool
+tls_expect_server(void *ssl_context, const char *host, const char *ca_file)
+{
+    X509_VERIFY_PARAM *checks = SSL_CTX_get0_param(ssl_context);
+    bool is_set = (X509_VERIFY_PARAM_set1_ip_asc(checks, host) == 1 ||
+                   X509_VERIFY_PARAM_set1_host(checks, host, 0) == 1) &&
+                  (ca_file != NULL ? SSL_CTX_load_verify_file(ssl_context, ca_file)
+                                   : SSL_CTX_set_default_verify_paths(ssl_context)) == 1;
+    ERR_clear_error();
+    return is_set;
+}

@@ -15,10 +15,10 @@ target_link_libraries(qo_tools PUBLIC PkgConfig::JANSSON PRIVATE PkgConfig::YAML
 # fopencookie(), pthread_cond_clockwait() and wcwidth() need more than _DEFAULT_SOURCE.
 set_source_files_properties(pending.c text.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 
-add_library(qo_tools_results STATIC pending.c results.c target.c)
+add_library(qo_tools_results STATIC notice.c pending.c results.c target.c)
 target_sources(qo_tools_results PUBLIC
     FILE_SET HEADERS BASE_DIRS include
-    FILES include/tools/pending.h include/tools/results.h include/tools/target.h)
+    FILES include/tools/notice.h include/tools/pending.h include/tools/results.h include/tools/target.h)
 target_link_libraries(qo_tools_results PUBLIC qo_client qo_tools PRIVATE qo_flags)
 
 add_library(qo_tools_pictures STATIC
@@ -31,8 +31,8 @@ qo_module(tools_records
     SOURCES
         files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/join.c
         files/plan.c files/records.c files/refused.c files/search.c files/seen.c files/survey.c
-        files/table.c files/typed.c
+        files/table.c files/typed.c operations.c
     HEADERS
         include/tools/bounds.h include/tools/counts.h include/tools/plan.h include/tools/records.h
-        include/tools/seen.h include/tools/typed.h
+        include/tools/operations.h include/tools/seen.h include/tools/typed.h
     USES_IN_HEADERS tools_results machine)

@@ -88,12 +88,33 @@ json_escape_hidden(char *text)
     return text;
 }
 
+/* Reports whether a result of json_dumps() has a real: a digit before `.` or `e`, outside strings.
+ */
+static bool
+has_real(const char *text)
+{
+    bool in_string = false;
+    for (const char *at = text; *at != '\0'; at++) {
+        if (in_string && *at == '\\') {
+            at++;
+        } else if (*at == '"') {
+            in_string = !in_string;
+        } else if (!in_string && *at >= '0' && *at <= '9' && (at[1] == '.' || at[1] == 'e')) {
+            return true;
+        }
+    }
+    return false;
+}
+
 char *
 json_print(json_t *value, size_t flags)
 {
     flags |= JSON_ENCODE_ANY;
     char *text = json_dumps(value, flags | JSON_REAL_PRECISION(15));
     QO_ASSERT(text != NULL);
+    if (!has_real(text)) {
+        return json_escape_hidden(text);
+    }
     json_t *read = json_loads(text, JSON_DECODE_ANY, NULL);
     if (!json_equal(read, value)) {
         free(text);

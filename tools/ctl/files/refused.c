@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "orders/operations.h"
+#include "tools/operations.h"
 
 enum { REPORTED_MAX = 10 }; /* The number of refused rows that are printed. */
 

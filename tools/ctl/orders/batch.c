@@ -18,19 +18,16 @@
 #include "common/assert.h"
 #include "failures.h"
 #include "hints.h"
-#include "orders/operations.h"
+#include "machines/cache.h"
 #include "output.h"
 #include "repeat.h"
 #include "tools/json.h"
+#include "tools/operations.h"
 #include "tools/results.h"
-
-/* The maximum size of the JSON lines that are sent in one request. It is well below the limit of a
- * message, because the request can be larger than these lines: `1e1,` has 4 bytes in JSON but 9 in
- * MessagePack, and a request id is added to every line. */
-enum { LINES_BYTES_MAX = (int)QO_MESSAGE_MAX / 8 * 3 };
 
 struct batch {
     struct ctl *ctl;
+    struct machine_cache cache;
     struct operations list;
     bool is_numbered; /* A line may have several operations, so messages count items instead. */
     json_t *rows;
@@ -55,8 +52,8 @@ describe_missing(struct batch *batch, unsigned long index, const struct qo_failu
     (void)json_object_update(brought, json_object_get(line, "attributes"));
     (void)json_object_update(brought, json_object_get(line, "first_of"));
     hint_missing_attributes(
-        machine_cache_get(&batch->list.cache, operation->machine, operation->machine_version),
-        brought, &text);
+        machine_cache_get(&batch->cache, operation->machine, operation->machine_version), brought,
+        &text);
     json_decref(brought);
     json_t *message = text.size > 0 ? json_sprintf("%.*s.", BYTES_FORMAT(text)) : NULL;
     buf_free(&text);
@@ -355,6 +352,20 @@ print_batch_summary(struct batch *batch, int status)
     return status;
 }
 
+static const struct machine *
+find_batch_machine(void *context, const char *name, uint64_t version)
+{
+    struct batch *batch = context;
+    return machine_cache_get(&batch->cache, name, version);
+}
+
+static struct qo_result *
+call_for_batch(void *context, struct qo_request *request)
+{
+    struct batch *batch = context;
+    return ctl_call(batch->ctl, request);
+}
+
 int
 run_order_batch(struct ctl *ctl)
 {
@@ -367,20 +378,21 @@ run_order_batch(struct ctl *ctl)
     struct items *items = items_open(input);
     struct batch *batch = mem_zalloc(sizeof *batch);
     batch->ctl = ctl;
-    batch->list.ctl = ctl;
-    batch->list.cache.ctl = ctl;
+    batch->list.lookups = (struct operations_lookups){find_batch_machine, call_for_batch, batch};
+    batch->cache.ctl = ctl;
     batch->list.is_atomic = (ctl->given & OWN(KEY_ATOMIC)) != 0;
     batch->rows = json_array();
     ctl_make_request_id(ctl, batch->list.is_atomic
                                  ? "request id"
                                  : "to repeat this batch without a second effect, add "
                                    "--request-id");
+    batch->list.request_id = ctl->request_id;
     int status = send_all(batch, items);
     operations_clear(&batch->list);
     print_rows(batch);
     status = print_batch_summary(batch, status);
     json_decref(batch->rows);
-    machine_cache_free(&batch->list.cache);
+    machine_cache_free(&batch->cache);
     mem_free(batch);
     items_close(items);
     input_close(input);

@@ -1,7 +1,6 @@
 /* See post.h. Thread: the one that delivers webhooks (webhooks.c). */
 #include "webhooks/post.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +9,7 @@
 
 #include "common/assert.h"
 #include "tls/context.h"
-#include "tools/json.h"
-#include "tools/results.h"
-#include "tools/times.h"
+#include "tools/notice.h"
 
 struct post {
     CURL *curl;
@@ -26,21 +23,6 @@ struct post {
 
 /* -- The request ----------------------------------------------------------------------------- */
 
-static char *
-make_body(const struct qo_event *event)
-{
-    char type[2 * QO_NAME_MAX + 2], time[TIME_TEXT_SIZE];
-    json_t *body = json_object();
-    (void)snprintf(type, sizeof type, "%s.%s", event->machine, event->event);
-    time_to_text(event->at_us, time);
-    json_set(body, "type", json_text(type));
-    json_set(body, "timestamp", json_text(time));
-    json_set(body, "data", json_of_event(event));
-    char *text = json_print(body, JSON_COMPACT);
-    json_decref(body);
-    return text;
-}
-
 static void
 add_header(struct post *post, const char *name, const char *value)
 {
@@ -51,12 +33,10 @@ add_header(struct post *post, const char *name, const char *value)
 }
 
 static void
-add_headers(struct post *post, const struct post_options *options, const struct qo_event *event)
+add_headers(struct post *post, const struct post_options *options, const char *id)
 {
-    char id[64], seconds[32], signatures[SIGNATURES_SIZE];
+    char seconds[32], signatures[SIGNATURES_SIZE];
     int64_t now_s = time(NULL); /* NOLINT: the receiver compares it with its clock. */
-    (void)snprintf(id, sizeof id, "%llu-%llu", (unsigned long long)event->epoch,
-                   (unsigned long long)event->seq);
     (void)snprintf(seconds, sizeof seconds, "%lld", (long long)now_s);
     signing_sign(options->key, options->consumer, options->secret_version, id, now_s,
                  bytes_text(post->body), signatures);
@@ -158,8 +138,9 @@ post_start(CURLM *multi, const struct post_options *options, const struct qo_eve
     QO_ASSERT(post->curl != NULL);
     post->context = context;
     post->target = options->target;
-    post->body = make_body(event);
-    add_headers(post, options, event);
+    struct notice notice = notice_make(event);
+    post->body = notice.body;
+    add_headers(post, options, notice.id);
     set_options(post, options->url);
     cache_authorities(post->curl);
     CURLMcode code = curl_multi_add_handle(multi, post->curl);

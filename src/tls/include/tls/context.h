@@ -54,4 +54,9 @@ void tls_context_export(const struct tls_context *context, struct tls_pair *pair
  * that `openssl rehash` has prepared. They are read on demand. */
 void tls_trust_directory(void *ssl_context, const char *directory);
 
+/* Makes a client's SSL_CTX of another library accept only certificates for `host`, a name or an IP
+ * address, from the authorities in `ca_file`, or from those of the system if it is NULL. Returns
+ * false if the file cannot be read. */
+bool tls_expect_server(void *ssl_context, const char *host, const char *ca_file);
+
 #endif

@@ -1,15 +1,15 @@
-/* See operations.h. Thread: main. */
-#include "orders/operations.h"
+/* See tools/operations.h. Thread: one in the process. */
+#include "tools/operations.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "calls.h"
 #include "common/assert.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"
+#include "tools/times.h"
 #include "tools/typed.h"
 
 enum { PROBLEM_SIZE = 1024 };
@@ -116,9 +116,9 @@ set_request_id(const struct operations *list, struct line *line, struct qo_opera
         return reject_line(line, "In an atomic batch, all operations have the same request id; set "
                                  "it with --request-id.");
     }
-    if (!list->is_atomic && operation->request_id == NULL) {
-        int size = snprintf(line->request_id, sizeof line->request_id, "%s-%llu",
-                            list->ctl->request_id, (unsigned long long)line->number);
+    if (!list->is_atomic && operation->request_id == NULL && list->request_id != NULL) {
+        int size = snprintf(line->request_id, sizeof line->request_id, "%s-%llu", list->request_id,
+                            (unsigned long long)line->number);
         if (size >= (int)sizeof line->request_id) {
             return reject_line(line, "--request-id is too long: line numbers are added to it.");
         }
@@ -190,12 +190,12 @@ fetch_machines(struct operations *list, const struct machine *machines[], const 
             ids[i] = list->items[indexes[done + i]].id;
         }
         struct qo_request request = {.method = QO_METHOD_GET_MANY, .ids = ids, .ids_count = asked};
-        struct qo_result *result = ctl_call(list->ctl, &request);
+        struct qo_result *result = list->lookups.call(list->lookups.context, &request);
         size_t got = 0;
         const struct qo_order *orders = result != NULL ? qo_result_orders(result, &got) : NULL;
         for (size_t i = 0; i < got; i++) {
-            machines[indexes[done + i]] =
-                machine_cache_get(&list->cache, orders[i].machine, orders[i].machine_version);
+            machines[indexes[done + i]] = list->lookups.find_machine(
+                list->lookups.context, orders[i].machine, orders[i].machine_version);
         }
         qo_result_free(result);
         if (got == 0) {
@@ -222,8 +222,8 @@ find_machines(struct operations *list, const struct machine *machines[QO_OPERATI
         const struct qo_operation *creation =
             operation->method == QO_METHOD_CREATE ? operation : find_creation(list, i);
         if (creation != NULL) {
-            machines[i] =
-                machine_cache_get(&list->cache, creation->machine, creation->machine_version);
+            machines[i] = list->lookups.find_machine(list->lookups.context, creation->machine,
+                                                     creation->machine_version);
         } else if (operation->id[0] != '\0' && strlen(operation->id) <= QO_ID_MAX) {
             /* Only valid ids are looked up: an invalid one would fail the lookup of all orders. */
             unknown[unknown_count++] = i;
@@ -240,6 +240,9 @@ read_attributes(struct line *line, const struct machine *machine)
     const char *name = NULL;
     json_t *value = NULL;
     char why[VALUE_WHY_SIZE];
+    if (line->now_us != 0) {
+        time_set_now(line->now_us);
+    }
     line->attributes = qo_attributes_new();
     json_object_foreach(json_object_get(line->json, "attributes"), name, value)
     {

@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "feed/feed.h"
 #include "machine/machine.h"
+#include "mechanism.h"
 #include "parts.h"
 #include "store/forget.h"
 #include "store/keep.h"
@@ -18,6 +19,7 @@ struct forgets {
     /* For each enum store_forget_kind: the id of the last order that a scan has examined. If it is
      * empty, the next scan starts with the first order. */
     struct buf last[STORE_FORGOTTEN + 1];
+    bool examines_all; /* The scan ignores QO_FORGET_LOOK_MAX. */
     struct host_work work;
     struct arena arena; /* Holds the ids in `orders`. */
     uint32_t count;
@@ -178,7 +180,8 @@ run_scan(struct host_work *work)
     struct store_view *view = store_view_begin(engine->store);
     arena_reset(&forgets->arena);
     forgets->count = 0;
-    scan_rows(forgets, view, STORE_WAITING, QO_FORGET_LOOK_MAX);
+    scan_rows(forgets, view, STORE_WAITING,
+              forgets->examines_all ? UINT32_MAX : QO_FORGET_LOOK_MAX);
     if (forgets->level >= LEVEL_6 && store_view_keep(view)->machines_count > 0) {
         scan_rows(forgets, view, STORE_FORGOTTEN, QO_FORGOTTEN_LOOK_MAX);
         if (forgets->count == 0) {
@@ -234,3 +237,21 @@ forgets_scan_now(struct engine *engine)
     engine->forgets->next_us = 0;
     forgets_tick(engine);
 }
+
+/* -- For the manual clock ---------------------------------------------------------------------- */
+
+static bool
+forgets_are_busy(const struct engine *engine)
+{
+    return engine->forgets->busy;
+}
+
+static void
+scan_all_now(struct engine *engine)
+{
+    buf_clear(&engine->forgets->last[STORE_WAITING]);
+    engine->forgets->examines_all = true;
+    forgets_scan_now(engine);
+}
+
+const struct mechanism forgets_mechanism = {.is_busy = forgets_are_busy, .run = scan_all_now};

@@ -5,6 +5,7 @@
 #include "common/level.h"
 #include "common/limits.h"
 #include "forgets.h"
+#include "mechanism.h"
 #include "parts.h"
 #include "spread.h"
 #include "store/keep.h"
@@ -365,3 +366,77 @@ engine_overdue(const struct engine *engine, uint32_t *machine, int64_t *overdue_
     *overdue_us_out = keeping->overdue_us[*machine];
     return latest_definition(registry, (*machine)++);
 }
+
+/* -- For the manual clock ---------------------------------------------------------------------- */
+
+static bool
+keeping_is_busy(const struct engine *engine)
+{
+    return engine->keeping->busy || engine->keeping->in_round;
+}
+
+static void
+start_round_now(struct engine *engine)
+{
+    engine->keeping->next_us = 0;
+    keeping_tick(engine);
+}
+
+/* Returns the time of the machine's first event that is not older than `time`, or INT64_MAX. After
+ * many events of other machines, returns the time of the next one of those. */
+static int64_t
+first_event_since(struct store_view *view, uint16_t machine, int64_t time)
+{
+    int64_t oldest;
+    uint32_t looks = QO_KEEP_ORDERS_MAX;
+    uint64_t from = keep_find_time(view, keep_first(store_view_keep(view), machine), time, &oldest);
+    oldest = keep_find_oldest(view, machine, &from, UINT64_MAX, &looks);
+    if (looks == 0) {
+        (void)keep_find_time(view, from, time, &oldest);
+    }
+    return oldest;
+}
+
+/* Returns when a shorter period takes effect, or `limit` if that is earlier. Without a new
+ * definition this happens at most once, so a binary search finds it. */
+static int64_t
+end_of_period(const struct registry *registry, uint16_t machine, int64_t now, int64_t limit)
+{
+    int64_t period = keep_period(registry, REGISTRY_PUBLISHED, machine, now);
+    if (keep_period(registry, REGISTRY_PUBLISHED, machine, limit) == period) {
+        return limit;
+    }
+    while (limit - now > 1) {
+        int64_t middle = now + (limit - now) / 2;
+        if (keep_period(registry, REGISTRY_PUBLISHED, machine, middle) == period) {
+            now = middle;
+        } else {
+            limit = middle;
+        }
+    }
+    return limit;
+}
+
+/* Data becomes too old when an event reaches the age of its period, or when a shorter period takes
+ * effect. */
+static int64_t
+next_removal(struct engine *engine, int64_t now, int64_t limit)
+{
+    const struct registry *registry = store_registry(engine->store);
+    if (!keeps_for_a_time(engine)) {
+        return limit;
+    }
+    struct store_view *view = store_view_begin(engine->store);
+    uint32_t machines = registry_machines_count(registry, REGISTRY_PUBLISHED);
+    for (uint32_t i = 0; i < machines; i++) {
+        uint16_t machine = (uint16_t)i;
+        int64_t period = keep_period(registry, REGISTRY_PUBLISHED, machine, now);
+        int64_t at = period == 0 ? INT64_MAX : first_event_since(view, machine, now - period);
+        limit = at < limit - period ? at + period + 1 : limit;
+        limit = end_of_period(registry, machine, now, limit);
+    }
+    store_view_end(view);
+    return limit;
+}
+
+const struct mechanism keeping_mechanism = {keeping_is_busy, start_round_now, next_removal};

@@ -38,6 +38,9 @@ struct engine {
     int64_t next_time_report_us; /* For report_time_ahead(). */
     /* The last delivered entry that may raise the level. 0 if there was none. */
     uint64_t level_index;
+    uint64_t own_executed;             /* Counts the executed proposals of the engine itself. */
+    struct manual_clock *manual_clock; /* NULL if the time follows the members' clocks. */
+    int64_t manual_time;               /* The time of new entries, if there is a manual clock. */
     bool disk_low;
     bool watermark_moved; /* New events were executed in this iteration of the loop. */
     bool writes_member;   /* A COMMAND_MEMBER is in flight. */

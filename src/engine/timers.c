@@ -3,6 +3,7 @@
 
 #include "common/assert.h"
 #include "common/limits.h"
+#include "mechanism.h"
 #include "parts.h"
 
 struct timers {
@@ -19,6 +20,7 @@ struct timers {
     struct deadline_place from, next; /* Where the scan starts, and where it has stopped. */
     int64_t until;                    /* Deadlines up to this time are due. */
     int64_t floor; /* No entry that is executed after the start of the scan has an earlier time. */
+    uint64_t floor_index; /* Such entries have a higher index. */
     struct host_work work;
     struct arena arena; /* Memory of `rows`. */
     uint32_t rows_count;
@@ -89,7 +91,7 @@ static void
 advance_place(struct timers *timers)
 {
     if (timers->busy_reign == timers->reign) {
-        const struct deadline_place floor = {timers->floor, 0};
+        const struct deadline_place floor = {timers->floor, timers->floor_index};
         timers->place = deadline_place_before(timers->next, floor) ? timers->next : floor;
     }
 }
@@ -158,7 +160,41 @@ timers_tick(struct engine *engine)
     timers->next_us = now_us + (int64_t)QO_TIMER_SCAN_MS * 1000;
     timers->from = timers->place;
     timers->floor = writes_time_floor(engine);
+    /* A manual clock stays at `floor`, where stale rows could otherwise fill every scan. */
+    timers->floor_index = engine->manual_clock != NULL ? engine->view.index : 0;
     timers->until = writes_time(engine);
     timers->work = (struct host_work){.run = run_scan, .done = scan_done, .owner = engine};
     engine->host->work(engine->host->context, &timers->work);
 }
+
+/* -- For the manual clock ---------------------------------------------------------------------- */
+
+static bool
+timers_are_busy(const struct engine *engine)
+{
+    return engine->timers->busy;
+}
+
+static void
+scan_now(struct engine *engine)
+{
+    engine->timers->next_us = 0;
+    timers_tick(engine);
+}
+
+static int64_t
+next_deadline(struct engine *engine, int64_t now, int64_t limit)
+{
+    struct timers *timers = engine->timers;
+    const struct deadline_place end = {limit, 0};
+    struct deadline_place place = timers->place;
+    struct store_deadline row = {.deadline = limit};
+    uint32_t count = 0;
+    (void)now;
+    while (count == 0 && deadline_place_before(place, end)) {
+        count = store_scan_deadlines(engine->store, place, limit, &timers->arena, &row, 1, &place);
+    }
+    return row.deadline;
+}
+
+const struct mechanism timers_mechanism = {timers_are_busy, scan_now, next_deadline};

@@ -105,6 +105,9 @@ writes_add_own(struct engine *engine, const struct command *commands, uint32_t c
 int64_t
 writes_time(struct engine *engine)
 {
+    if (engine->manual_clock != NULL) {
+        return engine->manual_time;
+    }
     struct leader_clock *clock = &engine->writes->clock;
     int64_t now_us = engine->host->monotonic_us(engine->host->context);
     int64_t majority_us;
@@ -123,7 +126,7 @@ int64_t
 engine_time(struct engine *engine)
 {
     int64_t majority_us;
-    if (engine->view.ready) {
+    if (engine->view.ready || engine->manual_clock != NULL) {
         return writes_time(engine);
     }
     bool known = consensus_time(engine->consensus, &majority_us);
@@ -134,7 +137,8 @@ int64_t
 engine_time_ahead_us(struct engine *engine)
 {
     int64_t majority_us;
-    if (!engine->view.ready || !consensus_time(engine->consensus, &majority_us)) {
+    if (!engine->view.ready || engine->manual_clock != NULL ||
+        !consensus_time(engine->consensus, &majority_us)) {
         return 0;
     }
     int64_t ahead_us = writes_time(engine) - majority_us;
@@ -320,6 +324,12 @@ has_commands(const struct engine *engine)
     return engine->writes->pending.count > 0 || keeping_removal_due(engine);
 }
 
+bool
+writes_are_executed(const struct engine *engine)
+{
+    return engine->writes->batches == NULL && !has_commands(engine);
+}
+
 void
 writes_flush(struct engine *engine)
 {
@@ -401,6 +411,7 @@ writes_executed(struct engine *engine, const struct executed *executed)
         if (slot->proposer.request != NULL) {
             answer_request(engine, slot, results);
         } else {
+            engine->own_executed++;
             slot->proposer.done(engine, true);
         }
     }

@@ -43,6 +43,9 @@ int64_t writes_time(struct engine *engine);
  * node leads. */
 int64_t writes_time_floor(struct engine *engine);
 
+/* Reports whether no command waits or is in flight. */
+bool writes_are_executed(const struct engine *engine);
+
 /* Proposes the waiting commands. Called at the end of each turn. */
 void writes_flush(struct engine *engine);
 /* Answers the requests of an executed entry. */

@@ -8,14 +8,23 @@
 
 #include "common/assert.h"
 #include "common/limits.h"
+#include "common/moment.h"
 #include "process/build_version.h"
+#include "process/temporary.h"
 
 static const char help_text[] =
     "quorderd " QUORDER_VERSION ": a node of a Quorder cluster\n"
     "\n"
     "  quorderd --dev [--data DIR] [--listen HOST:PORT]\n"
     "      Run a single node for development. It needs no configuration. By default it listens\n"
-    "      on 127.0.0.1:7401 and keeps its data in ./quorder-dev.\n"
+    "      on 127.0.0.1:7401 and keeps its data in ./quorder-dev. With port 0 it selects a free\n"
+    "      port, and prints `listening HOST:PORT` when it is ready.\n"
+    "  quorderd --dev --temporary [--listen HOST:PORT] [--clock TIME]\n"
+    "      Run a node for tests. It syncs nothing, ends when its standard input closes, and "
+    "leaves\n"
+    "      no files. With --clock, its time starts at TIME, such as 2026-01-01T00:00:00Z, and "
+    "moves\n"
+    "      only with `quorderctl clock advance`.\n"
     "  quorderd init --data DIR --cluster ID --id N --member N=HOST:PORT ... [--shards 16]\n"
     "      Create the node directory of one of the first members. Run it once for each of them,\n"
     "      with the same --cluster, --member list and --shards. Ids start at 1. Clients and\n"
@@ -101,6 +110,8 @@ static const struct option options[] = {
     {"help", no_argument, NULL, 'h'},
     {"version", no_argument, NULL, 'v'},
     {"dev", no_argument, NULL, 'd'},
+    {"temporary", no_argument, NULL, 't'},
+    {"clock", required_argument, NULL, 'T'},
     {"config", required_argument, NULL, 'c'},
     {"cluster", required_argument, NULL, 'C'},
     {"id", required_argument, NULL, 'i'},
@@ -189,6 +200,50 @@ set_cluster(struct arguments *arguments, const char *id)
     arguments->has_cluster = true;
 }
 
+static void
+set_clock(struct node_options *node, const char *text)
+{
+    if (!moment_read(text, &node->clock) || node->clock <= 0 || node->clock > TEMPORARY_CLOCK_MAX) {
+        arguments_reject(
+            "--clock must be a time like 2026-01-01T00:00:00Z, after the start of 1970", text);
+    }
+}
+
+static void
+set_setting(struct arguments *arguments, const char *flag, const char *value)
+{
+    if (strcmp(flag, "data") != 0) {
+        arguments->setting = flag;
+    }
+    if (strcmp(flag, "listen") == 0) {
+        const char *port = strrchr(value, ':');
+        arguments->listen_any_port = port != NULL && strcmp(port, ":0") == 0 ? value : NULL;
+        if (arguments->listen_any_port != NULL) {
+            return;
+        }
+    }
+    arguments_set(&arguments->config, flag, value);
+}
+
+static void
+check_dev_flags(struct arguments *arguments)
+{
+    const struct node_options *node = &arguments->config.node;
+    if (node->is_temporary && !arguments->dev) {
+        arguments_reject("--temporary needs --dev", NULL);
+    }
+    if (node->is_temporary && node->directory != NULL) {
+        arguments_reject(
+            "--temporary excludes --data: the node creates and removes its own directory", NULL);
+    }
+    if (node->clock != 0 && !node->is_temporary) {
+        arguments_reject("--clock needs --temporary", NULL);
+    }
+    if (arguments->listen_any_port != NULL && !arguments->dev) {
+        arguments_set(&arguments->config, "listen", arguments->listen_any_port); /* Rejects it. */
+    }
+}
+
 /* Reads the files given with --config before all other flags, because flags take precedence. Finds
  * --config with getopt(), because it may be spelled `--config=FILE`. Invalid flags are not reported
  * here, but when arguments_parse() runs getopt() again. */
@@ -224,6 +279,12 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             exit(0);
         case 'd':
             arguments->dev = true;
+            break;
+        case 't':
+            arguments->config.node.is_temporary = true;
+            break;
+        case 'T':
+            set_clock(&arguments->config.node, optarg);
             break;
         case 'c':
             break;
@@ -265,10 +326,7 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             arguments->look = true;
             break;
         case 'S':
-            arguments_set(&arguments->config, options[place].name, optarg);
-            if (strcmp(options[place].name, "data") != 0) {
-                arguments->setting = options[place].name;
-            }
+            set_setting(arguments, options[place].name, optarg);
             break;
         default:
             exit(EXIT_USAGE); /* getopt has printed the error. */
@@ -277,4 +335,5 @@ arguments_parse(struct arguments *arguments, int count, char **values)
     if (optind < count) {
         arguments_reject("unexpected argument", values[optind]);
     }
+    check_dev_flags(arguments);
 }

@@ -19,6 +19,7 @@ enum { EXIT_USAGE = 2 };
 struct arguments {
     struct config config;
     bool dev;
+    const char *listen_any_port; /* --listen, if its port is 0. It is not in `config` then. */
     bool has_id, has_shards, has_cluster;
     /* The next fields are options of the subcommands that their comments name. */
     const char *from;           /* join, restore */

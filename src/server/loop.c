@@ -47,6 +47,7 @@
 #include "store/index.h"
 #include "store/keep.h"
 #include "store/room.h"
+#include "testing/testing.h"
 
 static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
 #define X(method, ...) [method] = &method##_HANDLER,
@@ -64,6 +65,7 @@ static uv_signal_t signals[3];
 static uint64_t sweep_free_bytes, sweep_margin_bytes;
 static char store_directory[QO_PATH_MAX];
 static const char *listens_later; /* The address to listen on; NULL once the port is open. */
+static const char *prints_later;  /* The address to print on standard output, or NULL. */
 
 /* -- Callbacks of the engine ------------------------------------------------------------------- */
 
@@ -113,7 +115,7 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
 
 /* -- Callbacks of the sessions ----------------------------------------------------------------- */
 
-static const struct session_handler session_handler = {
+static struct session_handler session_handler = {
     .handle = dispatch_request,
     .greets_as_peer = old_peer_greets,
     .identify = hello_identify,
@@ -141,6 +143,19 @@ on_listening(const char *address)
              (unsigned long long)log.last_index, (unsigned long long)node.view->seq,
              node.options.directory);
     consensus_port_opened(node.consensus);
+    prints_later = node.options.prints_address ? address : NULL;
+}
+
+/* The first entry of a new cluster sets its epoch and its level. */
+static void
+print_when_ready(void)
+{
+    if (prints_later != NULL && node.view->ready && node.view->epoch != 0) {
+        health_tick(&node); /* Sets `caught_up`. */
+        (void)printf("listening %s\n", prints_later);
+        (void)fflush(stdout);
+        prints_later = NULL;
+    }
 }
 
 /* Explains why the port is still closed, if the node must execute entries first. */
@@ -180,8 +195,11 @@ end_iteration(void)
          * connections in the meantime, and their requests must not be proposed. */
         sessions_close_reset(&node);
     }
-    takes_progress(&node);
-    leases_progress(&node);
+    /* Workers wait while the clock advances: it would outrun them and end their leases. */
+    if (node.testing == NULL || !testing_advance_clock(&node)) {
+        takes_progress(&node);
+        leases_progress(&node);
+    }
     if (engine_turn(node.engine)) {
         read_jobs_progress(&node);
         feeds_progress(&node);
@@ -190,6 +208,7 @@ end_iteration(void)
     old_leader_flush(&node);
     sessions_flush(&node);
     listen_when_ready();
+    print_when_ready();
     shutdown_continue(&node);
     node.status_fresh = false;
 }
@@ -436,6 +455,10 @@ loop_run(const struct node_options *options)
     node.consumer_gauges = consumer_gauges_new();
     node.requests = requests_open();
     node.certificate = certificate_open(&node);
+    if (options->is_temporary) {
+        node.testing = testing_open(&node);
+        session_handler.handle = testing_dispatch;
+    }
     node.sessions = sessions_open(&node, &session_handler);
     node.feeds = feeds_open();
     node.takes = takes_open();

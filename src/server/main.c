@@ -20,7 +20,9 @@
 #include "members/join.h"
 #include "process/address.h"
 #include "process/config.h"
+#include "process/log_time.h"
 #include "process/restart.h"
+#include "process/temporary.h"
 
 /* Prints the reason as a plain message instead of a log line, because no node runs yet. */
 static _Noreturn void
@@ -308,14 +310,53 @@ check_dev_directory(const struct config *config)
     check_dev_address(address);
 }
 
+/* For --dev with port 0. A directory that an earlier --dev has created keeps its address. */
+static void
+select_port(struct config *config, const char *listen)
+{
+    struct consensus_identity identity;
+    char address[QO_ADDRESS_MAX + 1], why[ADDRESS_WHY_MAX];
+    if (consensus_read_identity(config->node.directory, &identity) &&
+        strncmp(identity.members[0].address, listen, strlen(listen) - 1) == 0) {
+        arguments_set(config, "listen", identity.members[0].address);
+    } else if (address_reserve_port(listen, address, why)) {
+        arguments_set(config, "listen", address);
+    } else {
+        (void)fprintf(stderr, "quorderd: cannot listen on %s: %s\n", listen, why);
+        exit(FATAL_NETWORK);
+    }
+    config->node.prints_address = true;
+}
+
+static void
+prepare_temporary(struct config *config)
+{
+    if (config->node.clock != 0) {
+        log_time_set_manual();
+    }
+    const char *directory = temporary_begin();
+    if (directory == NULL) {
+        (void)fprintf(stderr, "quorderd: cannot create a temporary directory: %s; set TMPDIR\n",
+                      strerror(errno));
+        exit(FATAL_DIRECTORY);
+    }
+    arguments_set(config, "data", directory);
+    config->node.prints_address = true;
+}
+
 /* quorderd --dev: creates a cluster of one if the directory is empty. */
 static void
 prepare_dev(struct arguments *arguments)
 {
     uint64_t random;
     char why[CONSENSUS_TEXT_MAX];
-    if (arguments->config.node.directory == NULL) {
+    if (arguments->config.node.is_temporary) {
+        prepare_temporary(&arguments->config);
+    } else if (arguments->config.node.directory == NULL) {
         arguments_set(&arguments->config, "data", "quorder-dev");
+    }
+    if (arguments->listen_any_port != NULL) {
+        select_port(&arguments->config, arguments->listen_any_port);
     }
     if (!consensus_directory_is_free(arguments->config.node.directory)) {
         check_dev_directory(&arguments->config);
@@ -381,6 +422,9 @@ main(int count, char **values)
     if (!joins && (arguments.has_id || arguments.has_cluster || arguments.has_shards ||
                    arguments.identity.members_count > 0)) {
         arguments_reject("--id, --cluster, --member and --shards are for `quorderd init`", NULL);
+    }
+    if (joins && arguments.config.node.is_temporary) {
+        arguments_reject("a temporary node cannot join a cluster", NULL);
     }
     if (arguments.dev) {
         prepare_dev(&arguments);

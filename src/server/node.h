@@ -43,6 +43,9 @@ struct node_options {
     uint64_t compaction_bytes_per_s;    /* 0: default */
     uint64_t transfer_bytes_per_s;      /* For backups and rebuilds; 0: default */
     uint32_t heartbeat_ms, election_ms; /* 0: default */
+    bool is_temporary;                  /* A node for tests (process/temporary.h). */
+    int64_t clock;       /* The start of a temporary node's manual clock; 0 if it has none. */
+    bool prints_address; /* On standard output, once the node accepts every request. */
 };
 
 struct node {
@@ -74,6 +77,7 @@ struct node {
     struct metrics *metrics;
     struct resource_sums *resource_sums;
     struct consumer_gauges *consumer_gauges;
+    struct testing *testing; /* NULL unless the node is temporary. */
 
     /* `polled_last_us` is the time at which the loop began its last wait for input, and `polled_us`
      * the time at which it began the wait before that one. All input that the loop reads now has

@@ -295,6 +295,13 @@
 #define FILE_NUMBER KEY("file", TYPE(NATURAL), REQUEST(file), "The number of the file, from 1.")
 #define OFFSET KEY("offset", TYPE(NATURAL), REQUEST(offset), "The number of bytes to skip.")
 
+/* A node for tests. */
+#define BY_MS KEY("by_ms", TYPE(NATURAL), REQUEST_HAS(by_ms), "How far to move the time.")
+#define TO_TIME KEY("to", TYPE(TIME), REQUEST_HAS(until), "The time to move to.")
+#define NEXT_FAULT                                                                                 \
+    KEY("next", ONE_OF(NAME, "lost_answer unavailable"), REQUEST(action),                          \
+        "The fault of the next write.")
+
 /* Between nodes. */
 #define NODE_ID KEY("node_id", TYPE(NATURAL), REQUEST(node_id), "The node that connects.")
 #define ORIGIN KEY("origin", TYPE(NATURAL), REQUEST(node_id), "The node that the client asked.")

@@ -463,6 +463,14 @@ reject_method(struct decoding *d, struct bytes method)
                                                   .method = wire_cut_text(method, FIELD_KEY_MAX)});
 }
 
+static bool
+find_method(const struct wire_decoder *decoder, struct bytes name, enum wire_method *method)
+{
+    return wire_find_method(name, method) &&
+           (*method != WIRE_CLOCK_ADVANCE || decoder->has_clock) &&
+           (*method != WIRE_TEST_FAULT || decoder->has_faults);
+}
+
 bool
 wire_decode_request(struct wire_decoder *decoder, struct bytes message, struct arena *arena,
                     struct wire_request *request_out, struct wire_refusal *refusal_out)
@@ -489,7 +497,7 @@ wire_decode_request(struct wire_decoder *decoder, struct bytes message, struct a
                                          .timeout_ms = QO_TIMEOUT_MS_DEFAULT,
                                          .take_limit = 1,
                                          .limit = QO_LIMIT_DEFAULT};
-    bool valid = wire_find_method(envelope.method, &request_out->method)
+    bool valid = find_method(decoder, envelope.method, &request_out->method)
                      ? (!envelope.notification || request_out->method == WIRE_FEED_CREDIT
                             ? decode_params(&d, envelope.params)
                             : decode_reject_field(&d, bytes_text("method"),

@@ -686,6 +686,35 @@ class Cluster:
                     return events
 
 
+class TemporaryNode(Cluster):
+    """A node whose time moves only with advance(). It cannot restart."""
+
+    START = 1_767_225_600_000_000  # 2026-01-01T00:00:00Z
+
+    def __init__(self, name, nodes=1, flags=(), environment=""):
+        assert nodes == 1 and not environment
+        self.begin(name, 1)
+        with open(self.log(1), "a", encoding="utf-8") as log:
+            self.process = subprocess.Popen(
+                [BUILD / "src" / "server" / "quorderd", "--dev", "--temporary", "--listen", "127.0.0.1:0",
+                 "--clock", "2026-01-01T00:00:00Z", *flags],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+        (self.directory / "node-1.pid").write_text(str(self.process.pid))
+        with self.process.stdout as output:
+            line = output.readline()
+        assert line.startswith("listening "), self.logs()
+        self.moved[1] = line.split()[1]
+        self.base = 0
+
+    def advance(self, seconds):
+        with self.connect(1, HANG) as connection:
+            return connection.call("clock.advance", by_ms=round(seconds * 1000), timeout_ms=60_000)
+
+    def end(self):
+        self.process.stdin.close()
+        assert self.process.wait(HANG) == 0, self.logs()
+
+
 class Test(unittest.TestCase):
     """Base class of tests. All tests of a class use one cluster. If a test fails, the cluster's
     directory is kept."""

@@ -225,6 +225,14 @@ class Tour:
         self.show("access.remove", name="shop")
         self.show("audit.read", limit=2)
 
+    def testing(self) -> None:
+        node = quorder.TemporaryNode("reference-clock")
+        with node.connect(1, quorder.HANG) as self.connection:
+            self.show("clock.advance", by_ms=1_800_000)
+            self.show("test.fault", next="lost_answer")
+        node.end()
+        shutil.rmtree(node.directory)
+
 
 def signed(text: str) -> str:
     return hmac.new(SECRET.encode(), text.encode(), "sha256").hexdigest()
@@ -243,6 +251,7 @@ def run() -> list[Answer]:
                          tour.personal_data, tour.retention, tour.backups, tour.members, tour.access):
                 part()
             tour.connection.close()
+            tour.testing()
         finally:
             cluster.end()
     assert not quorder.FAULTS.search(cluster.log(1).read_text()), f"see {cluster.log(1)}"

@@ -82,10 +82,22 @@ disk_names(void *context, void (*each)(void *arg, const char *name), void *arg)
     return error;
 }
 
+static bool skips_syncs;
+
+void
+log_disk_skip_syncs(void)
+{
+    skips_syncs = true;
+}
+
 /* Opens a file for durable writes, without the page cache if the file system supports that. */
 static int
 open_file(struct log_disk_real *real, const char *name, int flags)
 {
+    if (skips_syncs) {
+        atomic_store(&real->buffered, true);
+        return openat(real->directory, name, flags | O_RDWR | O_CLOEXEC, 0600);
+    }
     flags |= O_RDWR | O_DSYNC | O_CLOEXEC;
     int file = openat(real->directory, name, flags | O_DIRECT, 0600);
     if (file < 0 && errno == EINVAL) { /* For example tmpfs of older kernels. */

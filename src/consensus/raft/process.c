@@ -9,6 +9,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "consensus/consensus.h"
+#include "log/log_disk.h"
 #include "state.h"
 
 /* The minimum size of libuv's pool. A checkpoint occupies one thread while it flushes the store,
@@ -104,4 +105,10 @@ consensus_prepare_process(void)
         (void)signal(SIGPIPE, SIG_IGN); /* Writing to a closed connection just fails. */
         start_pool();
     }
+}
+
+void
+consensus_skip_syncs(void)
+{
+    log_disk_skip_syncs();
 }

@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "common/assert.h"
-#include "common/clock.h"
 #include "common/limits.h"
 #include "machine/machine.h"
+#include "process/log_time.h"
 #include "requests/handler.h"
 #include "requests/readers.h"
 #include "requests/reading.h"
@@ -106,7 +106,8 @@ warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_f
     bool is_shorter = number >= 0 && keep_us > 0 && (last_us == 0 || keep_us < last_us);
     if (is_shorter && found->warnings_count < MACHINE_FINDINGS_MAX) {
         uint64_t first = keep_first(store_view_keep(view), (uint16_t)number);
-        uint64_t end = keep_find_time(view, first, clock_wall_us() - keep_us, &oldest);
+        int64_t now = log_time_estimate(store_view_applied(view)->time);
+        uint64_t end = keep_find_time(view, first, now - keep_us, &oldest);
         bool complete;
         uint32_t count =
             keep_count_ended(view, (uint16_t)number, end, QO_KEEP_COUNT_MAX, &complete);

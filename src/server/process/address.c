@@ -114,3 +114,35 @@ address_can_listen(const char *address, char *why_out)
     (void)snprintf(why_out, ADDRESS_WHY_MAX, "%s", strerror(-fd));
     return fd == -EADDRINUSE && !address_served(&where);
 }
+
+bool
+address_reserve_port(const char *address, char *out, char *why_out)
+{
+    const int yes = 1, host_size = (int)(strrchr(address, ':') - address);
+    struct sockaddr_storage where;
+    (void)snprintf(out, QO_ADDRESS_MAX + 1, "%.*s:65535", host_size, address);
+    if (!address_valid(out, why_out)) {
+        (void)snprintf(why_out, ADDRESS_WHY_MAX, "the host is invalid");
+        return false;
+    }
+    if (!address_resolve(out, &where, why_out)) {
+        return false;
+    }
+    in_port_t *port = where.ss_family == AF_INET6 ? &((struct sockaddr_in6 *)&where)->sin6_port
+                                                  : &((struct sockaddr_in *)&where)->sin_port;
+    socklen_t size = sockaddr_size(&where);
+    *port = 0;
+    /* This socket stays open and never listens, so address_listen() can bind the port too. */
+    int fd = socket(where.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
+        bind(fd, (const struct sockaddr *)&where, size) != 0 ||
+        getsockname(fd, (struct sockaddr *)&where, &size) != 0) {
+        (void)snprintf(why_out, ADDRESS_WHY_MAX, "%s", strerror(errno));
+        if (fd >= 0) {
+            (void)close(fd);
+        }
+        return false;
+    }
+    (void)snprintf(out, QO_ADDRESS_MAX + 1, "%.*s:%u", host_size, address, (unsigned)ntohs(*port));
+    return true;
+}

@@ -4,10 +4,10 @@
 
 #include "apply/refusals.h"
 #include "common/assert.h"
-#include "common/clock.h"
 #include "common/limits.h"
 #include "consensus/host.h"
 #include "consensus/parcels.h"
+#include "process/log_time.h"
 #include "requests/handler.h"
 #include "requests/wait.h"
 #include "store/clean.h"
@@ -63,7 +63,7 @@ int64_t
 cleans_unclean_us(const struct node *node)
 {
     int64_t since_us = store_unclean_since(node->store);
-    int64_t age_us = clock_wall_us() - since_us;
+    int64_t age_us = log_time_estimate(node->view->time) - since_us;
     return since_us == 0 ? 0 : age_us > 0 ? age_us : 1;
 }
 

@@ -5,9 +5,9 @@
  * removal until it is released. */
 #include "store/keep.h"
 #include "common/assert.h"
-#include "common/clock.h"
 #include "common/limits.h"
 #include "machine/machine.h"
+#include "process/log_time.h"
 #include "requests/handler.h"
 #include "requests/reading.h"
 #include "requests/writes.h"
@@ -34,8 +34,7 @@ static void
 append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us)
 {
     const struct definition *latest = latest_definition(reading, machine);
-    int64_t last = store_view_applied(reading->view)->time, now = clock_wall_us();
-    now = last > now ? last : now;
+    int64_t now = log_time_estimate(store_view_applied(reading->view)->time);
     int64_t period = dry_run_us > 0
                          ? dry_run_us
                          : keep_period(reading->registry, REGISTRY_PUBLISHED, machine, now);

@@ -293,6 +293,10 @@ flush_session(struct session *session)
     if (session->state == SESSION_FREE || session->state == SESSION_CLOSING) {
         return;
     }
+    if (session->has_lost_answer) {
+        session_close_now(session);
+        return;
+    }
     if (session_unsent_bytes(session) > (size_t)2 * QO_CONNECTION_ANSWER_BYTES_MAX) {
         log_limited(&session->node->sessions->defect_log, LOG_WARN, "connection_deaf",
                     "%s unsent_bytes=%llu", session_label(session).text,
@@ -384,6 +388,9 @@ session_request_answered(struct node *node, struct session_ref ref, uint32_t msg
     struct session *session = session_find(node, ref);
     if (session != NULL) {
         msgids_remove(&session->msgids, msgid);
+        if (session->loses_answer && session->lost_msgid == msgid) {
+            session->has_lost_answer = true;
+        }
         session_queue_flush(session);
     }
 }
@@ -431,5 +438,15 @@ sessions_expire(struct node *node, int64_t now_us)
             bool http = http_opening(buf_bytes(&session->in)) != HTTP_OPENING_NO;
             session_end(session, http ? NULL : &refusal);
         }
+    }
+}
+
+void
+session_lose_answer(struct node *node, struct session_ref ref, uint32_t msgid)
+{
+    struct session *session = session_find(node, ref);
+    if (session != NULL && !session->loses_answer) {
+        session->loses_answer = true;
+        session->lost_msgid = msgid;
     }
 }

@@ -128,6 +128,8 @@ uint32_t session_count_wrong_token(struct node *node, struct session_ref ref);
 void session_pause(struct node *node, struct session_ref ref, bool paused);
 /* Accepts no more requests, and closes the connection after the last answer. */
 void session_finish(struct node *node, struct session_ref ref);
+/* For test.fault: when this request is answered, closes the connection and discards its output. */
+void session_lose_answer(struct node *node, struct session_ref ref, uint32_t msgid);
 /* Returns the common name in the client's certificate. Returns "" if the client has presented no
  * certificate, and NULL if the session is gone. */
 const char *session_certificate_name(struct node *node, struct session_ref ref);

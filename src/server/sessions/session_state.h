@@ -70,6 +70,9 @@ struct session {
     struct identity *identity; /* The authenticated client (sessions/identity.h), or NULL. */
     struct offered_token offered;
     uint32_t wrong_tokens;
+    bool loses_answer; /* The answer to `lost_msgid` closes the connection instead. */
+    bool has_lost_answer;
+    uint32_t lost_msgid;
     bool paused; /* No requests are handled until `hello` has been answered. */
 };
 

@@ -14,7 +14,7 @@ const READ = new Set([
 // generated: methods local (tests/reference/update)
 const LOCAL = new Set([
   'hello', 'ping', 'feed.read', 'feed.subscribe', 'feed.credit', 'feed.unsubscribe', 'keep.clean',
-  'cluster.status', 'backup.begin', 'backup.read', 'backup.end', 'backup.log',
+  'cluster.status', 'backup.begin', 'backup.read', 'backup.end', 'backup.log', 'test.fault',
 ]);
 // end
 

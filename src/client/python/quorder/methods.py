@@ -16,7 +16,7 @@ READ = frozenset({
 # generated: methods local (tests/reference/update)
 LOCAL = frozenset({
     "hello", "ping", "feed.read", "feed.subscribe", "feed.credit", "feed.unsubscribe", "keep.clean",
-    "cluster.status", "backup.begin", "backup.read", "backup.end", "backup.log",
+    "cluster.status", "backup.begin", "backup.read", "backup.end", "backup.log", "test.fault",
 })
 # end
 

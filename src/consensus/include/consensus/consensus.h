@@ -193,6 +193,9 @@ void consensus_cancel_restore(const char *directory);
  * Further calls do nothing.
  */
 void consensus_prepare_process(void);
+/* Lets this process write its log to the page cache, without waiting for the disk. Only for a node
+ * whose directory ends with its process. Call it before other threads start. */
+void consensus_skip_syncs(void);
 
 /* The client's callbacks. They run on the loop, except `checkpoint`. consensus_start() and
  * consensus_resume() may call them before they return; the other functions of this header never do.

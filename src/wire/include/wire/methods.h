@@ -167,6 +167,8 @@ enum wire_class {
       PARAMS({BACKUP, REQUIRED}, {FILE_NUMBER, REQUIRED}, {OFFSET, REQUIRED}))                     \
     X(WIRE_BACKUP_END, "backup.end", LOCAL, 1, OPERATE, SILENT, PARAMS({BACKUP, REQUIRED}))        \
     X(WIRE_BACKUP_LOG, "backup.log", LOCAL, 1, OPERATE, SILENT, PARAMS({LOG_INDEX}, {OFFSET}))     \
+    X(WIRE_CLOCK_ADVANCE, "clock.advance", WRITE, 1, OPERATE, SILENT, PARAMS({BY_MS}, {TO_TIME}))  \
+    X(WIRE_TEST_FAULT, "test.fault", LOCAL, 1, OPERATE, SILENT, PARAMS({NEXT_FAULT, REQUIRED}))    \
     X(WIRE_PEER_HELLO, "peer.hello", PEER, 1, NONE, SILENT,                                        \
       PARAMS({CLUSTER_ID, REQUIRED}, {NODE_ID, REQUIRED}))                                         \
     X(WIRE_PEER_FORWARD, "peer.forward", PEER, 1, NONE, SILENT,                                    \

@@ -192,12 +192,16 @@ struct wire_request {
     bool has_from;                        /* audit.read */
     uint64_t from;
 
+    bool has_by_ms, has_until; /* clock.advance */
+    uint64_t by_ms;
+    int64_t until; /* In the message: `to`. */
+
     bool has_protocol; /* hello */
     int64_t protocol;
     /* These strings are limited only by the size of a message, so truncate them before logging. */
     struct bytes client, token;
 
-    struct bytes action;  /* member.change */
+    struct bytes action;  /* member.change; `next` of test.fault */
     uint64_t member;      /* member.change; in the message: `id`. */
     struct bytes address; /* member.change, member.join */
     bool force;           /* member.change */
@@ -235,9 +239,10 @@ struct wire_refusal {
  * first answer. A message that is accepted below LEVEL_4 is also accepted from LEVEL_4 on, with the
  * same content. */
 struct wire_decoder {
-    uint32_t level;     /* The cluster's level. */
-    struct buf values;  /* Canonical values of one attribute map. */
-    struct buf entries; /* Keys and positions of maps that are being sorted. */
+    uint32_t level;             /* The cluster's level. */
+    bool has_clock, has_faults; /* If false, clock.advance and test.fault are unknown methods. */
+    struct buf values;          /* Canonical values of one attribute map. */
+    struct buf entries;         /* Keys and positions of maps that are being sorted. */
     struct buf scratch; /* Lists before they are copied, and contents before they are hashed. */
 };
 void wire_decoder_free(struct wire_decoder *decoder);

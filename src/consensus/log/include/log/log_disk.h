@@ -71,6 +71,9 @@ enum { LOG_IO_MAX = 8 };
 
 struct log_disk_real;
 
+/* See consensus_skip_syncs(). */
+void log_disk_skip_syncs(void);
+
 /* Opens an existing directory. `loop` is borrowed; NULL if submit() will not be used. Returns NULL
  * with an errno if the directory cannot be opened. */
 struct log_disk_real *log_disk_open(const char *directory, struct uv_loop_s *loop);

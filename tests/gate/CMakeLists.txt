@@ -1,7 +1,10 @@
 # Tests of quorder-gate with real clusters, over HTTP and in a browser.
-add_executable(qo_gate_pace pace.c)
+add_executable(qo_gate_pace pace.c keepalive.c)
 target_link_libraries(qo_gate_pace PRIVATE qo_client qo_common Threads::Threads qo_flags)
 set_target_properties(qo_gate_pace PROPERTIES OUTPUT_NAME pace)
+add_executable(qo_gate_repeat repeat.c keepalive.c)
+target_link_libraries(qo_gate_repeat PRIVATE qo_common qo_flags)
+set_target_properties(qo_gate_repeat PROPERTIES OUTPUT_NAME repeat)
 
 foreach(name access rest http feed browser support openapi many consumers customers tls webhooks)
     add_test(NAME gate/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")

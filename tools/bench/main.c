@@ -211,6 +211,29 @@ parse_timeout(const char *text, uint32_t *ms_out)
 }
 
 static bool
+set_workload_option(struct settings *settings, int key, const char *value)
+{
+    switch (key) {
+    case KEY_WORKLOAD:
+        return parse_word("--workload", value, "plain", "shop", &settings->is_shop);
+    case KEY_ARTICLES:
+        return parse_u32("--articles", value, 1, SHOP_ARTICLES_MAX, &settings->articles);
+    case KEY_BATCH:
+        return parse_u32("--batch", value, 1, OP_BATCH_MAX, &settings->batch);
+    case KEY_MIX:
+        settings->plain_option = "--mix";
+        return parse_mix(value, settings->load.mix);
+    case KEY_ORDERS:
+        settings->plain_option = "--orders";
+        return parse_u32("--orders", value, 2, ORDERS_MAX, &settings->orders);
+    default:
+        settings->plain_option = "--machine";
+        settings->machine_file = value;
+        return true;
+    }
+}
+
+static bool
 set_option(struct settings *settings, int key, const char *value)
 {
     bool is_local = false;
@@ -232,18 +255,6 @@ set_option(struct settings *settings, int key, const char *value)
     case KEY_OUTSTANDING:
         return parse_u32("--outstanding", value, 1, QO_OUTSTANDING_MAX,
                          &settings->load.outstanding);
-    case KEY_WORKLOAD:
-        return parse_word("--workload", value, "plain", "shop", &settings->is_shop);
-    case KEY_ARTICLES:
-        return parse_u32("--articles", value, 1, SHOP_ARTICLES_MAX, &settings->articles);
-    case KEY_BATCH:
-        return parse_u32("--batch", value, 1, OP_BATCH_MAX, &settings->batch);
-    case KEY_MIX:
-        settings->plain_option = "--mix";
-        return parse_mix(value, settings->load.mix);
-    case KEY_ORDERS:
-        settings->plain_option = "--orders";
-        return parse_u32("--orders", value, 2, ORDERS_MAX, &settings->orders);
     case KEY_PREFIX:
         return parse_prefix(value, &settings->prefix);
     case KEY_RATE:
@@ -263,10 +274,13 @@ set_option(struct settings *settings, int key, const char *value)
         return true;
     case KEY_TIMEOUT:
         return parse_timeout(value, &settings->timeout_ms);
+    case KEY_WORKLOAD:
+    case KEY_ARTICLES:
+    case KEY_BATCH:
+    case KEY_MIX:
+    case KEY_ORDERS:
     case KEY_MACHINE:
-        settings->plain_option = "--machine";
-        settings->machine_file = value;
-        return true;
+        return set_workload_option(settings, key, value);
     case KEY_PIDS:
         return nodes_parse(&settings->nodes, value);
     case KEY_DATA:

@@ -1,6 +1,7 @@
 /* See nodes.h. Thread: main. */
 #include "nodes.h"
 
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,21 +88,50 @@ read_cpu_us(int32_t pid)
     return (int64_t)used.tv_sec * 1000000 + used.tv_nsec / 1000;
 }
 
-/* Reads stime, the 15th field of /proc/PID/stat. The 2nd field is in parentheses and can contain
- * spaces, so counting starts after the last ')'. */
+enum stat_field { STAT_USER = 14, STAT_SYSTEM = 15 };
+
+/* Returns a time from the contents of a file `stat` in /proc. The 2nd field is in parentheses and
+ * can contain spaces, so counting starts after the last ')'. */
+static int64_t
+stat_time_us(const char *text, enum stat_field wanted)
+{
+    const char *at = strrchr(text, ')');
+    for (int field = 3; at != NULL && field <= (int)wanted; field++) {
+        at = strchr(at + 1, ' ');
+    }
+    long ticks = sysconf(_SC_CLK_TCK);
+    int64_t value = at != NULL ? read_proc_number(at, &at) : -1;
+    return value >= 0 && ticks > 0 ? value * 1000000 / ticks : -1;
+}
+
 static int64_t
 read_system_us(int32_t pid)
 {
     char path[64];
     char text[FILE_SIZE];
     (void)snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-    const char *at = read_proc_file(path, text) ? strrchr(text, ')') : NULL;
-    for (int field = 3; at != NULL && field <= 15; field++) {
-        at = strchr(at + 1, ' ');
+    return read_proc_file(path, text) ? stat_time_us(text, STAT_SYSTEM) : -1;
+}
+
+static int64_t
+read_state_thread_us(int32_t pid)
+{
+    char path[PATH_SIZE];
+    char text[FILE_SIZE];
+    int64_t total = -1;
+    (void)snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+    DIR *threads = opendir(path);
+    if (threads == NULL) {
+        return -1;
     }
-    long ticks = sysconf(_SC_CLK_TCK);
-    int64_t value = at != NULL ? read_proc_number(at, &at) : -1;
-    return value >= 0 && ticks > 0 ? value * 1000000 / ticks : -1;
+    for (const struct dirent *thread; total < 0 && (thread = readdir(threads)) != NULL;) {
+        (void)snprintf(path, sizeof path, "/proc/%d/task/%s/stat", (int)pid, thread->d_name);
+        if (read_proc_file(path, text) && strstr(text, "(qo-state)") != NULL) {
+            total = stat_time_us(text, STAT_USER) + stat_time_us(text, STAT_SYSTEM);
+        }
+    }
+    closedir(threads);
+    return total;
 }
 
 static int64_t
@@ -123,6 +153,7 @@ nodes_usage(const struct nodes *nodes)
     for (uint32_t i = 0; i < nodes->count; i++) {
         usage.cpu_us[i] = read_cpu_us(nodes->pids[i]);
         usage.system_us[i] = read_system_us(nodes->pids[i]);
+        usage.state_us[i] = read_state_thread_us(nodes->pids[i]);
         usage.written_bytes[i] = read_written_bytes(nodes->pids[i]);
     }
     return usage;
@@ -141,6 +172,7 @@ nodes_usage_between(const struct nodes_usage *before, const struct nodes_usage *
     for (uint32_t i = 0; i < NODES_MAX; i++) {
         usage.cpu_us[i] = counters_difference(before->cpu_us[i], after->cpu_us[i]);
         usage.system_us[i] = counters_difference(before->system_us[i], after->system_us[i]);
+        usage.state_us[i] = counters_difference(before->state_us[i], after->state_us[i]);
         usage.written_bytes[i] =
             counters_difference(before->written_bytes[i], after->written_bytes[i]);
     }

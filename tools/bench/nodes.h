@@ -21,6 +21,7 @@ struct nodes {
 struct nodes_usage {
     int64_t cpu_us[NODES_MAX];        /* User and system time of all threads. */
     int64_t system_us[NODES_MAX];     /* System time alone, at a resolution of 10 ms. */
+    int64_t state_us[NODES_MAX];      /* CPU time of the state thread, at the same resolution. */
     int64_t written_bytes[NODES_MAX]; /* Bytes written to block devices. */
 };
 

@@ -130,12 +130,13 @@ print_nodes(FILE *out, const struct report *report, const struct run_result *run
 {
     const struct nodes *nodes = report->options->nodes;
     for (uint32_t i = 0; i < nodes->count; i++) {
-        char cpu[FIGURE_SIZE], system[FIGURE_SIZE], written[FIGURE_SIZE];
+        char cpu[FIGURE_SIZE], system[FIGURE_SIZE], state[FIGURE_SIZE], written[FIGURE_SIZE];
         fprintf(out,
-                "  process %-8d %s us of CPU per op, %s of it in the kernel; %s bytes written per "
-                "op\n",
+                "  process %-8d %s us of CPU per op, %s of it in the kernel, %s on the state "
+                "thread; %s bytes written per op\n",
                 (int)nodes->pids[i], format_figure(per_op(run->usage.cpu_us[i], run->ops), 2, cpu),
                 format_figure(per_op(run->usage.system_us[i], run->ops), 2, system),
+                format_figure(per_op(run->usage.state_us[i], run->ops), 2, state),
                 format_figure(per_op(run->usage.written_bytes[i], run->ops), 0, written));
     }
     char own[FIGURE_SIZE];
@@ -284,6 +285,8 @@ make_processes(const struct report *report, const struct run_result *run)
         json_set(process, "cpu_us_per_op", make_figure(per_op(run->usage.cpu_us[i], run->ops)));
         json_set(process, "system_us_per_op",
                  make_figure(per_op(run->usage.system_us[i], run->ops)));
+        json_set(process, "state_thread_us_per_op",
+                 make_figure(per_op(run->usage.state_us[i], run->ops)));
         json_set(process, "written_bytes_per_op",
                  make_figure(per_op(run->usage.written_bytes[i], run->ops)));
         json_add(processes, process);

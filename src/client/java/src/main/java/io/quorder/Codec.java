@@ -1,0 +1,148 @@
+package io.quorder;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.msgpack.core.MessageFormat;
+import org.msgpack.core.MessagePack;
+import org.msgpack.core.MessagePackException;
+import org.msgpack.core.MessagePacker;
+import org.msgpack.core.MessageUnpacker;
+
+/** Converts between MessagePack and Java's values. */
+final class Codec {
+  /** Deeper than any valid value. The limit also stops a collection that contains itself. */
+  private static final int MAX_DEPTH = 64;
+
+  /** A header can claim any size, so larger collections grow as their elements arrive. */
+  private static final int MAX_PREALLOCATED = 1024;
+
+  private static final MessagePack.UnpackerConfig UNPACKER =
+      new MessagePack.UnpackerConfig()
+          .withStringSizeLimit(Request.MAX_BYTES)
+          .withStringDecoderBufferSize(256);
+
+  private Codec() {}
+
+  static MessageUnpacker unpacker(byte[] bytes, int length) {
+    return UNPACKER.newUnpacker(bytes, 0, length);
+  }
+
+  /** Encodes a value. Throws IllegalArgumentException if the protocol cannot represent it. */
+  static void pack(MessagePacker out, Object value, int depth) throws IOException {
+    if (depth > MAX_DEPTH) {
+      throw new IllegalArgumentException("lists and maps are nested too deeply");
+    }
+    if (value instanceof String string) {
+      out.packString(requireUnicode(string));
+    } else if (value instanceof Long
+        || value instanceof Integer
+        || value instanceof Short
+        || value instanceof Byte) {
+      out.packLong(((Number) value).longValue());
+    } else if (value == null) {
+      out.packNil();
+    } else if (value instanceof Boolean bool) {
+      out.packBoolean(bool);
+    } else if (value instanceof Double || value instanceof Float) {
+      out.packDouble(((Number) value).doubleValue());
+    } else if (value instanceof Map<?, ?> map) {
+      out.packMapHeader(map.size());
+      for (Map.Entry<?, ?> entry : map.entrySet()) {
+        pack(out, entry.getKey(), depth + 1);
+        pack(out, entry.getValue(), depth + 1);
+      }
+    } else if (value instanceof Collection<?> list) {
+      out.packArrayHeader(list.size());
+      for (Object element : list) {
+        pack(out, element, depth + 1);
+      }
+    } else if (value instanceof Instant time) {
+      out.packLong(Times.toMicros(time));
+    } else if (value instanceof Enum<?> constant) {
+      out.packString(constant.name());
+    } else if (value instanceof BigInteger integer) {
+      out.packBigInteger(integer);
+    } else if (value instanceof byte[] bytes) {
+      out.packBinaryHeader(bytes.length).writePayload(bytes);
+    } else {
+      throw new IllegalArgumentException(
+          "cannot send a "
+              + value.getClass().getName()
+              + "; use String, Long, Double, Boolean, Instant, List or Map");
+    }
+  }
+
+  /** Java encodes half of a surrogate pair as "?", which would make different ids equal. */
+  private static String requireUnicode(String string) {
+    for (int i = 0; i < string.length(); i++) {
+      if (Character.isSurrogate(string.charAt(i))) {
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(string)) {
+          throw new IllegalArgumentException("a string has an unpaired surrogate");
+        }
+        break;
+      }
+    }
+    return string;
+  }
+
+  /** Decodes a value. Lists and maps are unmodifiable. */
+  static Object unpack(MessageUnpacker in, int depth) throws IOException {
+    if (depth > MAX_DEPTH) {
+      throw new MessagePackException("lists and maps are nested too deeply");
+    }
+    MessageFormat format = in.getNextFormat();
+    return switch (format.getValueType()) {
+      case STRING -> in.unpackString();
+      case INTEGER ->
+          format == MessageFormat.UINT64 ? narrow(in.unpackBigInteger()) : in.unpackLong();
+      case BOOLEAN -> in.unpackBoolean();
+      case FLOAT -> in.unpackDouble();
+      case MAP -> unpackMap(in, depth);
+      case ARRAY -> unpackList(in, depth);
+      case BINARY -> unpackBytes(in);
+      case NIL -> {
+        in.unpackNil();
+        yield null;
+      }
+      case EXTENSION -> throw new MessagePackException("unexpected extension type");
+    };
+  }
+
+  private static Object narrow(BigInteger integer) {
+    return integer.bitLength() < Long.SIZE ? (Object) integer.longValue() : integer;
+  }
+
+  private static byte[] unpackBytes(MessageUnpacker in) throws IOException {
+    int size = in.unpackBinaryHeader();
+    if (size > Request.MAX_BYTES) {
+      throw new MessagePackException("a value is too large");
+    }
+    return in.readPayload(size);
+  }
+
+  private static Map<String, Object> unpackMap(MessageUnpacker in, int depth) throws IOException {
+    int size = in.unpackMapHeader();
+    Map<String, Object> map = new LinkedHashMap<>(Math.min(size, MAX_PREALLOCATED) * 4 / 3 + 1);
+    for (int i = 0; i < size; i++) {
+      map.put(in.unpackString(), unpack(in, depth + 1));
+    }
+    return Collections.unmodifiableMap(map);
+  }
+
+  private static List<Object> unpackList(MessageUnpacker in, int depth) throws IOException {
+    int size = in.unpackArrayHeader();
+    List<Object> list = new ArrayList<>(Math.min(size, MAX_PREALLOCATED));
+    for (int i = 0; i < size; i++) {
+      list.add(unpack(in, depth + 1));
+    }
+    return Collections.unmodifiableList(list);
+  }
+}

@@ -1,0 +1,153 @@
+package io.quorder;
+
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A method and its parameters, before they are encoded. */
+final class Command {
+  private static final Set<String> WITH_REQUEST_ID =
+      Set.of("order.create", "order.transition", "order.amend", "order.batch", "consumer.take");
+
+  /** Writes without a request id whose repeat gets the same answer as the first copy. */
+  private static final Set<String> IDEMPOTENT = Set.of("machine.put", "consumer.renew");
+
+  /**
+   * With a counter, this makes request ids unique without the cost of random bytes for each call.
+   */
+  private static final String ID_PREFIX = randomPrefix();
+
+  private static final AtomicLong ID_COUNTER = new AtomicLong();
+
+  final String method;
+  final Map<String, Object> params;
+
+  /** Null selects the timeout of the client. */
+  final Duration timeout;
+
+  /** {@link Cluster#LEADER}, {@link Cluster#ANY} or an address. Null selects it by the method. */
+  private String destination;
+
+  Command(String method) {
+    this(method, new HashMap<>(), null);
+  }
+
+  Command(String method, Map<String, Object> params, Duration timeout) {
+    this.method = method;
+    this.params = params;
+    this.timeout = timeout;
+  }
+
+  private static String randomPrefix() {
+    byte[] bytes = new byte[12];
+    new SecureRandom().nextBytes(bytes);
+    return HexFormat.of().formatHex(bytes);
+  }
+
+  static String newRequestId() {
+    return ID_PREFIX.concat(Long.toHexString(ID_COUNTER.incrementAndGet()));
+  }
+
+  /** Sets a parameter, or removes it if the value is null. */
+  Command with(String key, Object value) {
+    if (value == null) {
+      params.remove(key);
+    } else {
+      params.put(key, value);
+    }
+    return this;
+  }
+
+  Command withAttributes(Map<String, ?> attributes) {
+    return attributes == null || attributes.isEmpty() ? this : with("attributes", attributes);
+  }
+
+  Command to(String node) {
+    destination = node;
+    return this;
+  }
+
+  String destination() {
+    if (destination != null) {
+      return destination;
+    }
+    boolean local =
+        Methods.LOCAL.contains(method) || ("local".equals(params.get("consistency")) && !isWrite());
+    return local ? Cluster.ANY : Cluster.LEADER;
+  }
+
+  /**
+   * A method that this client does not know counts as a write, so its outcome is never misjudged.
+   */
+  boolean isWrite() {
+    return !Methods.READ.contains(method)
+        && !Methods.LOCAL.contains(method)
+        && !Boolean.TRUE.equals(params.get("dry_run"));
+  }
+
+  boolean isIdempotent() {
+    return IDEMPOTENT.contains(method);
+  }
+
+  /** Reports whether this is a batch whose operations succeed or fail independently. */
+  boolean isIndependentBatch() {
+    return method.equals("order.batch") && !Boolean.TRUE.equals(params.get("atomic"));
+  }
+
+  long waitMillis() {
+    return params.get("wait_ms") instanceof Number wait
+        ? Math.max(0, Math.min(wait.longValue(), Settings.MAX_MILLIS))
+        : 0;
+  }
+
+  /**
+   * Adds the missing request ids of a write. Returns the ids by which the cluster recognises a
+   * repeat.
+   */
+  List<String> assignRequestIds() {
+    if (isIndependentBatch()) {
+      return assignOperationIds();
+    }
+    if (WITH_REQUEST_ID.contains(method) && !params.containsKey("request_id")) {
+      params.put("request_id", newRequestId());
+    }
+    Object id = params.get(method.equals("consumer.done") ? "lease" : "request_id");
+    return id == null ? List.of() : List.of(id.toString());
+  }
+
+  private List<String> assignOperationIds() {
+    List<String> ids = new ArrayList<>();
+    if (params.get("operations") instanceof Collection<?> given
+        && given.stream().allMatch(Map.class::isInstance)) {
+      List<Object> operations = new ArrayList<>();
+      for (Object one : given) {
+        Map<Object, Object> operation = new HashMap<>((Map<?, ?>) one);
+        ids.add(operation.computeIfAbsent("request_id", key -> newRequestId()).toString());
+        operations.add(operation);
+      }
+      params.put("operations", operations);
+    }
+    return ids;
+  }
+
+  /** Rejects a request that would interfere with the client's own use of a connection. */
+  void validate() {
+    if ((method.startsWith("feed.") && !method.equals("feed.read")) || method.startsWith("peer.")) {
+      throw Fault.badRequest(
+              "method", "call() cannot send `" + method + "`; feed() follows events.")
+          .toException();
+    }
+    if (params.containsKey("timeout_ms")) {
+      throw Fault.badRequest(
+              "timeout_ms", "The client sets `timeout_ms`; use the option `timeout`.")
+          .toException();
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package io.quorder;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.security.GeneralSecurityException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Function;
+
+/**
+ * The I/O thread of a client. Other threads encode their requests and leave them in an inbox. Each
+ * turn empties the inbox, so concurrent calls share one write to the socket. No code of the program
+ * runs here, so a slow callback cannot delay a timer or an answer.
+ */
+final class EventLoop {
+  static final int MAX_CALLS = 65_536;
+  static final long MAX_REQUEST_BYTES = 64 << 20;
+
+  private final Settings settings;
+  private final Selector selector;
+  private final Cluster cluster;
+  private final Thread thread;
+
+  /** Runs blocking work: connecting, and by default the callbacks of futures. */
+  private final ExecutorService helpers = Executors.newCachedThreadPool(daemons("quorder-async"));
+
+  /** The calls that have ended in this turn. */
+  private final List<Call<?>> ended = new ArrayList<>();
+
+  // Guarded by this.
+  private List<Runnable> inbox = new ArrayList<>();
+  private int callCount;
+  private long requestBytes;
+  private volatile boolean isClosed;
+
+  EventLoop(Settings settings) {
+    this.settings = settings;
+    try {
+      selector = Selector.open();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    cluster = new Cluster(this, settings);
+    thread = daemons("quorder-io").newThread(this::run);
+    thread.start();
+  }
+
+  static ThreadFactory daemons(String name) {
+    return task -> {
+      Thread created = new Thread(task, name);
+      created.setDaemon(true);
+      return created;
+    };
+  }
+
+  /** Starts a call. Throws a QuorderException if it cannot be sent. */
+  <T> Call<T> start(Command command, Function<Fields, T> convert, boolean isInternal) {
+    Call<T> call =
+        new Call<>(
+            this,
+            command,
+            command.timeout == null ? settings.timeout() : command.timeout,
+            convert,
+            isInternal);
+    boolean wake;
+    synchronized (this) {
+      if (isClosed) {
+        throw Fault.closed().toException().withRequestIds(call.requestIds);
+      }
+      if (callCount >= MAX_CALLS || requestBytes + call.request.size() > MAX_REQUEST_BYTES) {
+        throw Fault.localOverloaded(callCount + " calls are in progress; wait for some of them.")
+            .toException()
+            .withRequestIds(call.requestIds);
+      }
+      callCount++;
+      requestBytes += call.request.size();
+      wake = inbox.isEmpty();
+      inbox.add(() -> cluster.calls.begin(call, Clock.now()));
+    }
+    if (wake) {
+      selector.wakeup();
+    }
+    return call;
+  }
+
+  /** Makes a call and waits for its result. */
+  <T> T execute(Command command, Function<Fields, T> convert) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw Fault.cancelled().toException();
+    }
+    return start(command, convert, true).await();
+  }
+
+  void abandon(Call<?> call) {
+    post(() -> cluster.calls.abandon(call, Fault.cancelled()));
+  }
+
+  private synchronized void post(Runnable task) {
+    if (!isClosed) {
+      inbox.add(task);
+      selector.wakeup();
+    }
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Ends all calls and connections, and waits for the I/O thread. */
+  void close() {
+    isClosed = true;
+    selector.wakeup();
+    try {
+      if (Thread.currentThread() != thread) {
+        thread.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Starts to connect to a node. */
+  Connection dial(Node node) {
+    Connection connection = new Connection(node, settings.security());
+    helpers.execute(
+        () -> {
+          try {
+            connection.dial(settings.connectTimeout().toMillis());
+            post(
+                () -> {
+                  if (node.connection == connection) {
+                    cluster.connected(node, selector, Clock.now());
+                  }
+                });
+          } catch (IOException | GeneralSecurityException | RuntimeException e) {
+            post(
+                () -> {
+                  if (node.connection == connection) {
+                    cluster.lose(node, Connection.describe(e), Clock.now());
+                  }
+                });
+          }
+        });
+    return connection;
+  }
+
+  void ended(Call<?> call) {
+    ended.add(call);
+  }
+
+  private void run() {
+    try (selector) {
+      try {
+        while (!isClosed) {
+          turn();
+        }
+      } finally {
+        isClosed = true;
+        runInbox();
+        cluster.close();
+        publish();
+        helpers.shutdown();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void turn() throws IOException {
+    runInbox();
+    long due = cluster.run(Clock.now());
+    publish();
+    selector.select(this::ready, Math.max(1, due - Clock.now()));
+    publish();
+  }
+
+  private void ready(SelectionKey key) {
+    if (key.isValid() && key.isReadable()) {
+      cluster.receive(((Connection) key.attachment()).node, Clock.now());
+    }
+  }
+
+  private void runInbox() {
+    List<Runnable> tasks;
+    synchronized (this) {
+      tasks = inbox;
+      inbox = new ArrayList<>();
+    }
+    tasks.forEach(Runnable::run);
+  }
+
+  /** Completes the futures of the ended calls. One task completes all that may have callbacks. */
+  private void publish() {
+    if (ended.isEmpty()) {
+      return;
+    }
+    synchronized (this) {
+      callCount -= ended.size();
+      for (Call<?> call : ended) {
+        requestBytes -= call.request.size();
+      }
+    }
+    List<Call<?>> external = new ArrayList<>(ended.size());
+    for (Call<?> call : ended) {
+      if (call.isInternal) {
+        call.publish();
+      } else {
+        external.add(call);
+      }
+    }
+    ended.clear();
+    if (!external.isEmpty()) {
+      Runnable task = () -> external.forEach(Call::publish);
+      try {
+        (settings.executor() == null ? helpers : settings.executor()).execute(task);
+      } catch (RejectedExecutionException e) {
+        helpers.execute(task);
+      }
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.quorder;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+
+/**
+ * Items that are requested page by page while the program iterates. The items can be read once, by
+ * one thread. If a request fails, the iterator throws its {@link QuorderException}; a further
+ * attempt continues at the same item.
+ *
+ * @param <T> the type of the items
+ */
+public final class Pages<T> implements Iterable<T> {
+  /** Requests one page after the other. */
+  interface Source<T> {
+    /** Adds the items of the next page. Returns false if it was the last one. */
+    boolean next(Pages<T> pages);
+  }
+
+  private final Source<T> source;
+  private final Deque<T> items = new ArrayDeque<>();
+  private boolean hasMore = true;
+  private boolean complete = true;
+
+  Pages(Source<T> source) {
+    this.source = source;
+  }
+
+  /** Returns the pages of a method that continues at a cursor. */
+  static <T> Pages<T> listing(EventLoop loop, Command command, Function<Fields, List<T>> convert) {
+    return new Pages<>(
+        pages -> {
+          Fields page = loop.execute(command, Function.identity());
+          pages.add(convert.apply(page));
+          pages.complete &= !Boolean.FALSE.equals(page.get("complete"));
+          command.with("cursor", page.get("cursor"));
+          return page.get("cursor") != null;
+        });
+  }
+
+  static Pages<Event> history(EventLoop loop, Command command) {
+    int step = command.params.containsKey("descending") ? -1 : 1;
+    return new Pages<>(
+        pages -> {
+          Fields page = loop.execute(command, Function.identity());
+          pages.add(page.objects("events", Event::of));
+          if (!pages.items.isEmpty()) {
+            command.with("from_version", pages.items.getLast().version() + step);
+          }
+          return page.bool("more");
+        });
+  }
+
+  void add(List<T> page) {
+    items.addAll(page);
+  }
+
+  /**
+   * Returns false if items of the pages so far may be missing, because an index is still being
+   * built.
+   */
+  public boolean isComplete() {
+    return complete;
+  }
+
+  @Override
+  public Iterator<T> iterator() {
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        while (items.isEmpty() && hasMore) {
+          hasMore = source.next(Pages.this);
+        }
+        return !items.isEmpty();
+      }
+
+      @Override
+      public T next() {
+        if (!hasNext()) {
+          throw new NoSuchElementException();
+        }
+        return items.removeFirst();
+      }
+    };
+  }
+
+  /** Returns the remaining items as a lazy, sequential stream. */
+  public Stream<T> stream() {
+    return StreamSupport.stream(
+        Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED), false);
+  }
+
+  /** Reads all remaining items. For a feed, which has no end, this never returns. */
+  public List<T> toList() {
+    return stream().toList();
+  }
+}

@@ -1,0 +1,289 @@
+package io.quorder;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.quorder.testing.QuorderExtension;
+import io.quorder.testing.TestNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests, against a real node, the parts of the client that the shared scenarios do not reach. */
+@Timeout(120)
+class ClientTest {
+  private static final String MACHINE =
+      """
+      machine: parcel
+      version: 1
+      initial: NEW
+      attributes:
+        owner: {type: string, indexed: true}
+        address: {type: string, personal: true}
+        due: {type: time}
+        extra: {type: map}
+      states:
+        NEW: {timeout: {after: 30m, event: drop}}
+        DROPPED: {final: true}
+      events:
+        touch: {from: NEW}
+        drop: {from: NEW, to: DROPPED}
+      """;
+  private static final ConsumeOptions UNTIL_IDLE = new ConsumeOptions().idleTimeout(Duration.ZERO);
+
+  @RegisterExtension final QuorderExtension node = new QuorderExtension();
+  private QuorderClient client;
+
+  @BeforeEach
+  void storeMachine(QuorderClient injected) {
+    client = injected;
+    client.putMachine(MACHINE);
+  }
+
+  private void createParcels(int count) {
+    client
+        .batch(
+            IntStream.range(0, count)
+                .mapToObj(
+                    i ->
+                        Operation.create(
+                            "p-" + i, "parcel", Map.of("owner", "ann", "address", "here")))
+                .toList())
+        .forEach(BatchResult::orElseThrow);
+  }
+
+  @Test
+  void theClockFiresTimeouts() {
+    client.create("p", "parcel");
+    Instant due = TestNode.DEFAULT_START.plus(Duration.ofMinutes(30));
+    assertEquals(new Deadline(due, "drop"), client.get("p").deadline());
+    assertEquals(0, node.advance(Duration.ofMinutes(29)).fired());
+    assertEquals(new TestNode.Advance(due, 1), node.advanceTo(due));
+    assertTrue(client.get("p").isFinal());
+    try (QuorderClient other =
+        QuorderClient.builder()
+            .environment(Map.of("QUORDER_ENDPOINTS", " " + node.address() + ", "))
+            .build()) {
+      assertEquals(
+          List.of("drop", "create"),
+          other.history("p", new HistoryOptions().descending()).stream()
+              .map(Event::event)
+              .toList());
+    }
+  }
+
+  @Test
+  void writesHappenOnceAfterFaults() {
+    node.fault("lost_answer");
+    assertTrue(client.create("p", "parcel").replayed());
+    node.fault("unavailable");
+    assertFalse(client.send("p", "touch").replayed());
+    node.fault("lost_answer");
+    List<BatchResult> results =
+        client.batch(List.of(Operation.send("p", "touch"), Operation.send("p", "touch")));
+    assertTrue(results.get(1).orElseThrow().replayed());
+    node.fault("lost_answer");
+    assertEquals(
+        true, client.call("order.transition", Map.of("id", "p", "event", "touch")).get("replayed"));
+    assertEquals(5, client.get("p").version());
+  }
+
+  @Test
+  void valuesSurvive() {
+    Instant due = Instant.parse("1999-12-31T23:59:59.000001Z");
+    Map<String, Object> extra =
+        Map.of(
+            "list",
+            List.of(Long.MIN_VALUE, Long.MAX_VALUE, 1.5, true, "gr\u00fcn \ud83d\ude00"),
+            "long",
+            "x".repeat(9_000));
+    client.create("p", "parcel", Map.of("due", due, "extra", extra));
+    assertEquals(Map.of("due", Times.toMicros(due), "extra", extra), client.get("p").attributes());
+    assertEquals(due, Times.toInstant(Times.toMicros(due)));
+  }
+
+  @Test
+  void invalidRequestsAreRejected() {
+    assertEquals(
+        "attributes",
+        assertThrows(
+                BadRequestException.class,
+                () -> client.create("p", "parcel", Map.of("due", new Object())))
+            .field());
+    assertEquals(
+        "id",
+        assertThrows(BadRequestException.class, () -> client.create("\ud83d", "parcel")).field());
+    assertEquals(
+        "message",
+        assertThrows(
+                BadRequestException.class, () -> client.putMachine("x".repeat(Request.MAX_BYTES)))
+            .field());
+    assertThrows(BadRequestException.class, () -> client.call("feed.subscribe", Map.of()));
+    assertThrows(UnknownMethodException.class, () -> client.call("no.such", Map.of()));
+    assertThrows(IllegalArgumentException.class, () -> QuorderClient.connect("host"));
+    assertEquals(
+        "r-1",
+        assertThrows(
+                NotFoundException.class,
+                () -> client.send("none", "touch", Map.of(), new WriteOptions().requestId("r-1")))
+            .requestId());
+  }
+
+  @Test
+  void manyCallsStayInSequenceAndListsHaveAllPages() {
+    client.create("p", "parcel");
+    List<CompletableFuture<Receipt>> calls =
+        IntStream.rangeClosed(1, 2_500)
+            .mapToObj(
+                version ->
+                    client
+                        .async()
+                        .send("p", "touch", Map.of(), new WriteOptions().expectVersion(version)))
+            .toList();
+    calls.forEach(CompletableFuture::join);
+    assertEquals(
+        2_501,
+        client.async().get("p").thenApply(order -> client.history("p").stream().count()).join());
+    createParcels(300);
+    assertEquals(
+        300,
+        client.orders("parcel", new ListOptions().match(Map.of("owner", "ann"))).toList().size());
+    List<Optional<Order>> found =
+        client.getMany(IntStream.rangeClosed(0, 300).mapToObj(i -> "p-" + i).toList());
+    assertEquals("p-299", found.get(299).orElseThrow().id());
+    assertTrue(found.get(300).isEmpty());
+  }
+
+  @Test
+  void callsInProgressAreLimitedAndEndWithTheClient() {
+    node.node().close();
+    String large = "x".repeat(Request.MAX_BYTES - 1_000);
+    List<CompletableFuture<Machine>> calls;
+    try (QuorderClient lonely = QuorderClient.connect(node.address())) {
+      calls = IntStream.range(0, 65).mapToObj(i -> lonely.async().putMachine(large)).toList();
+      assertInstanceOf(
+          LocalOverloadedException.class,
+          assertThrows(CompletionException.class, calls.get(64)::join).getCause());
+      assertThrows(
+          UnreachableException.class,
+          () -> lonely.get("p", new ReadOptions().timeout(Duration.ofMillis(20))));
+    }
+    assertInstanceOf(
+        ClosedException.class,
+        assertThrows(CompletionException.class, calls.get(0)::join).getCause());
+    assertThrows(ClosedException.class, () -> client.get("p"));
+  }
+
+  @Test
+  void anInterruptEndsTheFeed() {
+    Thread caller = Thread.currentThread();
+    client.async().get("none").whenComplete((order, error) -> caller.interrupt());
+    assertThrows(
+        CancelledException.class, () -> client.feed(new FeedOptions()).iterator().hasNext());
+    assertTrue(Thread.interrupted());
+  }
+
+  @Test
+  void personalDataIsErased() {
+    createParcels(3);
+    node.advance(Duration.ofHours(1));
+    assertEquals(0, client.putHold("audit"));
+    assertEquals("audit", client.retention().holds().get(0).get("name"));
+    client.releaseHold("audit");
+    Erasure erasure = client.forgetMatching("parcel", Map.of("owner", "ann"), "request");
+    assertEquals(3, erasure.forgotten());
+    assertEquals(List.of("address"), erasure.erased());
+    assertEquals(3, client.forgotten().toList().size());
+    assertEquals(Map.of("parcel", List.of(1L)), client.machines());
+    assertEquals(MACHINE, client.getMachine("parcel").source());
+    assertEquals(node.address(), client.status().leader());
+  }
+
+  @Test
+  void failedEventsCanBeRetried() {
+    client.putConsumer("mail", new ConsumerConfig().retries());
+    client.create("p", "parcel");
+    client.consume(
+        "mail",
+        event -> {
+          throw new IOException("\u00fc".repeat(300));
+        },
+        UNTIL_IDLE);
+    FailedEvent dead = client.deadLetters("mail").toList().get(0);
+    assertTrue(dead.error().startsWith("IOException: \u00fc"));
+    assertEquals(1, client.retryEvents("mail", List.of(dead.seq())));
+    client.consumeWithOperations(
+        "mail",
+        event -> event.version() == 1 ? List.of(Operation.send("p", "touch")) : List.of(),
+        UNTIL_IDLE);
+    assertEquals(2, client.get("p").version());
+    client.stopConsumer("mail", "pause");
+    assertEquals("pause", client.getConsumer("mail").stopped());
+    client.removeConsumer("mail");
+    assertEquals(List.of(), client.consumers());
+  }
+
+  @Test
+  void anInterruptedWorkerReleasesItsLease() {
+    client.putConsumer("mail", new ConsumerConfig());
+    client.create("p", "parcel");
+    client.send("p", "touch");
+    client.consume(
+        "mail",
+        event -> {
+          if (event.version() == 2) {
+            throw new InterruptedException();
+          }
+        });
+    assertTrue(Thread.interrupted());
+    List<Long> versions = new ArrayList<>();
+    client.consume("mail", event -> versions.add(event.version()), UNTIL_IDLE);
+    assertEquals(List.of(2L), versions);
+  }
+
+  @Test
+  void concurrentHandlersKeepEachOrderInSequence() {
+    client.putConsumer("mail", new ConsumerConfig().concurrency(3).include("owner"));
+    createParcels(200);
+    client.batch(
+        IntStream.range(0, 400).mapToObj(i -> Operation.send("p-" + i / 2, "touch")).toList());
+    CountDownLatch together = new CountDownLatch(3);
+    AtomicInteger running = new AtomicInteger();
+    AtomicInteger most = new AtomicInteger();
+    Map<String, List<Long>> versions = new ConcurrentHashMap<>();
+    client.consume(
+        "mail",
+        event -> {
+          most.accumulateAndGet(running.incrementAndGet(), Math::max);
+          together.countDown();
+          together.await();
+          assertEquals(new OrderSnapshot("NEW", 3, Map.of("owner", "ann")), event.order());
+          versions
+              .computeIfAbsent(event.id(), id -> new CopyOnWriteArrayList<>())
+              .add(event.version());
+          running.decrementAndGet();
+        },
+        UNTIL_IDLE);
+    assertEquals(3, most.get());
+    assertEquals(Collections.nCopies(200, List.of(1L, 2L, 3L)), List.copyOf(versions.values()));
+  }
+}

@@ -74,6 +74,10 @@
         <artifactId>maven-install-plugin</artifactId>
         <version>3.1.3</version>
       </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+      </plugin>
       <!-- `mvn fmt:format` applies google-java-format; `mvn fmt:check checkstyle:check` is the check of CI. -->
       <plugin>
         <groupId>com.spotify.fmt</groupId>
@@ -91,7 +95,11 @@
         <version>3.6.0</version>
         <configuration>
           <configLocation>checkstyle.xml</configLocation>
-          <includeTestSourceDirectory>true</includeTestSourceDirectory>
+          <sourceDirectories>
+            <directory>${project.basedir}/src</directory>
+            <directory>${project.basedir}/examples</directory>
+            <directory>${project.basedir}/../../../cluster/examples</directory>
+          </sourceDirectories>
         </configuration>
         <dependencies>
           <dependency>

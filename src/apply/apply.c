@@ -47,7 +47,6 @@ apply_close(struct apply *apply)
     arena_free(&apply->scratch);
     overlay_free(&apply->unique);
     overlay_free(&apply->spilled);
-    overlay_free(&apply->resources);
     overlay_free(&apply->consumer_rows);
     overlay_free(&apply->group_resources);
     overlay_free(&apply->group_orders);
@@ -59,6 +58,7 @@ apply_close(struct apply *apply)
     buf_free(&apply->machine_out);
     buf_free(&apply->encoded);
     buf_free(&apply->page);
+    buf_free(&apply->resource);
     buf_free(&apply->undo);
     buf_free(&apply->expected);
     keep_free(&apply->keep);
@@ -265,7 +265,6 @@ entry_begin_execution(struct apply *apply, struct arena *results)
     arena_reset(&apply->scratch);
     overlay_reset(&apply->unique);
     overlay_reset(&apply->spilled);
-    overlay_reset(&apply->resources);
     if (apply->consumer_written != NULL) {
         overlay_reset(&apply->consumer_rows);
         apply->consumer_written = NULL;

@@ -46,14 +46,11 @@ resource_load(struct apply *apply, struct bytes key)
     struct resource_record record;
     const struct resource_kind kind = resource_kind(apply, get_le16(key.data));
     struct bytes encoded;
-    if (!overlay_get(&apply->group_resources, key, &encoded) &&
-        !overlay_get(&apply->resources, key, &encoded)) {
-        struct buf found = {0};
-        bool there = store_get_resource(apply->store, get_le16(key.data),
-                                        bytes_make(key.data + 2, key.size - 2), &found);
-        encoded = there ? arena_copy(&apply->scratch, buf_bytes(&found)) : BYTES_NONE;
-        buf_free(&found);
-        overlay_put(&apply->resources, key, encoded); /* Avoids another read of the store. */
+    if (!overlay_get(&apply->group_resources, key, &encoded)) {
+        buf_clear(&apply->resource);
+        bool found = store_get_resource(apply->store, get_le16(key.data),
+                                        bytes_make(key.data + 2, key.size - 2), &apply->resource);
+        encoded = found ? arena_copy(&apply->scratch, buf_bytes(&apply->resource)) : BYTES_NONE;
     }
     if (!resource_record_decode(encoded, &kind, &record)) {
         qo_fatal(FATAL_CORRUPT, "the record of a resource does not decode");
@@ -76,7 +73,6 @@ resource_write(struct apply *apply, struct bytes key, struct bytes record)
 {
     uint16_t kind = get_le16(key.data);
     struct bytes name = bytes_make(key.data + 2, key.size - 2);
-    overlay_put(&apply->resources, key, record);
     if (record.data == NULL) {
         store_delete_resource(apply->store, kind, name);
     } else {

@@ -198,7 +198,7 @@ struct apply {
     struct buf events;
     struct event_place *places;
     uint32_t places_capacity;
-    struct overlay unique, spilled, resources;
+    struct overlay unique, spilled;
     struct buf trail;             /* Input of the digest: digest.c. */
     struct overlay consumer_rows; /* See consumers/rows.c. */
     struct consumer_written *consumer_written;
@@ -221,7 +221,7 @@ struct apply {
 
     /* For the operation that is being decided. */
     struct order_record record;
-    struct buf fetched, read_event, machine_out, encoded, page;
+    struct buf fetched, read_event, machine_out, encoded, page, resource;
 };
 
 /* -- events.c ------------------------------------------------------------------------------ */
@@ -347,7 +347,7 @@ bool request_content_equal(struct apply *apply, const struct command *command,
 
 /* -- resource.c ---------------------------------------------------------------------------- */
 
-/* The key of a resource in the overlays. */
+/* The key of a resource in the overlay of the group. */
 struct bytes resource_key(struct apply *apply, uint16_t kind, struct bytes name);
 struct resource_kind resource_kind(struct apply *apply, uint16_t number);
 /* Reads the newest record of the resource, including changes by the current group and entry. */

@@ -46,19 +46,18 @@ front_of_queue(struct apply *apply, uint16_t machine, uint16_t state)
  * must be released before the entry ends. */
 struct memory_mark {
     struct arena_mark scratch, results;
-    uint32_t taken, resources;
+    uint32_t taken;
 };
 
 static struct memory_mark
 mark_memory(const struct apply *apply, const struct taking *taking)
 {
     return (struct memory_mark){arena_mark(&apply->scratch), arena_mark(apply->results),
-                                taking->result->outcomes_count, apply->resources.count};
+                                taking->result->outcomes_count};
 }
 
-/* Releases the memory that was allocated since the mark, unless an order was taken. Scratch memory
- * is also kept if resource_load() has cached a resource there, which happens once per resource and
- * entry. Nothing else outlives a refused attempt. */
+/* Releases the memory that was allocated since the mark, unless an order was taken. Nothing
+ * outlives a refused attempt. */
 static void
 release_unused_memory(struct apply *apply, const struct taking *taking,
                       const struct memory_mark *mark)
@@ -67,9 +66,7 @@ release_unused_memory(struct apply *apply, const struct taking *taking,
         return;
     }
     arena_rewind(apply->results, mark->results);
-    if (apply->resources.count == mark->resources) {
-        arena_rewind(&apply->scratch, mark->scratch);
-    }
+    arena_rewind(&apply->scratch, mark->scratch);
 }
 
 /* Sends the event to one order. Returns false if it was refused. */

@@ -32,6 +32,15 @@ enum {
     REPLACED_MAX = QO_FORGET_EVENTS_MAX,
     CENSUS_EVERY = 4096, /* Events between two writes of the counters in lists/census.h. */
     CLEAN_EVENTS = QO_CLEAN_EVENTS,
+    /* The memory for resources (resources/table.h): about 100,000 with short names. The table may
+     * exceed it by the resources that one entry uses. */
+    RESOURCE_CACHE_BYTES = 16 * 1024 * 1024,
+    RESOURCE_CACHE_BUCKETS = 65536,
+    /* The journal of resources (resources/journal.h) is merged before it exceeds one of these
+     * limits. The first two bound the time to read it, the third the time to merge it. */
+    JOURNAL_BYTES_MAX = 256 * 1024,
+    JOURNAL_ROWS_MAX = 512,
+    JOURNAL_RESOURCES_MAX = 4096,
 };
 #else
 enum {
@@ -48,6 +57,11 @@ enum {
     REPLACED_MAX = 5,
     CENSUS_EVERY = 64,
     CLEAN_EVENTS = 32,
+    RESOURCE_CACHE_BYTES = 512,
+    RESOURCE_CACHE_BUCKETS = 4,
+    JOURNAL_BYTES_MAX = 512,
+    JOURNAL_ROWS_MAX = 8,
+    JOURNAL_RESOURCES_MAX = 8,
 };
 #endif
 

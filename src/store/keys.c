@@ -242,6 +242,14 @@ key_resource(uint16_t kind, struct bytes name)
 }
 
 struct key
+key_journal(uint64_t number)
+{
+    struct key key = key_begin('J');
+    key_add_64(&key, ~number);
+    return key;
+}
+
+struct key
 key_consumer(const struct consumer_key *part)
 {
     struct key key = key_begin('W');
@@ -433,5 +441,15 @@ key_resource_decode(struct bytes key, struct bytes *name_out)
         return false;
     }
     *name_out = bytes_make(key.data + 3, key.size - 3);
+    return true;
+}
+
+bool
+key_journal_decode(struct bytes key, uint64_t *number_out)
+{
+    if (key.size != 1 + 8 || key.data[0] != 'J') {
+        return false;
+    }
+    *number_out = ~get_be64(key.data + 1);
     return true;
 }

@@ -5,10 +5,11 @@
  *   orders  shard:u8 hash:7 id                                      a record (order_record.c)
  *   events  seq:be64 of the first event                             a run of events (runs.h)
  *   index   'A' number:be64                                         an audit record (apply/audit.h)
- *           'C' kind:be16 name                                      a resource (resource.c)
+ *           'C' kind:be16 name                                      a resource (resources/record.c)
  *           'D' deadline:be64 log index of its entry:be64           a run of orders (runs.h)
  *           'F' number:be64                                         a refusal (apply/refusals.c)
  *           'G' kind:u8 id                                          an order.forget (forget.c)
+ *           'J' ~number:be64                                        changed resources (journal.h)
  *           'L' machine:be16 state:be16 first entered_seq:be64      a run of ids (runs.h)
  *           'V' machine:be16 attribute:be16 0 value created_at:be64 id   an index (index.c)
  *           'V' machine:be16 attribute:be16 1 SHA-256(value) created_at:be64 id
@@ -109,6 +110,9 @@ struct key key_behind_prefix(const struct key *key, size_t size);
 /* If `name` is BYTES_NONE, returns the key of the row with the default capacity for this kind of
  * resources. This key sorts before all resources of the kind. */
 struct key key_resource(uint16_t kind, struct bytes name);
+enum { KEY_RESOURCE_NAME = 3 }; /* The position of the name in such a key. */
+/* A higher number gives a lower key. */
+struct key key_journal(uint64_t number);
 struct consumer_key;
 struct key key_consumer(const struct consumer_key *part);
 struct key key_definition(uint32_t number);
@@ -146,5 +150,6 @@ bool key_event_decode(struct bytes key, uint64_t *seq_out);
 /* Decodes a key of key_indexed(). `row_out->value` is the value or its hash. */
 bool key_indexed_decode(struct bytes key, struct store_indexed *row_out);
 bool key_resource_decode(struct bytes key, struct bytes *name_out);
+bool key_journal_decode(struct bytes key, uint64_t *number_out);
 
 #endif

@@ -85,7 +85,8 @@ row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint
         struct bytes digest = cursor_bytes(&cursor, sizeof applied->digest);
         struct bytes digests = cursor_bytes(&cursor, shards * sizeof applied->shards[0]);
         applied->level = cursor_done(&cursor) ? LEVEL_1 : cursor_u8(&cursor);
-        if (!cursor_done(&cursor) || digest.data == NULL || digests.data == NULL) {
+        bool is_known = cursor_done(&cursor) || cursor_u8(&cursor) == APPLIED_HAS_JOURNAL;
+        if (!is_known || !cursor_done(&cursor) || digest.data == NULL || digests.data == NULL) {
             qo_fatal(FATAL_CORRUPT, "store: the applied point does not decode");
         }
         memcpy(applied->digest.bytes, digest.data, digest.size);

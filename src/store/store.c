@@ -131,6 +131,7 @@ store_open(const struct store_options *options)
     repair_open(store);
     sweep_open(store);
     deadlines_open(store);
+    resource_journal_open(store);
     late_open(store);
     if (census_open(store)) {
         late_commit(store, true);
@@ -161,6 +162,7 @@ store_close(struct store *store)
     sweep_close(store);
     deadlines_close(store);
     census_close(store);
+    resource_journal_close(store);
     fetchers_close(store->fetchers);
     rocks_close(store->rocks);
     principals_close(store);
@@ -331,7 +333,8 @@ store_put_definition(struct store *store, const struct definition *definition)
 
 /* Puts the row 'A' of the family `meta`. Its value is format:u8 index:le64 term:le64
  * entry_index:le64 seq:le64 time:le64 epoch:le32 digest:16, then a digest of 16 bytes for each
- * shard. If the level is above 1, level:u8 follows. */
+ * shard. If the level is above 1, level:u8 follows. If the store has a journal of resources, the
+ * byte APPLIED_HAS_JOURNAL follows, so that releases that would ignore the journal do not start. */
 static void
 put_applied(struct store *store, const struct applied_point *applied)
 {
@@ -349,6 +352,10 @@ put_applied(struct store *store, const struct applied_point *applied)
     buf_append(value, applied->shards, store->shards * sizeof applied->shards[0]);
     if (applied->level > LEVEL_1) {
         buf_put_u8(value, applied->level);
+    }
+    if (resource_journal_exists(&store->journal)) {
+        QO_ASSERT(applied->level >= LEVEL_6);
+        buf_put_u8(value, APPLIED_HAS_JOURNAL);
     }
     row_put(store, FAMILY_META, &key, buf_bytes(value));
 }
@@ -460,6 +467,7 @@ store_commit(struct store *store, const struct applied_point *applied)
     put_listed(store);
     deadlines_commit(store, applied);
     late_commit(store, census_commit(store, applied->seq));
+    resource_journal_commit(store, applied);
     put_applied(store, applied);
     store->keep_put = false;
     if (store->definitions_put) {

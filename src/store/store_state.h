@@ -22,6 +22,7 @@
 #include "principals.h"
 #include "removal.h"
 #include "repair.h"
+#include "resources/journal.h"
 #include "rocks/rocks.h"
 #include "store/keep.h"
 #include "store/store.h"
@@ -55,7 +56,8 @@ struct store {
     struct store_counters counters;
     struct sweep_counters sweep_counters;
     struct deadlines deadlines;
-    struct census census; /* Other threads read it, too. */
+    struct census census;            /* Other threads read it, too. */
+    struct resource_journal journal; /* Other threads read its table. */
 
     /* Shared by threads. */
     struct sweep_backlog sweep_backlog;
@@ -100,6 +102,7 @@ struct store_view {
     uint32_t generation; /* The generation in which this view is counted: see removal.h. */
     bool keep_known;     /* `keep` was read. */
     struct store_keep keep;
+    struct resource_journal_reader journal;
 };
 
 /* Reads the record of an order to which a row refers. Returns false if the order has been removed.

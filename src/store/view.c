@@ -14,6 +14,7 @@ store_view_begin(struct store *store)
     view->store = store;
     view->events = NULL;
     view->keep_known = false;
+    view->journal = (struct resource_journal_reader){.rows = NULL};
     view->snapshot = rocks_snapshot(store->rocks);
     /* Reads the last applied log position from the snapshot, so that it matches the view's data. */
     row_get_applied(store->rocks, view->snapshot, store->shards, &view->applied);
@@ -27,6 +28,7 @@ store_view_end(struct store_view *view)
     if (view->events != NULL) {
         rocks_walk_end(view->events);
     }
+    resource_journal_reader_end(&view->journal);
     rocks_snapshot_end(store->rocks, view->snapshot);
     if (view->keep_known) {
         keep_free(&view->keep);

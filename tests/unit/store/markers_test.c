@@ -43,6 +43,9 @@ static const char *const sources[] = {
     "machine: account\nversion: 1\nkeep: 10s\n" STATES
     "attributes: {value: {type: string, personal: true, unique: true}}\n",
     "machine: parcel\nversion: 1\n" STATES "attributes: {value: {type: string, indexed: true}}\n",
+    "machine: booking\nversion: 1\nkeep: 10s\ninitial: OPEN\n"
+    "attributes: {value: {type: string}}\nresources: {seat: value}\n"
+    "states: {OPEN: {holds: [seat]}, DONE: {final: true}}\nevents: {end: {from: OPEN, to: DONE}}\n",
 };
 
 struct order {
@@ -493,6 +496,20 @@ forget_account_alone(void)
     finish_cleaning();
 }
 
+/* The name of a resource is removed with the last order that has held it. */
+static void
+remove_booking(void)
+{
+    struct order *booking = create_order("booking");
+    write_order(booking, transition_of("", "end", BYTES_NONE), false);
+    test.world.time += 11 * SECOND;
+    (void)remove_old(&test.world, "booking");
+    assert_false(exists(&test.world, booking->id));
+    booking->ended = booking->removed = true;
+    erase_markers_of(booking);
+    clean_files();
+}
+
 static void
 write_before_flush(void)
 {
@@ -700,6 +717,7 @@ erased_data_is_in_no_file(void **state)
     test.seed = seed_init();
     create_store();
     forget_account_alone();
+    remove_booking();
     for (uint32_t step = 0; step < STEPS; step++) {
         test.world.time += SECOND / 10;
         run_random_action();

@@ -51,9 +51,9 @@ void resource_record_encode(const struct resource_record *record, const struct r
 bool resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
                             struct resource_record *record_out);
 
-/* The first two functions add to the batch that the next store_commit() writes. The third reads the
- * row as of the last store_commit(). If `name` is BYTES_NONE, they access the kind's own row.
- * Thread: state. */
+/* The next store_commit() writes the changes of the first two functions. The third reads the newest
+ * record, including these changes, and usually from memory. If `name` is BYTES_NONE, they access
+ * the kind's own row. Thread: state. */
 void store_put_resource(struct store *store, uint16_t kind, struct bytes name, struct bytes record);
 void store_delete_resource(struct store *store, uint16_t kind, struct bytes name);
 bool store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct buf *out);

@@ -1,4 +1,4 @@
-/* See store/resource.h. Thread: the header names it for each function.
+/* See store/resource.h. Thread: any; pure.
  *
  *   record  capacity:le64 held:le64 count:u8 (holder:bytes8)*
  *
@@ -12,8 +12,6 @@
 #include "store/resource.h"
 
 #include "common/assert.h"
-#include "rows.h"
-#include "store_state.h"
 
 enum { OWN_CAPACITY = 0x80 };
 static_assert(QO_RESOURCE_HOLDERS_MAX < OWN_CAPACITY, "the highest bit of the count is free");
@@ -80,85 +78,4 @@ resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
         record->holders[i] = cursor_bytes8(&cursor);
     }
     return cursor_done(&cursor) && record->capacity >= 0 && record->held >= 0;
-}
-
-/* -- Rows ---------------------------------------------------------------------------------- */
-
-void
-store_put_resource(struct store *store, uint16_t kind, struct bytes name, struct bytes record)
-{
-    struct key key = key_resource(kind, name);
-    row_put_value(store, FAMILY_INDEX, &key, record);
-}
-
-void
-store_delete_resource(struct store *store, uint16_t kind, struct bytes name)
-{
-    struct key key = key_resource(kind, name);
-    row_delete(store, &key);
-}
-
-bool
-store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct buf *out)
-{
-    struct key key = key_resource(kind, name);
-    return row_get(store->rocks, NULL, FAMILY_INDEX, &key, out);
-}
-
-bool
-store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes name, struct buf *out)
-{
-    struct key key = key_resource(kind, name);
-    return row_get(view->store->rocks, view->snapshot, FAMILY_INDEX, &key, out);
-}
-
-struct store_resources {
-    struct rocks_walk *rows;
-    bool at_row; /* The iterator `rows` is at a row. */
-    bool given;  /* store_resources_next() has returned this row. */
-};
-
-struct store_resources *
-store_resources_begin(struct store_view *view, uint16_t kind, struct bytes after)
-{
-    struct store_resources *resources = mem_zalloc(sizeof *resources);
-    struct key first = key_resource(kind, after),
-               end = key_resource((uint16_t)(kind + 1), BYTES_NONE);
-    const struct rocks_range range = {
-        .family = FAMILY_INDEX, .snapshot = view->snapshot, .end = &end};
-    resources->rows = rocks_walk(view->store->rocks, &range);
-    resources->at_row = rocks_seek(resources->rows, &first);
-    if (resources->at_row &&
-        bytes_equal(rocks_row(resources->rows).key, bytes_make(first.bytes, first.size))) {
-        resources->at_row = rocks_next(resources->rows);
-    }
-    return resources;
-}
-
-bool
-store_resources_next(struct store_resources *resources, struct bytes *name_out,
-                     struct bytes *record_out)
-{
-    /* The previous call did not advance the iterator, so that its results stayed valid. */
-    if (resources->given) {
-        resources->at_row = rocks_next(resources->rows);
-    }
-    resources->given = resources->at_row;
-    if (!resources->at_row) {
-        return false;
-    }
-    struct rocks_row row = rocks_row(resources->rows);
-    if (!key_resource_decode(row.key, name_out) || row.value.size < 1 ||
-        row.value.data[0] != KEY_FORMAT) {
-        qo_fatal(FATAL_CORRUPT, "store: the row of a resource does not decode");
-    }
-    *record_out = bytes_make(row.value.data + 1, row.value.size - 1);
-    return true;
-}
-
-void
-store_resources_end(struct store_resources *resources)
-{
-    rocks_walk_end(resources->rows);
-    mem_free(resources);
 }

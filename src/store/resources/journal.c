@@ -1,0 +1,264 @@
+/* See journal.h, and store/resource.h for the functions of the state thread. */
+#include "journal.h"
+
+#include "common/assert.h"
+#include "common/level.h"
+#include "common/thread.h"
+#include "rows.h"
+#include "store/resource.h"
+#include "store_state.h"
+
+/* -- Reading rows -------------------------------------------------------------------------- */
+
+/* Returns a walk at the newest row, or NULL if there is no journal. */
+static struct rocks_walk *
+walk_journal(struct rocks *rocks, const struct rocks_snapshot *snapshot)
+{
+    const struct key first = key_journal(UINT64_MAX), end = key_behind_prefix(&first, 1);
+    const struct rocks_range range = {.family = FAMILY_INDEX, .snapshot = snapshot, .end = &end};
+    struct rocks_walk *rows = rocks_walk(rocks, &range);
+    if (!rocks_seek(rows, &first)) {
+        rocks_walk_end(rows);
+        return NULL;
+    }
+    return rows;
+}
+
+static _Noreturn void
+end_for_journal(void)
+{
+    qo_fatal(FATAL_CORRUPT, "store: the journal of resources does not decode");
+}
+
+static struct bytes
+journal_row_items(struct rocks_row row)
+{
+    if (row.value.size < 1 || row.value.data[0] != KEY_FORMAT) {
+        end_for_journal();
+    }
+    return bytes_make(row.value.data + 1, row.value.size - 1);
+}
+
+static struct resource_change
+read_journal_item(struct cursor *items)
+{
+    struct resource_change item;
+    item.key = cursor_bytes8(items);
+    item.record = cursor_bytes16(items);
+    if (items->failed || item.key.size < KEY_RESOURCE_NAME || item.key.size > KEY_MAX) {
+        end_for_journal();
+    }
+    return item;
+}
+
+/* Appends the items of the view's next row to `reader->items`, or completes the reader. */
+static void
+read_journal_row(struct store_view *view, struct resource_journal_reader *reader)
+{
+    bool at_row;
+    if (reader->rows == NULL) {
+        reader->rows = walk_journal(view->store->rocks, view->snapshot);
+        at_row = reader->rows != NULL;
+    } else {
+        at_row = rocks_next(reader->rows);
+    }
+    struct bytes items = at_row ? journal_row_items(rocks_row(reader->rows)) : BYTES_NONE;
+    buf_append(&reader->items, items.data, items.size);
+    reader->is_complete = items.size == 0;
+}
+
+bool
+resource_journal_next(struct store_view *view, size_t *at, struct resource_change *item_out)
+{
+    struct resource_journal_reader *reader = &view->journal;
+    if (*at == reader->items.size && !reader->is_complete) {
+        read_journal_row(view, reader);
+    }
+    if (*at == reader->items.size) {
+        return false;
+    }
+    struct cursor items = cursor_of(bytes_make(reader->items.data + *at, reader->items.size - *at));
+    *item_out = read_journal_item(&items);
+    *at = (size_t)(items.at - reader->items.data);
+    return true;
+}
+
+void
+resource_journal_reader_end(struct resource_journal_reader *reader)
+{
+    if (reader->rows != NULL) {
+        rocks_walk_end(reader->rows);
+    }
+    buf_free(&reader->items);
+}
+
+/* -- Opening ------------------------------------------------------------------------------- */
+
+/* Adds the items to the table, except for resources that a newer row has added. */
+static void
+load_journal_items(struct store *store, struct bytes encoded)
+{
+    struct resource_table *table = &store->journal.table;
+    struct cursor items = cursor_of(encoded);
+    while (!cursor_done(&items)) {
+        struct resource_change item = read_journal_item(&items);
+        if (resource_table_find(table, item.key) == NULL) {
+            resource_table_mark_dirty(
+                table, resource_table_put(table, item.key, item.record, store->applied.index));
+        }
+    }
+}
+
+void
+resource_journal_open(struct store *store)
+{
+    struct resource_journal *journal = &store->journal;
+    resource_table_open(&journal->table, store->applied.index);
+    struct rocks_walk *rows = walk_journal(store->rocks, NULL);
+    if (rows == NULL) {
+        return;
+    }
+    struct bytes items;
+    do {
+        uint64_t number = 0;
+        bool is_newest = !resource_journal_exists(journal);
+        if (!key_journal_decode(rocks_row(rows).key, &number) ||
+            (!is_newest && number != journal->oldest - 1)) {
+            end_for_journal();
+        }
+        journal->next = is_newest ? number + 1 : journal->next;
+        journal->oldest = number;
+        items = journal_row_items(rocks_row(rows));
+        journal->bytes += items.size;
+        load_journal_items(store, items);
+    } while (items.size > 0 && rocks_next(rows));
+    rocks_walk_end(rows);
+}
+
+void
+resource_journal_close(struct store *store)
+{
+    resource_table_close(&store->journal.table);
+}
+
+/* -- The state thread ---------------------------------------------------------------------- */
+
+static void
+change_resource(struct store *store, uint16_t kind, struct bytes name, struct bytes record)
+{
+    QO_PRE(thread_is(THREAD_STATE));
+    struct resource_table *table = &store->journal.table;
+    struct key key = key_resource(kind, name);
+    /* The next commit may have a higher index, but no view has one in between. */
+    struct cached_resource *resource = resource_table_put(table, bytes_make(key.bytes, key.size),
+                                                          record, store->applied.index + 1);
+    resource_table_mark_dirty(table, resource);
+    if (!resource->is_changed) {
+        resource->is_changed = true;
+        resource->next_changed = table->changed;
+        table->changed = resource;
+    }
+}
+
+void
+store_put_resource(struct store *store, uint16_t kind, struct bytes name, struct bytes record)
+{
+    QO_PRE(record.size > 0);
+    change_resource(store, kind, name, record);
+}
+
+void
+store_delete_resource(struct store *store, uint16_t kind, struct bytes name)
+{
+    change_resource(store, kind, name, BYTES_NONE);
+}
+
+bool
+store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct buf *out)
+{
+    struct resource_table *table = &store->journal.table;
+    struct key key = key_resource(kind, name);
+    const struct cached_resource *resource =
+        resource_table_find(table, bytes_make(key.bytes, key.size));
+    if (resource != NULL) {
+        buf_append(out, resource->record, resource->record_size);
+        return resource->record_size > 0;
+    }
+    size_t from = out->size;
+    bool found = row_get(store->rocks, NULL, FAMILY_INDEX, &key, out);
+    struct bytes record = found ? bytes_make(out->data + from, out->size - from) : BYTES_NONE;
+    (void)resource_table_put(table, bytes_make(key.bytes, key.size), record, store->applied.index);
+    return found;
+}
+
+/* Encodes the changes since the last commit as a row of the journal, and forgets them. */
+static void
+take_changes(struct resource_table *table, struct buf *row)
+{
+    buf_clear(row);
+    buf_put_u8(row, KEY_FORMAT);
+    for (; table->changed != NULL; table->changed = table->changed->next_changed) {
+        table->changed->is_changed = false;
+        buf_put_bytes8(row, cached_key(table->changed));
+        buf_put_bytes16(row, cached_record(table->changed));
+    }
+}
+
+static void
+merge_journal(struct store *store, uint64_t index)
+{
+    struct resource_journal *journal = &store->journal;
+    for (const struct cached_resource *resource = journal->table.dirty; resource != NULL;
+         resource = resource->next_dirty) {
+        struct key key = key_copy(cached_key(resource));
+        if (resource->record_size == 0) {
+            row_delete(store, &key);
+        } else {
+            row_put_value(store, FAMILY_INDEX, &key, cached_record(resource));
+        }
+    }
+    resource_table_merged(&journal->table, index);
+    if (journal->bytes == 0) {
+        return;
+    }
+    for (; journal->oldest < journal->next; journal->oldest++) {
+        struct key key = key_journal(journal->oldest);
+        row_delete(store, &key);
+    }
+    struct key key = key_journal(journal->next++);
+    row_put_value(store, FAMILY_INDEX, &key, BYTES_NONE);
+    journal->bytes = 0;
+}
+
+/* Reports whether the commit must merge, instead of adding a row with `bytes` of items. */
+static bool
+is_merge_due(const struct store *store, const struct applied_point *applied, size_t bytes)
+{
+    const struct resource_journal *journal = &store->journal;
+#if !defined(QO_MUTANT_JOURNAL_OUTLIVES_ERASURE)
+    if (store->erases || store->removes_more) {
+        return true;
+    }
+#endif
+    return applied->level < LEVEL_6 || journal->bytes + bytes > JOURNAL_BYTES_MAX ||
+           journal->table.dirty_count > JOURNAL_RESOURCES_MAX ||
+           (bytes > 0 && journal->next - journal->oldest >= JOURNAL_ROWS_MAX);
+}
+
+void
+resource_journal_commit(struct store *store, const struct applied_point *applied)
+{
+    struct resource_journal *journal = &store->journal;
+    if (journal->table.dirty != NULL) {
+        take_changes(&journal->table, &store->scratch);
+        size_t bytes = store->scratch.size - 1;
+        if (is_merge_due(store, applied, bytes)) {
+            merge_journal(store, applied->index);
+        } else if (bytes > 0) {
+            struct key key = key_journal(journal->next++);
+            row_put(store, FAMILY_INDEX, &key, buf_bytes(&store->scratch));
+            journal->bytes += bytes;
+        }
+    }
+    resource_table_trim(&journal->table);
+}

@@ -30,6 +30,9 @@ audit_keep(struct apply *apply, uint32_t number, const struct command *command,
     const struct caller *caller = command->caller;
     char text[QO_NAME_MAX + 16];
     QO_PRE(caller != NULL && caller->method.size > 0 && !result->failed);
+    if (result->unaudited) {
+        return;
+    }
     struct bytes target =
         command->kind == COMMAND_DEFINITION ? definition_target(result, text) : caller->target;
     struct buf *out = &apply->encoded;

@@ -70,6 +70,15 @@ find_hold_machine(const struct apply *apply, const struct keep *command, struct 
     return machine >= 0;
 }
 
+/* Reports whether a hold only advances. An archive does that every minute, so audit records of
+ * these moves would displace all others. */
+static bool
+is_move(const struct store_hold *before, const struct store_hold *after)
+{
+    return !before->everything && !after->everything && before->one_machine == after->one_machine &&
+           before->machine == after->machine && before->seq <= after->seq;
+}
+
 static void
 put_hold(struct apply *apply, uint32_t number, const struct keep *command,
          struct command_result *result)
@@ -104,6 +113,8 @@ put_hold(struct apply *apply, uint32_t number, const struct keep *command,
                 (keep->holds_count - at) * sizeof keep->holds[0]);
         keep->holds_count++;
     }
+    result->unaudited =
+        known && apply->applied.level >= LEVEL_6 && is_move(&keep->holds[at], &hold);
     memcpy(hold.name, command->name.data, command->name.size);
     keep->holds[at] = hold;
     store_put_keep(apply->store, keep);

@@ -32,6 +32,8 @@ struct choosing {
     /* The search has found nothing to deliver from event `from_seq` up to, but not including, event
      * `passed`. */
     uint64_t from_seq, passed;
+    bool
+        mismatched[QO_SHARDS_MAX]; /* The filter `match` has rejected such an event of the shard. */
     /* The lease that is being built. */
     struct consumer_command lease;
     uint32_t limit;
@@ -190,10 +192,17 @@ static bool
 find_first(void *context, const struct event_record *event, const struct definition *definition)
 {
     struct choosing *choosing = context;
+    uint32_t compared = choosing->state.compared;
+    (void)definition;
     if (!is_free(choosing, event->shard) ||
-        event->seq < choosing->state.shards[event->shard].position ||
-        !consumer_accepts_name(choosing->state.filters, event, definition) ||
-        is_parked(choosing, event->id)) {
+        event->seq < choosing->state.shards[event->shard].position) {
+        return true;
+    }
+    if (!consumer_state_selects(&choosing->state, event)) {
+        choosing->mismatched[event->shard] |= choosing->state.compared != compared;
+        return true;
+    }
+    if (is_parked(choosing, event->id)) {
         return true;
     }
     choosing->first_seq = event->seq;
@@ -289,6 +298,7 @@ find_next_of_order(void *context, const struct event_record *event,
                    const struct definition *definition)
 {
     struct resuming *resuming = context;
+    (void)definition;
     if (event->seq >= resuming->position) {
         resuming->move->seq = 0;
         resuming->ended = true;
@@ -296,9 +306,7 @@ find_next_of_order(void *context, const struct event_record *event,
     }
     resuming->move->seq = event->seq;
     resuming->move->version = event->version;
-    const struct consumer_names *filters = resuming->choosing->state.filters;
-    resuming->ended = consumer_accepts_place(filters, event, definition) &&
-                      consumer_accepts_name(filters, event, definition);
+    resuming->ended = consumer_state_selects(&resuming->choosing->state, event);
     return !resuming->ended;
 }
 
@@ -361,8 +369,7 @@ add_streamed_event(void *context, const struct event_record *event,
                    const struct definition *definition)
 {
     struct choosing *choosing = context;
-    if (!consumer_accepts_name(choosing->state.filters, event, definition) ||
-        is_parked(choosing, event->id)) {
+    if (!consumer_state_selects(&choosing->state, event) || is_parked(choosing, event->id)) {
         return true;
     }
     return has_room(choosing) && !conflicts_with_lease(choosing, event->id) &&
@@ -446,16 +453,16 @@ add_lease(struct choosing *choosing)
 }
 
 /* If the search has read many events without finding one to deliver, adds commands that move the
- * positions of the free shards past these events. */
+ * positions of the free shards past these events. A position moves past an event that `match` has
+ * rejected at once. Otherwise a later change of its order would let the event through. */
 static void
 add_passes(struct choosing *choosing)
 {
-    if (choosing->passed - choosing->from_seq < PASS_EVENTS) {
-        return;
-    }
+    bool many = choosing->passed - choosing->from_seq >= PASS_EVENTS;
+    bool has_lease = choosing->choice->commands_count > 0;
     for (uint32_t i = 0; i < choosing->state.shards_count; i++) {
-        bool leased = choosing->choice->commands_count > 0 && choosing->shard == i;
-        if (is_free(choosing, i) && !leased &&
+        bool leased = has_lease && choosing->shard == i;
+        if ((many || choosing->mismatched[i]) && is_free(choosing, i) && !leased &&
             choosing->state.shards[i].position < choosing->passed) {
             struct consumer_command pass = make_command(choosing, CONSUMER_LEASE, (uint8_t)i);
             pass.next = choosing->passed;
@@ -494,10 +501,25 @@ find_repeat(struct choosing *choosing)
     return false;
 }
 
+static bool
+is_denied(struct choosing *choosing)
+{
+    const struct consumer_state *state = &choosing->state;
+    if (choosing->request->principal != NULL) {
+        choosing->choice->needs = consumer_denies(&state->record.definition, &state->filters,
+                                                  &state->options, choosing->request->principal);
+    }
+    return choosing->choice->needs != NULL;
+}
+
 static void
 choose(struct choosing *choosing)
 {
     const struct consumer_record *record = &choosing->state.record;
+    if (is_denied(choosing)) {
+        choosing->choice->kind = CHOICE_DENIED;
+        return;
+    }
     if (record->stopped.data != NULL) {
         choosing->choice->kind = CHOICE_STOPPED;
         choosing->choice->stopped = record->stopped;
@@ -505,6 +527,10 @@ choose(struct choosing *choosing)
     }
     choosing->choice->kind = CHOICE_NONE;
     if (find_repeat(choosing) || has_all_leases(choosing)) {
+        return;
+    }
+    if (choosing->request->now < record->paused_until) {
+        note_due(choosing, record->paused_until);
         return;
     }
     if (record->blocked && choosing->request->now < record->next_delivery) {
@@ -537,6 +563,7 @@ consumers_choose(struct store_view *view, const struct choice_request *request, 
     if (!consumer_state_begin(&choosing.state, view, arena, request->name)) {
         return;
     }
+    choice->options = choosing.state.options;
     choose(&choosing);
     consumer_state_end(&choosing.state);
     buf_free(&choosing.events);

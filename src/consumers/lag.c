@@ -3,6 +3,9 @@
 #include "common/assert.h"
 #include "consumers/state.h"
 
+/* Reading an order for the filter `match` costs about as much as reading this many events. */
+enum { LOOKS_PER_ORDER = 10 };
+
 struct counting {
     struct consumer_state *state;
     uint32_t count, looked;
@@ -13,7 +16,8 @@ struct counting {
 static bool
 continues_counting(const struct counting *counting)
 {
-    return counting->count < QO_CONSUMER_LAG_MAX && counting->looked < QO_CONSUMER_LAG_LOOK_MAX;
+    uint32_t looked = counting->looked + counting->state->compared * LOOKS_PER_ORDER;
+    return counting->count < QO_CONSUMER_LAG_MAX && looked < QO_CONSUMER_LAG_LOOK_MAX;
 }
 
 static void
@@ -32,9 +36,8 @@ count_event_of_order(void *context, const struct event_record *event,
                      const struct definition *definition)
 {
     struct counting *counting = context;
-    const struct consumer_names *filters = counting->state->filters;
-    if (consumer_accepts_place(filters, event, definition) &&
-        consumer_accepts_name(filters, event, definition)) {
+    (void)definition;
+    if (consumer_state_selects(counting->state, event)) {
         count_event(counting, event);
     }
     counting->version = event->version;
@@ -91,8 +94,9 @@ count_event_of_stream(void *context, const struct event_record *event,
 {
     struct counting *counting = context;
     struct consumer_order order;
+    (void)definition;
     if (event->seq >= counting->state->shards[event->shard].position &&
-        consumer_accepts_name(counting->state->filters, event, definition) &&
+        consumer_state_selects(counting->state, event) &&
         !consumer_state_order(counting->state, event->id, &order)) {
         count_event(counting, event);
     }

@@ -54,7 +54,9 @@ consumer_state_begin(struct consumer_state *state, struct store_view *view, stru
     }
     check_decoded(consumer_record_decode(row, &state->record));
     key = consumer_key_of(CONSUMER_FILTERS, state->record.number);
-    check_decoded(consumer_filters_decode(read_row(state, &key), arena, state->filters));
+    check_decoded(consumer_filters_decode(read_row(state, &key), arena, &state->filters));
+    key = consumer_key_of(CONSUMER_OPTIONS, state->record.number);
+    check_decoded(consumer_options_decode(read_row(state, &key), arena, &state->options));
     read_shards(state);
     return true;
 }

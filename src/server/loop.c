@@ -20,6 +20,7 @@
 #include "consensus/parcels.h"
 #include "consumers/gauges.h"
 #include "consumers/leases.h"
+#include "consumers/waiting.h"
 #include "feed/feeds.h"
 #include "members/joins.h"
 #include "members/members.h"
@@ -104,6 +105,9 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
         break;
     case PARCEL_REPORT:
         reports_parcel(&node, from, body);
+        break;
+    case PARCEL_WAITING:
+        waiting_parcel(&node, from, body);
         break;
     case PARCEL_CLEAN:
         cleans_parcel(&node, from, body);
@@ -249,6 +253,7 @@ on_tick(uv_timer_t *timer)
     members_tick(&node, now_us);
     joins_tick(&node, now_us);
     reports_tick(&node, now_us);
+    waiting_tick(&node, now_us);
     backups_tick(node.backups);
     cleans_tick(&node, now_us);
     health_tick(&node);
@@ -453,6 +458,7 @@ loop_run(const struct node_options *options)
     node.metrics = metrics_open();
     node.resource_sums = resource_sums_new();
     node.consumer_gauges = consumer_gauges_new();
+    node.waiting_workers = waiting_open();
     node.requests = requests_open();
     node.certificate = certificate_open(&node);
     if (options->is_temporary) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
+#include "common/attributes.h"
 #include "machine/machine.h"
 
 /* -- Keys ---------------------------------------------------------------------------------- */
@@ -36,6 +37,14 @@ struct consumer_key
 consumer_key_main(struct bytes name)
 {
     struct consumer_key key = consumer_key_kind(CONSUMER_MAIN);
+    key_add(&key, name.data, name.size);
+    return key;
+}
+
+struct consumer_key
+consumer_key_secret(struct bytes name)
+{
+    struct consumer_key key = consumer_key_kind(CONSUMER_SECRET);
     key_add(&key, name.data, name.size);
     return key;
 }
@@ -169,6 +178,11 @@ consumer_record_encode(const struct consumer_record *record, struct buf *out)
     buf_put_le32(out, record->failures);
     buf_put_u8(out, record->blocked);
     buf_put_le64(out, (uint64_t)record->next_delivery);
+    if (record->matches || record->paused_until != 0 || record->lost != 0) {
+        buf_put_u8(out, record->matches);
+        buf_put_le64(out, (uint64_t)record->paused_until);
+        buf_put_le64(out, record->lost);
+    }
 }
 
 bool
@@ -188,6 +202,10 @@ consumer_record_decode(struct bytes encoded, struct consumer_record *record)
     record->failures = cursor_le32(&cursor);
     record->blocked = cursor_u8(&cursor) != 0;
     record->next_delivery = (int64_t)cursor_le64(&cursor);
+    bool has_more = !cursor_done(&cursor);
+    record->matches = has_more && cursor_u8(&cursor) != 0;
+    record->paused_until = has_more ? (int64_t)cursor_le64(&cursor) : 0;
+    record->lost = has_more ? cursor_le64(&cursor) : 0;
     return cursor_done(&cursor);
 }
 
@@ -198,8 +216,13 @@ consumer_shard_encode(const struct consumer_shard *shard, struct buf *out)
     buf_put_le64(out, shard->changes);
     buf_put_le64(out, shard->leases);
     buf_put_le32(out, shard->suspects);
-    buf_put_u8(out, (uint8_t)(shard->leased | shard->done << 1));
+    bool has_lists = shard->matched.size > 0 || shard->repeats.size > 0;
+    buf_put_u8(out, (uint8_t)(shard->leased | shard->done << 1 | has_lists << 2));
     buf_put_le32(out, shard->epoch);
+    if (has_lists) {
+        buf_put_bytes16(out, shard->matched);
+        buf_put_bytes16(out, shard->repeats);
+    }
     if (!shard->leased) {
         return;
     }
@@ -224,6 +247,10 @@ consumer_shard_decode(struct bytes encoded, struct consumer_shard *shard)
     shard->leased = (flags & 1) != 0;
     shard->done = (flags & 2) != 0;
     shard->epoch = cursor_le32(&cursor);
+    if ((flags & 4) != 0) {
+        shard->matched = cursor_bytes16(&cursor);
+        shard->repeats = cursor_bytes16(&cursor);
+    }
     if (!shard->leased) {
         return cursor_done(&cursor);
     }
@@ -314,39 +341,42 @@ consumer_seq_next(struct cursor *events, uint64_t previous)
     return (difference & 1) != 0 ? previous - (difference >> 1) : previous + (difference >> 1);
 }
 
-/* -- Filters ------------------------------------------------------------------------------- */
-
-void
-consumer_filters_encode(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
-                        struct buf *out)
+bool
+consumer_seqs_have(struct bytes seqs, uint64_t seq)
 {
-    for (uint32_t filter = 0; filter < CONSUMER_FILTERS_COUNT; filter++) {
-        buf_put_u8(out, filters[filter].present);
-        buf_put_le32(out, filters[filter].count);
-        for (uint32_t i = 0; i < filters[filter].count; i++) {
-            buf_put_bytes8(out, filters[filter].names[i]);
-        }
+    bool found = false;
+    for (size_t at = 0; at + 8 <= seqs.size && !found; at += 8) {
+        found = get_le64(seqs.data + at) == seq;
+    }
+    return found;
+}
+
+/* -- Lists of names ------------------------------------------------------------------------ */
+
+static void
+put_names(struct buf *out, const struct consumer_names *names)
+{
+    buf_put_u8(out, names->present);
+    buf_put_le32(out, names->count);
+    for (uint32_t i = 0; i < names->count; i++) {
+        buf_put_bytes8(out, names->names[i]);
     }
 }
 
-bool
-consumer_filters_decode(struct bytes encoded, struct arena *arena,
-                        struct consumer_names filters[CONSUMER_FILTERS_COUNT])
+static struct consumer_names
+read_names(struct cursor *cursor, struct arena *arena)
 {
-    struct cursor cursor = cursor_of(encoded);
-    for (uint32_t filter = 0; filter < CONSUMER_FILTERS_COUNT; filter++) {
-        bool present = cursor_u8(&cursor) != 0;
-        uint32_t count = cursor_le32(&cursor);
-        if (cursor.failed || count > QO_FILTER_NAMES_MAX) {
-            return false;
-        }
-        struct bytes *names = arena_alloc(arena, (count + 1) * sizeof names[0]);
-        for (uint32_t i = 0; i < count; i++) {
-            names[i] = cursor_bytes8(&cursor);
-        }
-        filters[filter] = (struct consumer_names){present, count, names};
+    bool present = cursor_u8(cursor) != 0;
+    uint32_t count = cursor_le32(cursor);
+    if (cursor->failed || count > QO_FILTER_NAMES_MAX) {
+        cursor->failed = true;
+        return (struct consumer_names){0};
     }
-    return cursor_done(&cursor);
+    struct bytes *names = arena_alloc(arena, (count + 1) * sizeof names[0]);
+    for (uint32_t i = 0; i < count; i++) {
+        names[i] = cursor_bytes8(cursor);
+    }
+    return (struct consumer_names){present, count, names};
 }
 
 static int
@@ -355,26 +385,140 @@ compare_names(const void *a, const void *b)
     return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
+bool
+consumer_names_accept(const struct consumer_names *names, struct bytes name)
+{
+    return !names->present || (names->count > 0 && bsearch(&name, names->names, names->count,
+                                                           sizeof name, compare_names) != NULL);
+}
+
+/* -- Filters ------------------------------------------------------------------------------- */
+
+void
+consumer_filters_encode(const struct consumer_filters *filters, struct buf *out)
+{
+    put_names(out, &filters->machines);
+    put_names(out, &filters->states);
+    put_names(out, &filters->events);
+    if (filters->enters.present || filters->skip_imported || filters->match.data != NULL) {
+        put_names(out, &filters->enters);
+        buf_put_u8(out, filters->skip_imported);
+        put_text(out, filters->match);
+    }
+}
+
+bool
+consumer_filters_decode(struct bytes encoded, struct arena *arena, struct consumer_filters *filters)
+{
+    struct cursor cursor = cursor_of(encoded);
+    *filters = (struct consumer_filters){.machines = read_names(&cursor, arena)};
+    filters->states = read_names(&cursor, arena);
+    filters->events = read_names(&cursor, arena);
+    if (!cursor_done(&cursor)) {
+        filters->enters = read_names(&cursor, arena);
+        filters->skip_imported = cursor_u8(&cursor) != 0;
+        filters->match = read_text(&cursor);
+    }
+    return cursor_done(&cursor);
+}
+
+/* States are compared by name, since a correction may move the order to another definition. */
 static bool
-has_name(const struct consumer_names *filter, struct bytes name)
+enters_state(const struct definition *left, const struct event_record *event, struct bytes to)
 {
-    return !filter->present || (filter->count > 0 && bsearch(&name, filter->names, filter->count,
-                                                             sizeof name, compare_names) != NULL);
+    return event->event != RECORD_IMPORT &&
+           (event->from == RECORD_NONE ||
+            !bytes_equal(machine_state_name(left->machine, event->from), to));
 }
 
 bool
-consumer_accepts_place(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
-                       const struct event_record *event, const struct definition *definition)
+consumer_accepts(const struct consumer_filters *filters, const struct registry *registry,
+                 enum registry_view view, const struct event_record *event)
 {
-    return has_name(&filters[CONSUMER_MACHINES], machine_name(definition->machine)) &&
-           has_name(&filters[CONSUMER_STATES], machine_state_name(definition->machine, event->to));
+    const struct definition *definition = registry_get(registry, view, event->definition),
+                            *left = registry_get(registry, view, event->left);
+    QO_ASSERT(definition != NULL && left != NULL);
+    struct bytes to = machine_state_name(definition->machine, event->to);
+    return consumer_names_accept(&filters->machines, machine_name(definition->machine)) &&
+           consumer_names_accept(&filters->states, to) &&
+           consumer_names_accept(&filters->events,
+                                 definition_event_name(definition, event->event)) &&
+           consumer_names_accept(&filters->enters, to) &&
+           (!filters->enters.present || enters_state(left, event, to)) &&
+           (!filters->skip_imported || event->event != RECORD_IMPORT);
 }
 
 bool
-consumer_accepts_name(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
-                      const struct event_record *event, const struct definition *definition)
+consumer_matches(const struct consumer_filters *filters, struct bytes attributes)
 {
-    return has_name(&filters[CONSUMER_EVENTS], definition_event_name(definition, event->event));
+    struct attributes_iterator match = attributes_begin(filters->match);
+    struct attribute wanted, found;
+    uint8_t number[9];
+    while (attributes_next(&match, &wanted)) {
+        if (!attributes_find(attributes, wanted.name, &found)) {
+            return false;
+        }
+        /* A request has 2.0 as an integer, but an attribute of the type `number` has a float. */
+        if (wanted.type == VALUE_INTEGER && found.type == VALUE_NUMBER) {
+            value_put_number(number, (double)value_integer(wanted.value));
+            wanted.value = bytes_make(number, sizeof number);
+        }
+        if (!bytes_equal(found.value, wanted.value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* -- Options and rights -------------------------------------------------------------------- */
+
+void
+consumer_options_encode(const struct consumer_options *options, struct buf *out)
+{
+    buf_put_le32(out, options->concurrency);
+    put_names(out, &options->include);
+    put_names(out, &options->workers);
+    put_text(out, options->headers);
+    put_text(out, options->host);
+}
+
+bool
+consumer_options_decode(struct bytes encoded, struct arena *arena, struct consumer_options *options)
+{
+    *options = (struct consumer_options){.concurrency = 1};
+    if (encoded.data == NULL) {
+        return true;
+    }
+    struct cursor cursor = cursor_of(encoded);
+    options->concurrency = cursor_le32(&cursor);
+    options->include = read_names(&cursor, arena);
+    options->workers = read_names(&cursor, arena);
+    options->headers = read_text(&cursor);
+    options->host = read_text(&cursor);
+    return cursor_done(&cursor);
+}
+
+bool
+consumer_is_covered(const struct consumer_filters *filters, const struct principal *principal)
+{
+    bool covered = principal->machines_count == 0 || filters->machines.present;
+    for (uint32_t i = 0; i < filters->machines.count && covered; i++) {
+        covered = principal_covers(principal, filters->machines.names[i]);
+    }
+    return covered;
+}
+
+const char *
+consumer_denies(const struct consumer_definition *definition,
+                const struct consumer_filters *filters, const struct consumer_options *options,
+                const struct principal *principal)
+{
+    bool is_worker =
+        definition->url.data == NULL && consumer_names_accept(&options->workers, principal->name);
+    if (!consumer_is_covered(filters, principal)) {
+        return "machine";
+    }
+    return is_worker || (principal->rights & RIGHT_OPERATE) != 0 ? NULL : "operate";
 }
 
 /* -- Names of leases ----------------------------------------------------------------------- */

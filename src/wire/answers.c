@@ -229,18 +229,32 @@ put_time(struct buf *buf, const char *key, int64_t time)
 }
 
 void
-wire_put_consumer_put(struct buf *buf, bool created, bool changed)
+wire_put_consumer_put(struct buf *buf, bool created, bool changed, struct bytes warnings)
 {
-    wire_put_map(buf, 2);
+    wire_put_map(buf, 2u + (warnings.size > 0));
     put_boolean(buf, "created", created);
     put_boolean(buf, "changed", changed);
+    if (warnings.size > 0) {
+        wire_put_key(buf, "warnings");
+        wire_put_object(buf, warnings);
+    }
+}
+
+void
+wire_put_included(struct buf *buf, struct bytes state, uint64_t version, struct bytes attributes)
+{
+    wire_put_map(buf, 3);
+    put_text(buf, "state", state);
+    put_natural(buf, "version", version);
+    wire_put_key(buf, "attributes");
+    wire_put_attributes(buf, attributes);
 }
 
 void
 wire_put_leased(struct buf *buf, const struct wire_leased *leased)
 {
     bool leases = leased->lease.data != NULL;
-    wire_put_map(buf, 5);
+    wire_put_map(buf, 5u + (leased->concurrency != 0));
     put_text(buf, "lease", leased->lease);
     put_time(buf, "until", leased->until);
     wire_put_key(buf, "shard");
@@ -253,13 +267,19 @@ wire_put_leased(struct buf *buf, const struct wire_leased *leased)
     wire_put_array(buf, leased->events_count);
     buf_append(buf, leased->events.data, leased->events.size);
     put_text(buf, "stopped", leased->stopped);
+    if (leased->concurrency != 0) {
+        put_natural(buf, "concurrency", leased->concurrency);
+    }
 }
 
 void
-wire_put_renewed(struct buf *buf, int64_t until)
+wire_put_renewed(struct buf *buf, int64_t until, int64_t paused_until)
 {
-    wire_put_map(buf, 1);
+    wire_put_map(buf, 1u + (paused_until != 0));
     put_integer(buf, "until", until);
+    if (paused_until != 0) {
+        put_integer(buf, "paused_until", paused_until);
+    }
 }
 
 void
@@ -295,10 +315,37 @@ put_leases(struct buf *buf, const struct wire_consumer *consumer)
     }
 }
 
+/* Appends the 10 keys that a consumer has from level 6 on. */
+static void
+put_consumer_6(struct buf *buf, const struct wire_consumer *consumer)
+{
+    put_filter(buf, "enters", &consumer->enters);
+    put_boolean(buf, "skip_imported", consumer->skip_imported);
+    wire_put_key(buf, "match");
+    if (consumer->match.data != NULL) {
+        wire_put_attributes(buf, consumer->match);
+    } else {
+        wire_put_nil(buf);
+    }
+    put_filter(buf, "include", &consumer->include);
+    put_natural(buf, "concurrency", consumer->concurrency);
+    wire_put_key(buf, "headers");
+    if (consumer->headers.data != NULL) {
+        wire_put_object(buf, consumer->headers);
+    } else {
+        wire_put_nil(buf);
+    }
+    put_filter(buf, "workers", &consumer->workers);
+    put_time(buf, "paused_until", consumer->paused_until);
+    put_natural(buf, "lost", consumer->lost);
+    wire_put_key(buf, "waiting");
+    record_put_texts(buf, &consumer->waiting);
+}
+
 void
 wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
 {
-    wire_put_map(buf, 18);
+    wire_put_map(buf, consumer->has_level_6 ? 28 : 18);
     put_text(buf, "name", consumer->name);
     put_filter(buf, "machines", &consumer->machines);
     put_filter(buf, "states", &consumer->states);
@@ -321,6 +368,9 @@ wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
     put_natural(buf, "parked", consumer->parked);
     put_natural(buf, "dead", consumer->dead);
     put_leases(buf, consumer);
+    if (consumer->has_level_6) {
+        put_consumer_6(buf, consumer);
+    }
 }
 
 void

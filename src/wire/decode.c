@@ -179,6 +179,7 @@ check_name(struct decoding *d, const struct wire_param *param, int64_t element,
 {
     return check_text(d, param, element, token, 1, QO_NAME_MAX) &&
            (wire_is_name(token->bytes) ||
+            (param->wildcard && bytes_equal(token->bytes, bytes_text("*"))) ||
             reject_element(d, param, element, "must be a name: letters, digits and _ . : - only"));
 }
 
@@ -542,6 +543,8 @@ decode_param(struct decoding *d, const struct wire_param *param)
         return decode_numbers(d, param, &token, (struct wire_numbers *)(void *)at);
     case WIRE_TYPE_FAILED:
         return decode_failed_events(d, param, &token, (struct wire_failed_events *)(void *)at);
+    case WIRE_TYPE_HEADERS:
+        return decode_headers(d, param, &token, (struct bytes *)(void *)at);
     case WIRE_TYPE_KIND: /* decode_operations() in request.c has read it. */
     case WIRE_TYPE_VALUE:
     case WIRE_TYPE_OPERATIONS:

@@ -61,6 +61,8 @@ bool decode_numbers(struct decoding *d, const struct wire_param *param,
                     const struct wire_token *token, struct wire_numbers *at);
 bool decode_failed_events(struct decoding *d, const struct wire_param *param,
                           const struct wire_token *token, struct wire_failed_events *at);
+bool decode_headers(struct decoding *d, const struct wire_param *param,
+                    const struct wire_token *token, struct bytes *at);
 
 /* Returns the address of the field that holds a parameter's value. */
 static inline void *

@@ -1,10 +1,15 @@
 /* Decodes the lists in the parameters of the consumer.* methods. See decode.h. Thread: any, one at
  * a time per struct. */
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
 #include "canonical.h"
 #include "common/assert.h"
 #include "common/limits.h"
 #include "decode.h"
 #include "text.h"
+#include "wire/writer.h"
 
 /* Reads a number from 0 to `max`. A float with an integral value is accepted too. */
 static bool
@@ -154,5 +159,115 @@ decode_failed_events(struct decoding *d, const struct wire_param *param,
         }
     }
     *at = (struct wire_failed_events){items, token->count};
+    return true;
+}
+
+/* -- Headers of webhooks ------------------------------------------------------------------- */
+
+struct header {
+    struct bytes name, value;
+};
+
+static bool
+begins_in_any_case(struct bytes name, struct bytes prefix)
+{
+    return name.size >= prefix.size &&
+           strncasecmp((const char *)name.data, (const char *)prefix.data, prefix.size) == 0;
+}
+
+static bool
+equals_in_any_case(struct bytes a, struct bytes b)
+{
+    return a.size == b.size && begins_in_any_case(a, b);
+}
+
+/* Reports whether the name is a token of RFC 9110. */
+static bool
+is_header_name(struct bytes name)
+{
+    bool valid = name.size > 0;
+    for (size_t i = 0; i < name.size && valid; i++) {
+        uint8_t c = name.data[i];
+        valid = c > 0 && c < 0x80 && (isalnum(c) || strchr("!#$%&'*+-.^_`|~", c) != NULL);
+    }
+    return valid;
+}
+
+static bool
+is_reserved_header(struct bytes name)
+{
+    static const char *const reserved[] = {"Host",         "Connection", "Content-Length",
+                                           "Content-Type", "Expect",     "Transfer-Encoding",
+                                           "User-Agent",   "traceparent"};
+    bool found = begins_in_any_case(name, bytes_text("webhook-"));
+    for (size_t i = 0; i < sizeof reserved / sizeof reserved[0] && !found; i++) {
+        found = equals_in_any_case(name, bytes_text(reserved[i]));
+    }
+    return found;
+}
+
+/* Reads headers[index]. Errors quote neither a value nor an invalid name, since both may contain a
+ * secret. */
+static bool
+read_header(struct decoding *d, const struct wire_param *param, struct header *headers,
+            uint32_t index)
+{
+    struct wire_token name, value;
+    if (!wire_next(&d->reader, &name) || !is_text_kind(&name) || !is_header_name(name.bytes)) {
+        return decode_reject(d, param, "has a key that is not the name of an HTTP header");
+    }
+    struct bytes field = decode_path(d, param_name(param), name.bytes, -1);
+    if (is_reserved_header(name.bytes)) {
+        return decode_reject_field(d, field, "is reserved for the gateway");
+    }
+    for (uint32_t i = 0; i < index; i++) {
+        if (equals_in_any_case(headers[i].name, name.bytes)) {
+            return decode_reject_field(d, field, "is given twice");
+        }
+    }
+    if (!wire_next(&d->reader, &value) || !is_text_kind(&value)) {
+        return decode_reject_field(d, field, "must be a string");
+    }
+    headers[index] = (struct header){name.bytes, value.bytes};
+    return text_is_valid(value.bytes, TEXT_ONE_LINE) ||
+           decode_reject_text(d, field, value.bytes, TEXT_ONE_LINE, "");
+}
+
+static int
+compare_headers(const void *a, const void *b)
+{
+    return bytes_compare(((const struct header *)a)->name, ((const struct header *)b)->name);
+}
+
+bool
+decode_headers(struct decoding *d, const struct wire_param *param, const struct wire_token *token,
+               struct bytes *at)
+{
+    struct header headers[QO_CONSUMER_HEADERS_MAX];
+    size_t size = 0;
+    if (!decode_is_map(d, token)) {
+        return decode_reject(d, param, "must be a map");
+    }
+    if (token->count > QO_CONSUMER_HEADERS_MAX) {
+        return decode_reject_over(d, param_name(param), QO_CONSUMER_HEADERS_MAX, " headers");
+    }
+    for (uint32_t i = 0; i < token->count; i++) {
+        if (!read_header(d, param, headers, i)) {
+            return false;
+        }
+        size += headers[i].name.size + headers[i].value.size;
+    }
+    if (size > QO_CONSUMER_HEADERS_BYTES_MAX) {
+        return decode_reject_over(d, param_name(param), QO_CONSUMER_HEADERS_BYTES_MAX, " bytes");
+    }
+    qsort(headers, token->count, sizeof headers[0], compare_headers);
+    struct buf *map = &d->buffers->scratch;
+    buf_clear(map);
+    wire_put_map(map, token->count);
+    for (uint32_t i = 0; i < token->count; i++) {
+        wire_put_text(map, headers[i].name);
+        wire_put_text(map, headers[i].value);
+    }
+    *at = arena_copy(d->arena, buf_bytes(map));
     return true;
 }

@@ -16,6 +16,7 @@ is_set(const struct wire_param *param, const uint8_t *at)
     case WIRE_TYPE_NAME:
     case WIRE_TYPE_BINARY:
     case WIRE_TYPE_VALUE:
+    case WIRE_TYPE_HEADERS:
         return ((const struct bytes *)(const void *)at)->data != NULL;
     case WIRE_TYPE_ATTRIBUTES:
     case WIRE_TYPE_MATCH:
@@ -115,6 +116,7 @@ put_param(struct buf *buf, const struct wire_param *param, const uint8_t *at)
         wire_put_binary(buf, *(const struct bytes *)(const void *)at);
         break;
     case WIRE_TYPE_VALUE:
+    case WIRE_TYPE_HEADERS:
         wire_put_object(buf, *(const struct bytes *)(const void *)at);
         break;
     case WIRE_TYPE_ATTRIBUTES:

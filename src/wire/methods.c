@@ -27,6 +27,7 @@
 #define ONE_OF(type_name, names) .type = WIRE_TYPE_##type_name, .words = (names)
 /* Marks a string that may contain newlines and tabs once the cluster has reached LEVEL_4. */
 #define LINES(type) type, .lines = true
+#define WILDCARD(type) type, .wildcard = true
 
 /* Parameters that every method accepts. */
 #define TRACE                                                                                      \
@@ -223,7 +224,29 @@
     KEY("url", TEXT(1, QO_CONSUMER_URL_MAX), REQUEST(url), "The address that receives the events.")
 #define SECRET_VERSION                                                                             \
     KEY("secret_version", TYPE_TO(RANGE, 1, UINT32_MAX), REQUEST(secret_version),                  \
-        "The version of the secret for `url`; default: 1.")
+        "The version of the secret for `url`; default: no change.")
+#define ENTERS                                                                                     \
+    KEY("enters", TYPE_TO(NAMES, 0, QO_FILTER_NAMES_MAX), REQUEST(enters),                         \
+        "Only events by which an order enters one of these states.")
+#define CONSUMER_MATCH                                                                             \
+    KEY("match", TYPE(MATCH), REQUEST(match), "Only events of orders with all these attributes.")
+#define INCLUDE                                                                                    \
+    KEY("include", WILDCARD(TYPE_TO(NAMES, 0, QO_FILTER_NAMES_MAX)), REQUEST(include),             \
+        "Add the `order` with these attributes to each event; `*`: all.")
+#define CONCURRENCY                                                                                \
+    KEY("concurrency", TYPE_TO(RANGE, 1, QO_CONSUMER_CONCURRENCY_MAX), REQUEST(concurrency),       \
+        "Events of a lease that a worker handles at once; default: 1.")
+#define HEADERS                                                                                    \
+    KEY("headers", TYPE_TO(HEADERS, 0, QO_CONSUMER_HEADERS_MAX), REQUEST(headers),                 \
+        "Headers of the requests to `url`; default: no change.")
+#define WORKERS                                                                                    \
+    KEY("workers", TYPE_TO(NAMES, 0, QO_PRINCIPALS_MAX), REQUEST(workers),                         \
+        "The only principals that need no `operate` to work; default: no change.")
+#define PAUSE_MS                                                                                   \
+    KEY("pause_ms", TYPE_TO(RANGE, 0, QO_CONSUMER_PAUSE_MS_MAX), REQUEST(pause_ms),                \
+        "Give no worker of the consumer a new lease for this time.")
+#define AGAIN                                                                                      \
+    KEY("again", TYPE(BOOLEAN), REQUEST(again), "Also deliver those of `seqs` that are done.")
 #define TAKE_REQUEST_ID                                                                            \
     KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
         "Identifies the request: a repeat gets the same lease.")

@@ -316,6 +316,8 @@ complete_request(struct decoding *d)
     if ((request->operations_count > 0 && d->operation == NULL && !check_batch(d)) ||
         (request->method == WIRE_ORDER_LIST && !check_list(d)) ||
         (request->method == WIRE_ORDER_FORGET && !check_forget(d)) ||
+        (request->again && !request->seqs.present &&
+         !decode_reject_key(d, bytes_text("seqs"), "is missing, but `again` is given")) ||
         (d->operation != NULL && !check_operation(d))) {
         return false;
     }

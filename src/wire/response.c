@@ -66,6 +66,7 @@ static const struct field event_fields[] = {
     FIELD_OR_NONE(wire_event, "not_done", FIELD_OBJECT, not_done),
     FIELD_OR_NONE(wire_event, "principal", FIELD_TEXT, principal),
     FIELD_IF(wire_event, "attempt", FIELD_NATURAL_32, attempt, has_attempt, FIELD_OMITTED),
+    FIELD_OR_NONE(wire_event, "order", FIELD_OBJECT, order),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_hello, key, FIELD_##kind, member)

@@ -37,6 +37,8 @@ type_name(enum wire_type type)
         return "map of attributes";
     case WIRE_TYPE_MATCH:
         return "map of attributes without nil";
+    case WIRE_TYPE_HEADERS:
+        return "map of strings";
     case WIRE_TYPE_FIRST_OF:
         return "map of one attribute to a list";
     case WIRE_TYPE_VALUE:

@@ -75,7 +75,8 @@ class Tour:
 
     def orders(self) -> None:
         self.show("resource.put", kind="stock", name="mug", capacity=3)
-        self.show("consumer.put", name="mail", machines=["order"], states=["PAID"], from_seq=1)
+        self.show("consumer.put", name="mail", machines=["order"], enters=["PAID"], from_seq=1,
+                  include=["customer_id"])
         self.show("order.create", id="o-1", machine="order", attributes=MUG, request_id="basket-17")
         self.show("order.batch", atomic=True, request_id="basket-18", operations=[
             {"op": "create", "id": "p-2", "machine": "payment"},
@@ -146,6 +147,7 @@ class Tour:
         seq = taken["events"][0]["seq"]
         self.show("consumer.list", name="mail")
         self.show("consumer.renew", name="mail", lease=taken["lease"])
+        self.call("consumer.renew", name="mail", lease=taken["lease"], pause_ms=1)
         self.show("consumer.done", name="mail", lease=taken["lease"],
                   failed=[{"seq": seq, "error": "mailbox is full", "retry_ms": 60_000}])
         self.show("consumer.parked", name="mail")
@@ -155,6 +157,7 @@ class Tour:
         lease = self.call("consumer.take", name="mail", wait_ms=30_000)["lease"]
         self.call("consumer.done", name="mail", lease=lease,
                   operations=[{"op": "create", "id": "p-3", "machine": "payment"}])
+        self.call("consumer.put", name="mail", machines=["order"], enters=["PAYED"])
         self.show("consumer.stop", name="mail", reason="maintenance")
         self.call("consumer.take", name="mail")
         self.show("consumer.start", name="mail")

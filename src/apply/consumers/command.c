@@ -4,6 +4,8 @@
  *
  *   command  action:u8 name:bytes8, then the fields that the action has, in the order of
  *            struct consumer_command, except that `lease` is the last field of CONSUMER_DONE
+ *            If the action has the bit ACTION_LEVEL_6, the command ends with
+ *            options:bytes32 again:u8 pause_ms:le32
  *   moves    (id:bytes8 after:le64 seq:le64 version:le64 resumes:u8)*
  *   failed   (seq:le64 flags:u8 [retry_ms:le32] [error:bytes16])*
  *   bytesN   a length of N bits, then that many bytes
@@ -14,6 +16,7 @@
 #include "common/assert.h"
 
 enum { FAILURE_FINAL = 1, FAILURE_RETRY = 2, FAILURE_ERROR = 4 };
+enum { ACTION_LEVEL_6 = 0x80 };
 
 /* -- Lists --------------------------------------------------------------------------------- */
 
@@ -140,7 +143,8 @@ void
 consumer_command_encode(const struct consumer_command *command, struct buf *out)
 {
     QO_PRE(is_valid(command));
-    buf_put_u8(out, (uint8_t)command->action);
+    bool has_more = command->options.size > 0 || command->again || command->pause_ms != 0;
+    buf_put_u8(out, (uint8_t)((uint8_t)command->action | (has_more ? ACTION_LEVEL_6 : 0)));
     buf_put_bytes8(out, command->name);
     switch (command->action) {
     case CONSUMER_PUT:
@@ -181,6 +185,11 @@ consumer_command_encode(const struct consumer_command *command, struct buf *out)
     case CONSUMER_REMOVE:
     case CONSUMER_START:
         break;
+    }
+    if (has_more) {
+        buf_put_bytes32(out, command->options);
+        buf_put_u8(out, command->again);
+        buf_put_le32(out, command->pause_ms);
     }
 }
 
@@ -237,7 +246,17 @@ bool
 consumer_command_decode(struct bytes encoded, struct consumer_command *command)
 {
     struct cursor cursor = cursor_of(encoded);
-    *command = (struct consumer_command){.action = (enum consumer_action)cursor_u8(&cursor)};
+    uint8_t action = cursor_u8(&cursor);
+    *command =
+        (struct consumer_command){.action = (enum consumer_action)(action & ~ACTION_LEVEL_6)};
     command->name = cursor_bytes8(&cursor);
-    return read_fields(&cursor, command) && cursor_done(&cursor) && is_valid(command);
+    if (!read_fields(&cursor, command)) {
+        return false;
+    }
+    if ((action & ACTION_LEVEL_6) != 0) {
+        command->options = cursor_bytes32(&cursor);
+        command->again = cursor_u8(&cursor) != 0;
+        command->pause_ms = cursor_le32(&cursor);
+    }
+    return cursor_done(&cursor) && is_valid(command);
 }

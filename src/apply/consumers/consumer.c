@@ -79,6 +79,35 @@ consumer_shard_save(const struct consumer *consumer, uint8_t number, struct cons
     consumer_row_put(apply, &key, buf_bytes(&apply->encoded));
 }
 
+/* Keeps the results of `match` when a lease ends, so that no event is compared twice: moves the
+ * position past the events that were omitted before the lease, and lists the unfinished ones. If
+ * the list is full, the newest events are compared again. */
+static void
+keep_matched(const struct consumer *consumer, struct consumer_shard *shard)
+{
+    struct buf *list = &consumer->apply->encoded;
+    struct cursor events = cursor_of(shard->events);
+    uint64_t seq = 0;
+    buf_clear(list);
+    for (uint32_t i = 0; i < shard->events_count; i++) {
+        seq = consumer_seq_next(&events, seq);
+        if (i == shard->parked && shard->position < seq) {
+            shard->position = seq;
+        }
+        if (i >= shard->parked && seq >= shard->position) {
+            buf_put_le64(list, seq);
+        }
+    }
+    for (size_t at = 0; at < shard->matched.size && list->size < (size_t)QO_LIMIT_MAX * 8;
+         at += 8) {
+        seq = get_le64(shard->matched.data + at);
+        if (seq >= shard->position && seq >= shard->next) {
+            buf_put_le64(list, seq);
+        }
+    }
+    shard->matched = arena_copy(&consumer->apply->scratch, buf_bytes(list));
+}
+
 void
 consumer_shard_free(const struct consumer *consumer, struct consumer_shard *shard, bool done)
 {
@@ -87,6 +116,10 @@ consumer_shard_free(const struct consumer *consumer, struct consumer_shard *shar
             consumer_key_text(CONSUMER_REQUEST, consumer->record.number, shard->request_id);
         consumer_row_delete(consumer->apply, &key);
     }
+    if (shard->leased && consumer->record.matches) {
+        keep_matched(consumer, shard);
+    }
+    shard->repeats = BYTES_NONE;
     shard->leased = false;
     shard->done = done;
 }
@@ -122,6 +155,7 @@ end_leases(const struct consumer *consumer, const uint64_t *from_seq)
         if (from_seq != NULL) {
             shard.position = *from_seq;
             shard.suspects = 0;
+            shard.matched = BYTES_NONE;
         }
         consumer_shard_save(consumer, (uint8_t)i, &shard);
     }
@@ -186,39 +220,95 @@ has_position_before(const struct consumer *consumer, uint64_t first)
     return before;
 }
 
+/* Gives a new consumer its number, position and secret version. Returns false if the command is
+ * refused. */
+static bool
+create_consumer(struct consumer *consumer, const struct consumer_command *command,
+                struct command_result *result)
+{
+    struct apply *apply = consumer->apply;
+    struct consumer_record *record = &consumer->record;
+    struct consumer_count count = load_count(apply);
+    if (count.consumers >= QO_CONSUMERS_MAX) {
+        struct outcome *outcome = consumer_refuse(apply, QO_BAD_REQUEST, NULL, result);
+        outcome->field = "name";
+        outcome->limit = QO_CONSUMERS_MAX;
+        return false;
+    }
+    uint64_t first = consumer_first_kept(consumer, command->filters);
+    if (command->has_from_seq && command->from_seq > 1 && command->from_seq < first) {
+        consumer_refuse_position(consumer, first, result);
+        return false;
+    }
+    uint32_t version = command->definition.secret_version;
+    record->definition.secret_version = version != 0 ? version : consumer_secret_unused(consumer);
+    if (record->definition.secret_version == 0) {
+        consumer_refuse(apply, QO_BAD_REQUEST, NULL, result)->field = "secret_version";
+        return false;
+    }
+    count.last++;
+    count.consumers++;
+    save_count(apply, &count);
+    record->number = count.last;
+    record->from_seq = !command->has_from_seq   ? apply->applied.seq + 1
+                       : command->from_seq <= 1 ? first
+                                                : command->from_seq;
+    return true;
+}
+
+/* Returns whether the definition has changed. */
+static bool
+replace_definition(struct consumer *consumer, struct consumer_definition definition)
+{
+    struct consumer_record *record = &consumer->record;
+    if (definition.secret_version == 0) {
+        definition.secret_version = record->definition.secret_version;
+    } else if (definition.secret_version < record->definition.secret_version) {
+        consumer_secret_retire(consumer);
+    }
+    if (!bytes_equal(definition.url, record->definition.url)) {
+        record->paused_until = 0; /* Another receiver has asked for the pause. */
+    }
+    bool differ = definitions_differ(consumer->apply, &record->definition, &definition);
+    record->definition = definition;
+    return differ;
+}
+
+/* Drops the results of an earlier `match`, so that the new filters apply to all events. */
+static void
+drop_matched(const struct consumer *consumer)
+{
+    for (uint32_t i = 0; i < consumer->apply->shards; i++) {
+        struct consumer_shard shard = consumer_shard_load(consumer, (uint8_t)i);
+        if (shard.matched.size > 0) {
+            shard.matched = BYTES_NONE;
+            consumer_shard_save(consumer, (uint8_t)i, &shard);
+        }
+    }
+}
+
 static void
 put_consumer(struct apply *apply, const struct consumer_command *command,
              struct command_result *result, struct consumer_result *put)
 {
     struct consumer consumer;
     put->created = !consumer_load(apply, command->name, &consumer);
-    if (put->created) {
-        struct consumer_count count = load_count(apply);
-        if (count.consumers >= QO_CONSUMERS_MAX) {
-            struct outcome *outcome = consumer_refuse(apply, QO_BAD_REQUEST, NULL, result);
-            outcome->field = "name";
-            outcome->limit = QO_CONSUMERS_MAX;
-            return;
-        }
-        uint64_t first = consumer_first_kept(&consumer, command->filters);
-        if (command->has_from_seq && command->from_seq > 1 && command->from_seq < first) {
-            consumer_refuse_position(&consumer, first, result);
-            return;
-        }
-        count.last++;
-        count.consumers++;
-        save_count(apply, &count);
-        consumer.record.number = count.last;
-        consumer.record.from_seq = !command->has_from_seq   ? apply->applied.seq + 1
-                                   : command->from_seq <= 1 ? first
-                                                            : command->from_seq;
+    if (put->created && !create_consumer(&consumer, command, result)) {
+        return;
     }
-    put->changed = put->created ||
-                   definitions_differ(apply, &consumer.record.definition, &command->definition);
-    consumer.record.definition = command->definition;
+    put->changed = replace_definition(&consumer, command->definition) || put->created;
     consumer.changed = put->changed;
+    if (command->options.size > 0 && consumer_options_put(&consumer, command->options)) {
+        put->changed = true;
+    }
     if (put_filters(&consumer, command->filters)) {
         uint64_t first = consumer_first_kept(&consumer, command->filters);
+        bool matches = consumer_filters_of(&consumer, command->filters).match.data != NULL;
+        if (consumer.record.matches) {
+            drop_matched(&consumer);
+        }
+        consumer.changed = consumer.changed || matches != consumer.record.matches;
+        consumer.record.matches = matches;
         put->changed = true;
         if (!put->created && has_position_before(&consumer, first)) {
             consumer_stop(&consumer, bytes_text(CONSUMER_POSITION_LOST));
@@ -230,9 +320,11 @@ put_consumer(struct apply *apply, const struct consumer_command *command,
 static void
 remove_consumer(const struct consumer *consumer)
 {
-    static const enum consumer_row kinds[] = {CONSUMER_FILTERS, CONSUMER_SHARD, CONSUMER_REQUEST};
+    static const enum consumer_row kinds[] = {CONSUMER_FILTERS, CONSUMER_OPTIONS, CONSUMER_SHARD,
+                                              CONSUMER_REQUEST};
     struct consumer_key key = consumer_key_main(consumer->name);
     struct consumer_count count = load_count(consumer->apply);
+    consumer_secret_retire(consumer);
     delete_failed_events(consumer);
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         delete_rows(consumer, kinds[i]);
@@ -263,8 +355,9 @@ start_consumer(struct consumer *consumer, struct command_result *result)
             consumer, consumer_first_kept(consumer, consumer_filters_load(consumer)), result);
         return;
     }
-    consumer->changed = consumer->record.stopped.data != NULL;
+    consumer->changed = consumer->record.stopped.data != NULL || consumer->record.paused_until != 0;
     consumer->record.stopped = BYTES_NONE;
+    consumer->record.paused_until = 0;
 }
 
 static void
@@ -307,11 +400,25 @@ handle_failed_event(struct consumer *consumer, uint64_t seq, bool retry,
 }
 
 static void
+deliver_events_again(struct consumer *consumer, struct bytes list, struct consumer_result *result)
+{
+    const struct consumer_filters filters =
+        consumer_filters_of(consumer, consumer_filters_load(consumer));
+    for (struct cursor seqs = cursor_of(list); seqs.at != seqs.end;) {
+        result->count += consumer_deliver_again(consumer, &filters, cursor_le64(&seqs));
+    }
+}
+
+static void
 handle_failed_events(struct consumer *consumer, const struct consumer_command *command,
                      struct consumer_result *result)
 {
     bool retry = command->action == CONSUMER_RETRY;
     struct cursor seqs = cursor_of(command->seqs);
+    if (command->again) {
+        deliver_events_again(consumer, command->seqs, result);
+        return;
+    }
     while (seqs.at != seqs.end) {
         handle_failed_event(consumer, cursor_le64(&seqs), retry, result);
     }
@@ -340,11 +447,23 @@ consumers_stop_all(struct apply *apply, const char *reason)
 
 /* -- Commands ------------------------------------------------------------------------------ */
 
+static bool
+is_of_worker(enum consumer_action action)
+{
+    return action == CONSUMER_LEASE || action == CONSUMER_EXPIRE || action == CONSUMER_RENEW ||
+           action == CONSUMER_DONE;
+}
+
 static void
 execute_action(struct consumer *consumer, uint32_t number, const struct prepared_command *prepared,
                const struct consumer_command *command, struct command_result *result,
                struct consumer_result *done)
 {
+    const char *needs = is_of_worker(command->action) ? consumer_denies_caller(consumer) : NULL;
+    if (needs != NULL) {
+        (void)consumer_refuse(consumer->apply, QO_FORBIDDEN, needs, result);
+        return;
+    }
     switch (command->action) {
     case CONSUMER_REMOVE:
         remove_consumer(consumer);

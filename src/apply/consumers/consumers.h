@@ -66,13 +66,32 @@ struct outcome *consumer_refuse(struct apply *apply, enum qo_error error, const 
  * it keeps that reason, which makes consumer.start fail until a reset. */
 void consumer_stop(struct consumer *consumer, struct bytes reason);
 
+/* -- Filters, options and secret versions: options.c --------------------------------------- */
+
+struct bytes consumer_filters_load(const struct consumer *consumer);
+struct consumer_filters consumer_filters_of(const struct consumer *consumer, struct bytes encoded);
+/* Reports whether the event passes all filters. `match` is compared with the order as it is now. */
+bool consumer_selects(const struct consumer *consumer, const struct consumer_filters *filters,
+                      const struct event_record *event);
+
+/* Stores the options of a CONSUMER_PUT. Returns whether they have changed. */
+bool consumer_options_put(const struct consumer *consumer, struct bytes encoded);
+/* Returns the value of `needs` if the command's principal may not work for the consumer, or NULL.
+ */
+const char *consumer_denies_caller(const struct consumer *consumer);
+
+/* Returns the secret version for a new consumer, which no earlier consumer of this name can have
+ * used. Returns 0 if no such version is left. */
+uint32_t consumer_secret_unused(const struct consumer *consumer);
+/* Remembers the consumer's secret version before it is lowered, or the consumer is removed. */
+void consumer_secret_retire(const struct consumer *consumer);
+
 /* -- Removed events: removal.c ------------------------------------------------------------- */
 
 /* The reason with which a consumer is stopped if events were removed before it processed them. */
 #define CONSUMER_POSITION_LOST "position_lost"
 bool consumer_has_lost_position(const struct consumer *consumer);
 
-struct bytes consumer_filters_load(const struct consumer *consumer);
 /* Returns the lowest seq from which no events have been removed, considering only the machines that
  * the filters select. The result is at least 1. */
 uint64_t consumer_first_kept(const struct consumer *consumer, struct bytes filters);
@@ -91,6 +110,11 @@ void consumer_failed_retry(struct consumer *consumer, uint64_t seq, struct consu
  * delivered. */
 void consumer_failed_pass(struct consumer *consumer, uint64_t seq,
                           const struct consumer_failed *failed);
+
+/* Delivers an event once more, even if it is done. Returns false if the event does not exist, or
+ * the filters do not select it. */
+bool consumer_deliver_again(struct consumer *consumer, const struct consumer_filters *filters,
+                            uint64_t seq);
 
 /* Advances the position of a parked order to its next event, which the leader has searched for.
  * Does nothing if the position has changed since that search. */
@@ -119,6 +143,8 @@ void consumer_expire(struct consumer *consumer, const struct consumer_command *c
                      struct consumer_result *result);
 void consumer_renew(struct consumer *consumer, const struct consumer_command *command,
                     struct command_result *result, struct consumer_result *renewed);
+/* Begins or extends a pause, during which no lease begins. Does nothing if `pause_ms` is 0. */
+void consumer_pause(struct consumer *consumer, uint32_t pause_ms);
 /* Finds a lease and its shard. Returns false if the lease has ended or belongs to another consumer.
  * If the lease belongs to this consumer, `lease_out` and `shard_out` are filled even if it has
  * ended. */

@@ -29,6 +29,9 @@ may_lease(const struct consumer *consumer, const struct consumer_command *comman
     const struct consumer_record *record = &consumer->record;
     struct consumer_key key =
         consumer_key_text(CONSUMER_REQUEST, record->number, command->request_id);
+    if (consumer->apply->applied.time < record->paused_until) {
+        return false;
+    }
     if (record->blocked &&
         (command->events_count > 1 || consumer->apply->applied.time < record->next_delivery)) {
         return false;
@@ -145,6 +148,16 @@ consumer_lease_find(const struct consumer *consumer, struct bytes name,
 }
 
 void
+consumer_pause(struct consumer *consumer, uint32_t pause_ms)
+{
+    int64_t until = consumer->apply->applied.time + (int64_t)pause_ms * 1000;
+    if (pause_ms != 0 && until > consumer->record.paused_until) {
+        consumer->record.paused_until = until;
+        consumer->changed = true;
+    }
+}
+
+void
 consumer_renew(struct consumer *consumer, const struct consumer_command *command,
                struct command_result *result, struct consumer_result *renewed)
 {
@@ -153,6 +166,10 @@ consumer_renew(struct consumer *consumer, const struct consumer_command *command
     if (!consumer_lease_find(consumer, command->lease, &lease, &shard)) {
         (void)consumer_refuse(consumer->apply, QO_NOT_FOUND, "lease", result);
         return;
+    }
+    consumer_pause(consumer, command->pause_ms);
+    if (consumer->record.paused_until > consumer->apply->applied.time) {
+        renewed->paused_until = consumer->record.paused_until;
     }
     renewed->until = shard.until = lease_end(consumer);
     consumer_shard_save(consumer, lease.shard, &shard);

@@ -224,6 +224,75 @@ consumer_failed_pass(struct consumer *consumer, uint64_t seq, const struct consu
     replace_failed(consumer, seq, failed, NULL);
 }
 
+/* -- Events that are delivered again ------------------------------------------------------- */
+
+static bool
+is_in_lease(const struct consumer_shard *shard, uint64_t wanted)
+{
+    struct cursor events = cursor_of(shard->events);
+    uint64_t seq = 0;
+    for (uint32_t i = 0; shard->leased && i < shard->events_count && seq != wanted; i++) {
+        seq = consumer_seq_next(&events, seq);
+    }
+    return seq == wanted;
+}
+
+/* Notes that an event of the current lease is to be delivered again after the lease. Its receiver
+ * may already have it, although the worker has not reported that yet. */
+static void
+repeat_after_lease(const struct consumer *consumer, uint8_t number, struct consumer_shard *shard,
+                   uint64_t seq)
+{
+    struct buf *list = &consumer->apply->encoded;
+    if (!consumer_seqs_have(shard->repeats, seq)) {
+        buf_clear(list);
+        buf_append(list, shard->repeats.data, shard->repeats.size);
+        buf_put_le64(list, seq);
+        shard->repeats = arena_copy(&consumer->apply->scratch, buf_bytes(list));
+        consumer_shard_save(consumer, number, shard);
+    }
+}
+
+/* Reports whether the consumer has not reached the event yet. */
+static bool
+is_ahead(const struct consumer *consumer, const struct consumer_shard *shard, struct bytes id,
+         uint64_t seq)
+{
+    struct consumer_order order;
+    return seq >= shard->position ||
+           (load_order(consumer, id, &order) && seq >= order.seq + order.resumes);
+}
+
+/* An event that is done becomes a retried dead letter, which delays no other event of its order. */
+bool
+consumer_deliver_again(struct consumer *consumer, const struct consumer_filters *filters,
+                       uint64_t seq)
+{
+    struct apply *apply = consumer->apply;
+    struct event_record event;
+    struct consumer_failed failed;
+    if (seq == 0 || seq > apply->applied.seq || !event_find(apply, seq, &event)) {
+        return false;
+    }
+    event.id = arena_copy(&apply->scratch, event.id);
+    struct consumer_shard shard = consumer_shard_load(consumer, event.shard);
+    if (is_in_lease(&shard, seq)) {
+        repeat_after_lease(consumer, event.shard, &shard, seq);
+    } else if (consumer_failed_load(consumer, seq, &failed)) {
+        consumer_failed_retry(consumer, seq, &failed);
+    } else if (!consumer_selects(consumer, filters, &event)) {
+        return false;
+    } else if (!is_ahead(consumer, &shard, event.id, seq)) {
+        failed = (struct consumer_failed){.shard = event.shard,
+                                          .retry_at = apply->applied.time,
+                                          .letter = add_letter(consumer, seq),
+                                          .id = event.id};
+        put_due(consumer, failed.retry_at, seq, false, event.shard, event.id);
+        replace_failed(consumer, seq, NULL, &failed);
+    }
+    return true;
+}
+
 /* -- Reports of workers -------------------------------------------------------------------- */
 
 /* Finds the delay before the next attempt. Returns false if the event becomes a dead letter

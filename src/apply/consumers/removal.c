@@ -7,6 +7,7 @@
  * this file stops each consumer that has not processed all of them (reason `position_lost`). At
  * this point the events still exist on every member, so all members reach the same decision. */
 #include "common/assert.h"
+#include "common/log.h"
 #include "consumers/consumers.h"
 #include "machine/machine.h"
 #include "store/keep.h"
@@ -17,31 +18,13 @@ consumer_has_lost_position(const struct consumer *consumer)
     return bytes_equal(consumer->record.stopped, bytes_text(CONSUMER_POSITION_LOST));
 }
 
-struct bytes
-consumer_filters_load(const struct consumer *consumer)
-{
-    struct consumer_key key = consumer_key_of(CONSUMER_FILTERS, consumer->record.number);
-    return consumer_row_get(consumer->apply, &key);
-}
-
-static void
-decode_filters(const struct consumer *consumer, struct bytes encoded,
-               struct consumer_names filters[CONSUMER_FILTERS_COUNT])
-{
-    if (!consumer_filters_decode(encoded, &consumer->apply->scratch, filters)) {
-        qo_fatal(FATAL_CORRUPT, "the filters of consumer '%.*s' do not decode",
-                 BYTES_FORMAT(consumer->name));
-    }
-}
-
 uint64_t
 consumer_first_kept(const struct consumer *consumer, struct bytes encoded)
 {
     struct apply *apply = consumer->apply;
-    struct consumer_names filters[CONSUMER_FILTERS_COUNT];
-    const struct consumer_names *machines = &filters[CONSUMER_MACHINES];
+    const struct consumer_filters filters = consumer_filters_of(consumer, encoded);
+    const struct consumer_names *machines = &filters.machines;
     uint64_t first = 1;
-    decode_filters(consumer, encoded, filters);
     for (uint32_t i = 0; i < apply->keep.machines_count && !machines->present; i++) {
         uint64_t of_machine = keep_first(&apply->keep, (uint16_t)i);
         first = of_machine > first ? of_machine : first;
@@ -84,6 +67,7 @@ static void
 pass_failed_events(struct consumer *consumer, uint16_t machine, uint64_t end)
 {
     struct consumer_key prefix = consumer_key_of(CONSUMER_FAILED, consumer->record.number);
+    uint64_t lost = 0, first_seq = 0;
     bool some = consumer->record.waiting + consumer->record.dead > 0;
     for (const struct consumer_listed *row = some ? consumer_rows_list(consumer->apply, &prefix)
                                                   : NULL;
@@ -96,7 +80,15 @@ pass_failed_events(struct consumer *consumer, uint16_t machine, uint64_t end)
         if (definition != NULL && definition->machine_number == machine &&
             consumer_failed_load(consumer, seq, &failed)) {
             consumer_failed_pass(consumer, seq, &failed);
+            first_seq = lost == 0 || seq < first_seq ? seq : first_seq;
+            lost++;
         }
+    }
+    if (lost > 0) {
+        consumer->record.lost += consumer->apply->applied.level >= LEVEL_6 ? lost : 0;
+        log_line(LOG_WARN, "consumer_events_lost", "consumer=%.*s events=%llu first_seq=%llu",
+                 BYTES_FORMAT(consumer->name), (unsigned long long)lost,
+                 (unsigned long long)first_seq);
     }
 }
 
@@ -126,7 +118,7 @@ load_positions(const struct consumer *consumer, uint64_t end)
  * there is none before `end`. Returns false if an unprocessed event is being removed, or if there
  * are too many events to check. */
 static bool
-find_positions(const struct consumer *consumer, const struct consumer_names *filters,
+find_positions(const struct consumer *consumer, const struct consumer_filters *filters,
                uint16_t machine, uint64_t end, struct positions *positions)
 {
     if (end - positions->lowest > QO_CONSUMER_REMOVED_MAX) {
@@ -136,8 +128,7 @@ find_positions(const struct consumer *consumer, const struct consumer_names *fil
         struct event_record event;
         const struct definition *definition = find_event(consumer->apply, seq, &event);
         if (definition == NULL || seq < positions->before[event.shard] ||
-            !consumer_accepts_place(filters, &event, definition) ||
-            !consumer_accepts_name(filters, &event, definition)) {
+            !consumer_selects(consumer, filters, &event)) {
             continue;
         }
         if (definition->machine_number == machine) {
@@ -154,7 +145,7 @@ find_positions(const struct consumer *consumer, const struct consumer_names *fil
  * waiting for parked orders. `*looks` is the number of events that may still be checked, and limits
  * the work. If it reaches 0, the function assumes the worst and returns true. */
 static bool
-misses_event_of_order(const struct consumer *consumer, const struct consumer_names *filters,
+misses_event_of_order(const struct consumer *consumer, const struct consumer_filters *filters,
                       struct bytes id, const struct consumer_order *order, uint16_t machine,
                       uint64_t end, uint32_t *looks)
 {
@@ -165,6 +156,7 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_nam
         order_definition(apply, &record)->machine_number != machine) {
         return false;
     }
+    bool matches = consumer_matches(filters, record.attributes);
     /* Each version of an order belongs to one event. If `order->resumes` is set, the consumer has
      * finished with the event of order->version, and the check begins after it. Otherwise that
      * event is the next one to deliver. It cannot be a failed event, because pass_failed_events()
@@ -175,10 +167,9 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_nam
         if (exists && event.seq >= end) {
             return false;
         }
-        const struct definition *definition =
-            exists ? registry_get(apply->registry, REGISTRY_STATE, event.definition) : NULL;
-        if (*looks == 0 || (exists && consumer_accepts_place(filters, &event, definition) &&
-                            consumer_accepts_name(filters, &event, definition))) {
+        if (*looks == 0 ||
+            (exists && consumer_accepts(filters, apply->registry, REGISTRY_STATE, &event) &&
+             (matches || version == order->version))) {
             return true;
         }
         --*looks;
@@ -187,7 +178,7 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_nam
 }
 
 static bool
-misses_parked_event(const struct consumer *consumer, const struct consumer_names *filters,
+misses_parked_event(const struct consumer *consumer, const struct consumer_filters *filters,
                     uint16_t machine, uint64_t end)
 {
     struct consumer_key prefix = consumer_key_of(CONSUMER_ORDER, consumer->record.number);
@@ -225,10 +216,10 @@ static void
 move_positions(struct consumer *consumer, uint16_t machine, uint64_t from, uint64_t end)
 {
     struct apply *apply = consumer->apply;
-    struct consumer_names filters[CONSUMER_FILTERS_COUNT];
-    decode_filters(consumer, consumer_filters_load(consumer), filters);
+    const struct consumer_filters filters =
+        consumer_filters_of(consumer, consumer_filters_load(consumer));
     struct positions positions = load_positions(consumer, end);
-    if (!covers_machine(apply, &filters[CONSUMER_MACHINES], machine)) {
+    if (!covers_machine(apply, &filters.machines, machine)) {
         return;
     }
     /* After a quiet time of the machine, the positions may be too far behind to check all events.
@@ -237,8 +228,8 @@ move_positions(struct consumer *consumer, uint16_t machine, uint64_t from, uint6
     if (skips) {
         positions.lowest = from < end ? from : end;
     }
-    if ((positions.lowest < end && !find_positions(consumer, filters, machine, end, &positions)) ||
-        misses_parked_event(consumer, filters, machine, end)) {
+    if ((positions.lowest < end && !find_positions(consumer, &filters, machine, end, &positions)) ||
+        misses_parked_event(consumer, &filters, machine, end)) {
         consumer_stop(consumer, bytes_text(CONSUMER_POSITION_LOST));
         return;
     }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
+#include "common/level.h"
+#include "consumers/definition.h"
 #include "render/render.h"
 #include "requests/handler.h"
 #include "requests/writes.h"
@@ -29,64 +31,6 @@ consumer_write(struct node *node, struct request *request, const struct consumer
         write_operations_into(&commands[0], wire, &node->arena);
     }
     write_commands(node, request, commands, count);
-}
-
-static struct consumer_names
-names_of(const struct wire_names *names)
-{
-    return (struct consumer_names){names->present, names->names.count, names->names.items};
-}
-
-static struct bytes
-encode_filters(struct node *node, const struct wire_request *wire)
-{
-    const struct consumer_names filters[CONSUMER_FILTERS_COUNT] = {
-        [CONSUMER_MACHINES] = names_of(&wire->machines),
-        [CONSUMER_STATES] = names_of(&wire->states),
-        [CONSUMER_EVENTS] = names_of(&wire->events),
-    };
-    buf_clear(&node->scratch);
-    consumer_filters_encode(filters, &node->scratch);
-    return arena_copy(&node->arena, buf_bytes(&node->scratch));
-}
-
-/* Sets the default delays before each retry. A consumer with a `url` gets longer delays, because a
- * receiver of webhooks may need days to recover. */
-static void
-set_default_delays(struct consumer_definition *definition)
-{
-    enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE };
-    static const uint32_t worker_ms[] = {SECOND, 10 * SECOND, MINUTE, 10 * MINUTE, HOUR};
-    static const uint32_t url_ms[] = {5 * SECOND, 5 * MINUTE, 30 * MINUTE, 2 * HOUR, 5 * HOUR,
-                                      10 * HOUR,  14 * HOUR,  20 * HOUR,   24 * HOUR};
-    bool has_url = definition->url.data != NULL;
-    const uint32_t *delays_ms = has_url ? url_ms : worker_ms;
-    definition->retries_count =
-        has_url ? sizeof url_ms / sizeof url_ms[0] : sizeof worker_ms / sizeof worker_ms[0];
-    for (uint32_t i = 0; i < definition->retries_count; i++) {
-        definition->retry_ms[i] = delays_ms[i];
-    }
-}
-
-static struct consumer_definition
-definition_of(const struct wire_request *wire)
-{
-    struct consumer_definition definition = {
-        .lease_ms = wire->lease_ms == 0 ? QO_CONSUMER_LEASE_MS_DEFAULT : wire->lease_ms,
-        .max_leases = wire->max_leases,
-        .max_failures = wire->max_failures == 0 ? QO_CONSUMER_FAILURES_DEFAULT : wire->max_failures,
-        .skip_dead = wire->has_skip_dead ? wire->skip_dead : wire->url.data != NULL,
-        .url = wire->url,
-        .secret_version = wire->secret_version == 0 ? 1 : wire->secret_version,
-    };
-    set_default_delays(&definition);
-    if (wire->retry_ms.present) {
-        definition.retries_count = wire->retry_ms.count;
-        for (uint32_t i = 0; i < wire->retry_ms.count; i++) {
-            definition.retry_ms[i] = (uint32_t)wire->retry_ms.items[i];
-        }
-    }
-    return definition;
 }
 
 static int
@@ -135,20 +79,40 @@ write_consumer(struct node *node, struct request *request, const struct wire_req
         .action = action,
         .name = wire->name,
         .from_seq = wire->from_seq,
-        .has_from_seq = wire->has_from_seq,
         .reason = wire->reason.data == NULL ? bytes_text("operator") : wire->reason,
         .all = action == CONSUMER_RETRY && !wire->seqs.present,
         .seqs = encode_seqs(node, &wire->seqs),
+        .again = wire->again,
         .lease = wire->lease,
+        .pause_ms = wire->pause_ms,
         .has_count = wire->has_count,
         .count = (uint32_t)wire->count,
         .failed = encode_failures(node, &wire->failed),
     };
-    if (action == CONSUMER_PUT) {
-        command.definition = definition_of(wire);
-        command.filters = encode_filters(node, wire);
-    }
     consumer_write(node, request, &command, 1, wire);
+}
+
+/* The request's state is a struct buf with the encoded warnings. */
+static void
+write_definition(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    if (!consumer_put_check(node, request, wire)) {
+        return;
+    }
+    request->state = mem_zalloc(sizeof(struct buf));
+    if (node->view->level >= LEVEL_6) {
+        consumer_put_warnings(node, wire, request->state);
+    }
+    const struct consumer_command command = consumer_put_command(node, wire);
+    consumer_write(node, request, &command, 1, wire);
+}
+
+static void
+free_warnings(struct node *node, void *state)
+{
+    (void)node;
+    buf_free(state);
+    mem_free(state);
 }
 
 /* -- Answers ----------------------------------------------------------------------------------- */
@@ -181,15 +145,29 @@ done_decided(struct node *node, struct request *request, const struct command_re
 }
 
 static void
-put_stored(struct buf *out, const struct command_result *result)
+put_decided(struct node *node, struct request *request, const struct command_result *result,
+            uint32_t count)
 {
-    wire_put_consumer_put(out, result->consumer->created, result->consumer->changed);
+    QO_PRE(count == 1);
+    if (!result->failed) {
+        wire_put_consumer_put(request_result_begin(node, request), result->consumer->created,
+                              result->consumer->changed, buf_bytes(request->state));
+        request_answer_end(node, request);
+        return;
+    }
+    struct wire_failure failure = render_failure(result, RENDER_ALONE, &node->arena);
+    if (bytes_equal(failure.field, bytes_text("secret_version"))) {
+        failure.message =
+            bytes_text("Earlier consumers of this name have used up the secret versions: "
+                       "choose another name.");
+    }
+    request_fail(node, request, &failure);
 }
 
 static void
 put_renewed(struct buf *out, const struct command_result *result)
 {
-    wire_put_renewed(out, result->consumer->until);
+    wire_put_renewed(out, result->consumer->until, result->consumer->paused_until);
 }
 
 static void
@@ -199,7 +177,7 @@ put_count(struct buf *out, const struct command_result *result)
 }
 
 HANDLER(WIRE_CONSUMER_PUT) = {
-    .start = write_consumer, .put_result = put_stored, .action = CONSUMER_PUT};
+    .start = write_definition, .decided = put_decided, .free_state = free_warnings};
 HANDLER(WIRE_CONSUMER_RETRY) = {
     .start = write_consumer, .put_result = put_count, .action = CONSUMER_RETRY};
 HANDLER(WIRE_CONSUMER_SKIP) = {
@@ -208,14 +186,12 @@ HANDLER(WIRE_CONSUMER_RESET) = {.start = write_consumer, .action = CONSUMER_RESE
 HANDLER(WIRE_CONSUMER_STOP) = {.start = write_consumer, .action = CONSUMER_STOP};
 HANDLER(WIRE_CONSUMER_START) = {.start = write_consumer, .action = CONSUMER_START};
 HANDLER(WIRE_CONSUMER_REMOVE) = {.start = write_consumer, .action = CONSUMER_REMOVE};
-/* A consumer gets events of all machines, so a principal that is limited to some machines cannot
- * take a lease. It must not renew or end one either: consumer.list shows the leases of all workers.
- */
+/* From LEVEL_6 on, the log checks the principal of a worker: see consumer_denies(). */
 HANDLER(WIRE_CONSUMER_RENEW) = {.start = write_consumer,
                                 .put_result = put_renewed,
                                 .action = CONSUMER_RENEW,
-                                .all_machines = true};
+                                .all_machines_below = LEVEL_6};
 HANDLER(WIRE_CONSUMER_DONE) = {.start = write_consumer,
                                .decided = done_decided,
                                .action = CONSUMER_DONE,
-                               .all_machines = true};
+                               .all_machines_below = LEVEL_6};

@@ -2,9 +2,11 @@
 #include "consumers/leases.h"
 
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/limits.h"
 #include "consumers/choose.h"
 #include "consumers/commands.h"
+#include "consumers/included.h"
 #include "requests/dispatch.h"
 #include "requests/handler.h"
 #include "requests/readers.h"
@@ -19,8 +21,9 @@ enum { LEASED_ROOM = 1024 };
 /* The workers that wait for events of one consumer. The key is the consumer's name. */
 struct lease_queue {
     struct wait_queue waiting;
-    bool choosing; /* On the leader: a reader chooses the events for one request. */
-    bool looking;  /* A reader checks whether there are events for the waiting workers. */
+    struct list takers; /* Each struct leasing with a `wait_ms`, whether or not it is parked now. */
+    bool choosing;      /* On the leader: a reader chooses the events for one request. */
+    bool looking;       /* A reader checks whether there are events for the waiting workers. */
     uint64_t
         reserved[QO_SHARDS_MAX / 64]; /* A bit for each shard that a request is about to lease. */
     uint64_t seen_index;              /* The applied index when a search last found no events. */
@@ -34,6 +37,7 @@ struct lease_queue {
 /* The state of a consumer.take. */
 struct leasing {
     struct lease_queue *queue;
+    struct list_link link; /* In queue->takers, unless `until_us` is 0. */
     struct buf message; /* The worker's message. It is sent to the leader when events are found. */
     char request_id[QO_REQUEST_ID_MAX + 1], actor[QO_ACTOR_MAX + 1];
     uint32_t limit;
@@ -46,6 +50,7 @@ struct leasing {
     uint8_t shard;
     struct buf events; /* The events of the proposed lease, encoded one after the other. */
     uint32_t events_count;
+    uint32_t concurrency;
 };
 
 /* The context of a reader thread's job that chooses events. Allocated in the job's arena. */
@@ -54,6 +59,8 @@ struct choosing {
     struct choice choice;
     struct reading *reading;
     uint32_t events_count;
+    struct included included;
+    bool uncovered;            /* The worker's principal may not see one of the events. */
     struct lease_queue *queue; /* For look_for_events() only. */
     uint64_t index;            /* Index of the last log entry that the job's snapshot includes. */
 };
@@ -103,6 +110,7 @@ prepare_take(struct node *node, struct request *request, const struct wire_reque
     if (wire->wait_ms > 0 && !request->peer) {
         leasing->until_us = node_now_us(node) + (int64_t)wire->wait_ms * 1000;
         buf_append(&leasing->message, wire->encoded.data, wire->encoded.size);
+        list_append(&leasing->queue->takers, &leasing->link);
     }
     request->state = leasing;
     return true;
@@ -116,6 +124,9 @@ free_leasing(struct node *node, void *state)
     release_shard(leasing);
     leasing->queue->choosing = leasing->queue->choosing && !leasing->choosing;
     leasing->queue->waiting.users--;
+    if (leasing->until_us != 0) {
+        list_remove(&leasing->queue->takers, &leasing->link);
+    }
     buf_free(&leasing->message);
     buf_free(&leasing->events);
     mem_free(leasing);
@@ -131,7 +142,9 @@ answer_lease(struct node *node, struct request *request, const char *lease, int6
                                        .until = until,
                                        .shard = leasing->shard,
                                        .events = buf_bytes(&leasing->events),
-                                       .events_count = leasing->events_count};
+                                       .events_count = leasing->events_count,
+                                       .concurrency =
+                                           node->view->level >= LEVEL_6 ? leasing->concurrency : 0};
     wire_put_leased(request_result_begin(node, request), &leased);
     request_answer_end(node, request);
 }
@@ -167,6 +180,10 @@ append_chosen(void *context, const struct event_record *event, const struct defi
         render_event(event, definition, reading_definition(choosing->reading, event->left));
     rendered.has_attempt = true;
     rendered.attempt = attempt;
+    rendered.order = included_order(&choosing->included, choosing->reading,
+                                    &choosing->choice.options.include, event);
+    /* A failed event or a lease may date from a time when the consumer had other `machines`. */
+    choosing->uncovered |= !reading_covers(choosing->reading, rendered.machine);
     wire_put_event(out, &rendered);
     if (choosing->events_count > 0 && out->size > QO_MESSAGE_MAX - LEASED_ROOM) {
         out->size = before;
@@ -182,8 +199,15 @@ choose_events(struct reading *reading)
 {
     struct choosing *choosing = reading->job->context;
     choosing->reading = reading;
+    if (store_view_applied(reading->view)->level >= LEVEL_6) {
+        choosing->request.principal = reading->job->principal;
+    }
     consumers_choose(reading->view, &choosing->request, &reading->job->arena, append_chosen,
                      choosing, &choosing->choice);
+    included_free(&choosing->included);
+    if (choosing->uncovered) {
+        choosing->choice = (struct choice){.kind = CHOICE_DENIED, .needs = "machine"};
+    }
 }
 
 static struct choosing *
@@ -245,12 +269,17 @@ events_were_chosen(struct node *node, struct read_job *job)
     buf_clear(&leasing->events);
     buf_append(&leasing->events, job->out.data, job->out.size);
     leasing->events_count = choosing->events_count;
+    leasing->concurrency = choice->options.concurrency;
     if (choice->kind == CHOICE_COMMANDS) {
         propose_lease(node, request, choice);
     } else if (choice->kind != CHOICE_NONE || !wait_for_events(node, request)) {
         if (choice->kind == CHOICE_UNKNOWN) {
             const struct wire_failure failure = {.error = QO_NOT_FOUND,
                                                  .what = bytes_text("consumer")};
+            request_fail(node, request, &failure);
+        } else if (choice->kind == CHOICE_DENIED) {
+            const struct wire_failure failure = {.error = QO_FORBIDDEN,
+                                                 .needs = bytes_text(choice->needs)};
             request_fail(node, request, &failure);
         } else if (choice->kind == CHOICE_REPEAT) {
             leasing->shard = choice->shard;
@@ -365,7 +394,7 @@ HANDLER(WIRE_CONSUMER_TAKE) = {.prepare = prepare_take,
                                .start = start_take,
                                .decided = take_decided,
                                .free_state = free_leasing,
-                               .all_machines = true};
+                               .all_machines_below = LEVEL_6};
 
 /* -- Workers that wait ------------------------------------------------------------------------- */
 
@@ -453,4 +482,24 @@ leases_progress(struct node *node)
 {
     wait_each_queue(node, &events, look_for_waiting);
     wait_each_queue(node, &turns, choose_next);
+}
+
+static void
+put_takers(struct node *node, struct wait_queue *waiting)
+{
+    const struct lease_queue *queue = (const struct lease_queue *)waiting;
+    uint32_t count = 0;
+    for (struct list_link *link = queue->takers.first;
+         link != NULL && count < QO_CONSUMER_WAITING_MAX; link = link->next, count++) {
+        buf_put_bytes8(&node->scratch, waiting->key);
+        buf_put_bytes16(&node->scratch, bytes_text(LIST_ITEM(link, struct leasing, link)->actor));
+    }
+}
+
+void
+leases_put_waiting(struct node *node, struct buf *out)
+{
+    buf_clear(&node->scratch);
+    wait_each_queue(node, &events, put_takers);
+    buf_append(out, node->scratch.data, node->scratch.size);
 }

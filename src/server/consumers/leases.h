@@ -9,7 +9,7 @@
  * A request that waits for events stays on the node to which the worker is connected. So this node
  * notices when the worker disconnects, and an election does not end the wait. The node looks for
  * events in its own store, and asks the leader for a lease only if it finds some. Per consumer, it
- * does this for one worker at a time. So idle workers cause no log entries and no messages.
+ * does this for one worker at a time. So idle workers cause no log entries and no requests.
  *
  * The leader serves the requests of a consumer one at a time, so that two workers do not get the
  * same shard.
@@ -23,5 +23,9 @@
 
 /* Called at the end of each loop iteration, before entries are proposed. */
 void leases_progress(struct node *node);
+
+/* Appends `consumer:bytes8 actor:bytes16` for the workers that are connected to this node and wait
+ * for events: for each consumer, up to QO_CONSUMER_WAITING_MAX. */
+void leases_put_waiting(struct node *node, struct buf *out);
 
 #endif

@@ -1,11 +1,21 @@
 /* Handles consumer.list and consumer.parked. Thread: reader. */
 #include "common/assert.h"
+#include "common/level.h"
 #include "consumers/state.h"
+#include "consumers/url.h"
+#include "consumers/waiting.h"
+#include "machine/machine.h"
 #include "requests/handler.h"
 #include "requests/reading.h"
 #include "wire/writer.h"
 
 /* -- consumer.list ----------------------------------------------------------------------------- */
+
+/* The parts of the result that only the loop knows. */
+struct listing {
+    int64_t now;
+    struct bytes waiting; /* See waiting_collect(). */
+};
 
 static struct wire_filter
 filter_of(const struct consumer_names *names)
@@ -37,6 +47,56 @@ add_leases(const struct consumer_state *state, struct wire_consumer *consumer)
     consumer->leases = leases;
 }
 
+/* Omits the parts of the URL and of the headers that may contain a password or a key. */
+static void
+hide_secrets(struct consumer_state *state, struct wire_consumer *consumer)
+{
+    struct buf *shown = &state->scratch;
+    struct consumer_url url;
+    if (consumer_url_parse(consumer->url, &url)) {
+        buf_clear(shown);
+        buf_append(shown, url.scheme.data, url.scheme.size);
+        buf_append(shown, url.host_port.data, url.host_port.size);
+        consumer->url = arena_copy(state->arena, buf_bytes(shown));
+    } else if (consumer->url.data != NULL) {
+        consumer->url = bytes_text(""); /* An older release has accepted this URL. */
+    }
+    if (consumer->headers.data != NULL) {
+        struct wire_reader reader = wire_reader_of(consumer->headers);
+        uint32_t count = wire_read_map(&reader);
+        buf_clear(shown);
+        wire_put_map(shown, count);
+        for (uint32_t i = 0; i < count; i++) {
+            wire_put_text(shown, wire_read_text(&reader));
+            wire_put_nil(shown);
+            (void)wire_skip(&reader, NULL);
+        }
+        consumer->headers = arena_copy(state->arena, buf_bytes(shown));
+    }
+}
+
+static void
+add_level_6(struct reading *reading, struct consumer_state *state, struct wire_consumer *consumer)
+{
+    const struct listing *listing = reading->job->context;
+    const struct principal *principal = reading->job->principal;
+    const struct consumer_record *record = &state->record;
+    consumer->has_level_6 = true;
+    consumer->enters = filter_of(&state->filters.enters);
+    consumer->skip_imported = state->filters.skip_imported;
+    consumer->match = state->filters.match;
+    consumer->include = filter_of(&state->options.include);
+    consumer->concurrency = state->options.concurrency;
+    consumer->headers = state->options.headers;
+    consumer->workers = filter_of(&state->options.workers);
+    consumer->paused_until = record->paused_until > listing->now ? record->paused_until : 0;
+    consumer->lost = record->lost;
+    consumer->waiting = waiting_actors(listing->waiting, consumer->name, state->arena);
+    if (principal != NULL && (principal->rights & RIGHT_OPERATE) == 0) {
+        hide_secrets(state, consumer);
+    }
+}
+
 static void
 append_consumer(struct reading *reading, struct bytes name, struct consumer_state *state)
 {
@@ -44,9 +104,9 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
     const struct consumer_definition *definition = &record->definition;
     struct wire_consumer consumer = {
         .name = name,
-        .machines = filter_of(&state->filters[CONSUMER_MACHINES]),
-        .states = filter_of(&state->filters[CONSUMER_STATES]),
-        .events = filter_of(&state->filters[CONSUMER_EVENTS]),
+        .machines = filter_of(&state->filters.machines),
+        .states = filter_of(&state->filters.states),
+        .events = filter_of(&state->filters.events),
         .lease_ms = definition->lease_ms,
         .retry_ms = definition->retry_ms,
         .retries_count = definition->retries_count,
@@ -62,6 +122,9 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
     };
     consumer.lag = consumer_state_lag(state, &consumer.oldest_at);
     add_leases(state, &consumer);
+    if (store_view_applied(reading->view)->level >= LEVEL_6) {
+        add_level_6(reading, state, &consumer);
+    }
     wire_put_consumer(reading->out, &consumer);
 }
 
@@ -106,7 +169,45 @@ read_consumers(struct reading *reading)
     wire_end_list(&list, (struct wire_page){0});
 }
 
+/* Thread: loop. */
+static void
+start_list(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    struct read_job *job = read_job_copy(node, request, wire);
+    if (job == NULL) {
+        return;
+    }
+    struct listing *listing = arena_alloc(&job->arena, sizeof *listing);
+    *listing = (struct listing){engine_time(node->engine), waiting_collect(node, &job->arena)};
+    job->context = listing;
+    job->run = read_consumers;
+    job->done = read_job_answer;
+    if (wire->class == WIRE_CLASS_LOCAL) {
+        job->may_lack_entries = consensus_may_lack_entries(node->consensus);
+        read_job_start(node, job);
+    } else {
+        engine_read(node->engine, &job->read);
+    }
+}
+
 /* -- consumer.parked --------------------------------------------------------------------------- */
+
+/* Reports whether the client may see the machine of the event. The consumer may have had other
+ * `machines` when the event failed. */
+static bool
+is_visible(struct reading *reading, uint64_t seq)
+{
+    const struct principal *principal = reading->job->principal;
+    if (principal == NULL || principal->machines_count == 0) {
+        return true;
+    }
+    buf_clear(&reading->record);
+    if (!store_view_get_event(reading->view, seq, &reading->record)) {
+        return false;
+    }
+    uint16_t definition = event_record_definition(buf_bytes(&reading->record));
+    return reading_covers(reading, machine_name(reading_definition(reading, definition)->machine));
+}
 
 /* Appends an event that a worker has failed to handle. If the event will be retried and the request
  * asks only for dead letters (events that will not be retried), appends nothing. Returns false if
@@ -118,7 +219,7 @@ append_parked(struct reading *reading, uint64_t seq, struct bytes value, struct 
     if (!consumer_failed_decode(value, &failed)) {
         qo_fatal(FATAL_CORRUPT, "a failed event of a consumer does not decode");
     }
-    if (reading->wire->dead && failed.retry_at != 0) {
+    if ((reading->wire->dead && failed.retry_at != 0) || !is_visible(reading, seq)) {
         return true;
     }
     const struct wire_parked parked = {.seq = seq,
@@ -155,6 +256,12 @@ read_parked(struct reading *reading)
     struct consumer_key prefix = consumer_key_of(CONSUMER_FAILED, state.record.number),
                         from = consumer_key_number(CONSUMER_FAILED, state.record.number, seq);
     consumer_state_end(&state);
+    const struct principal *principal = reading->job->principal;
+    if (principal != NULL && !consumer_is_covered(&state.filters, principal)) {
+        const struct wire_failure failure = {.error = QO_FORBIDDEN, .needs = bytes_text("machine")};
+        reading_fail(reading, &failure);
+        return;
+    }
     wire_put_result(reading->out, wire->msgid);
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_PARKED);
     struct consumer_rows *rows =
@@ -172,5 +279,5 @@ read_parked(struct reading *reading)
     wire_end_list(&list, (struct wire_page){.cursor = more ? bytes_text(cursor) : BYTES_NONE});
 }
 
-HANDLER(WIRE_CONSUMER_LIST) = {.read = read_consumers};
-HANDLER(WIRE_CONSUMER_PARKED) = {.read = read_parked, .all_machines = true};
+HANDLER(WIRE_CONSUMER_LIST) = {.start = start_list};
+HANDLER(WIRE_CONSUMER_PARKED) = {.read = read_parked, .all_machines_below = LEVEL_6};

@@ -108,7 +108,9 @@ check_principal(struct node *node, const struct identity *identity, enum wire_me
     }
     *principal_out = principal;
     uint32_t missing = more_rights & ~principal->rights;
-    bool covers = principal->machines_count == 0 || !node->handlers[method]->all_machines;
+    const struct handler *handler = node->handlers[method];
+    bool covers = principal->machines_count == 0 ||
+                  (!handler->all_machines && node->view->level >= handler->all_machines_below);
     return (principal->rights & right) != right ? (struct denial){QO_FORBIDDEN, right_name(right)}
            : !covers                            ? (struct denial){QO_FORBIDDEN, "machine"}
            : missing != 0 ? (struct denial){QO_FORBIDDEN, right_name(lowest_right(missing))}

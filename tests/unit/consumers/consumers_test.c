@@ -298,7 +298,7 @@ a_reset_cancels_a_proposed_lease(void **state)
     struct buf filters = {0};
     (void)state;
     assert_applied(world_create(&world, "a", "loop", "", NULL));
-    consumer_filters_encode((struct consumer_names[CONSUMER_FILTERS_COUNT]){0}, &filters);
+    consumer_filters_encode(&(struct consumer_filters){0}, &filters);
     const struct consumer_command put = {.action = CONSUMER_PUT,
                                          .name = reset.name,
                                          .definition = definition,

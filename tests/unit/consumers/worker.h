@@ -71,9 +71,9 @@ world_put_consumer(struct world *world, const char *name,
 {
     struct buf encoded = {0};
     const struct bytes machines[] = {bytes_text(machine == NULL ? "" : machine)};
-    const struct consumer_names filters[CONSUMER_FILTERS_COUNT] = {
-        [CONSUMER_MACHINES] = {machine != NULL, machine != NULL, machines}};
-    consumer_filters_encode(filters, &encoded);
+    const struct consumer_filters filters = {
+        .machines = {machine != NULL, machine != NULL, machines}};
+    consumer_filters_encode(&filters, &encoded);
     const struct consumer_command command = {.action = CONSUMER_PUT,
                                              .name = bytes_text(name),
                                              .definition = *definition,

@@ -212,6 +212,7 @@ param_form(const struct wire_param *param, bool in_body, bool *is_list_out)
         [WIRE_TYPE_SEQS] = {FORM_NUMBER, true},
         [WIRE_TYPE_DELAYS] = {FORM_NUMBER, true},
         [WIRE_TYPE_FAILED] = {FORM_FAILURES, false},
+        [WIRE_TYPE_HEADERS] = {FORM_ATTRIBUTES, false},
         [WIRE_TYPE_KIND] = {FORM_STRING, false},
         [WIRE_TYPE_OPERATIONS] = {FORM_OPERATIONS, false},
     };

@@ -128,7 +128,8 @@ struct outcome {
 struct command_result {
     enum command_kind kind;
     bool failed;
-    bool dry_run; /* Nothing was written. */
+    bool dry_run;   /* Nothing was written. */
+    bool unaudited; /* The command leaves no audit record, although its method usually does. */
     uint32_t index;
     uint32_t outcomes_count;
     struct outcome *outcomes;

@@ -43,11 +43,16 @@ struct consumer_command {
     struct bytes name;
     struct consumer_definition definition; /* PUT */
     struct bytes filters;                  /* PUT: see consumer_filters_encode(). */
-    bool has_from_seq;                     /* PUT */
-    uint64_t from_seq;                     /* PUT, RESET */
-    struct bytes reason;                   /* STOP */
-    bool all;                              /* RETRY: retries all failed events. */
-    struct bytes seqs;                     /* RETRY, SKIP: the events, each as its seq:le64. */
+    /* PUT: see consumer_options_encode(). It is BYTES_NONE below LEVEL_6. Otherwise these values
+     * stay as they are: a `secret_version` of 0, `workers` that are not present, and `headers` that
+     * are BYTES_NONE. Empty `workers` or `headers` are removed. `host` is that of the new URL. */
+    struct bytes options;
+    bool has_from_seq;   /* PUT */
+    uint64_t from_seq;   /* PUT, RESET */
+    struct bytes reason; /* STOP */
+    bool all;            /* RETRY: retries all failed events. */
+    bool again;          /* RETRY, from LEVEL_6 on: also delivers events that are done. */
+    struct bytes seqs;   /* RETRY, SKIP: the events, each as its seq:le64. */
     /* LEASE, EXPIRE: the number of the consumer, the shard, and the value of `changes` in struct
      * consumer_shard when the leader proposed the command. */
     uint32_t consumer;
@@ -63,6 +68,7 @@ struct consumer_command {
     struct bytes request_id, actor;
     /* RENEW, DONE */
     struct bytes lease;
+    uint32_t pause_ms; /* 0 below LEVEL_6. */
     /* DONE. The worker's operations are in struct command. */
     bool has_count; /* If true, only the first `count` events are done. Otherwise all are. */
     uint32_t count;
@@ -109,6 +115,7 @@ struct consumer_result {
     uint64_t count; /* RETRY, SKIP */
     uint8_t shard;
     int64_t until;                  /* LEASE, RENEW */
+    int64_t paused_until;           /* RENEW: 0 if the consumer is not paused. */
     char lease[CONSUMER_LEASE_MAX]; /* LEASE */
 };
 

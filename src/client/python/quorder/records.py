@@ -88,7 +88,10 @@ class Event(Record):
     not_done: Optional[List[Dict[str, Any]]]
     principal: Optional[str]  # The client's principal, if it is not the actor.
     attempt: Optional[int]  # Only from a consumer: the number of this delivery, from 1.
-    may_lack = frozenset({"cause", "resources", "not_done", "principal", "attempt"})
+    # Only from a consumer with `include`: the order when the event was leased; None if it was removed. Keys:
+    # state, version, attributes.
+    order: Optional[Dict[str, Any]]
+    may_lack = frozenset({"cause", "resources", "not_done", "principal", "attempt", "order"})
 
 
 class Counts(Record):
@@ -173,7 +176,7 @@ class Consumer(Record):
     max_leases: int  # The number of leases at a time.
     max_failures: int  # Failures in a row until it is blocked.
     skip_dead: bool  # True if orders continue after dead letters.
-    url: Optional[str]  # The address of the webhook.
+    url: Optional[str]  # The address of the webhook; without `operate`, only its scheme, host and port.
     secret_version: int  # The version of the webhook's secret.
     stopped: Optional[str]  # The reason, if the consumer is stopped.
     blocked: bool  # True if it is blocked after too many failures.
@@ -182,6 +185,16 @@ class Consumer(Record):
     parked: int  # The number of orders that wait for a retry.
     dead: int  # The number of dead letters.
     leases: List[Dict[str, Any]]  # The leases of its workers. Keys: shard, lease, actor, until.
+    enters: Optional[List[str]]  # Only events by which an order enters one of these states; None: all.
+    skip_imported: bool  # True if events `@import` are omitted.
+    match: Optional[Dict[str, Any]]  # Only events of orders with all these attributes; None: all.
+    include: Optional[List[str]]  # The attributes in the `order` of its events; None: events have no `order`.
+    concurrency: int  # Events of a lease that a worker handles at once.
+    headers: Optional[Dict[str, Any]]  # The headers of the webhook; without `operate`, each value is None.
+    workers: Optional[List[str]]  # The only principals that need no `operate` to work; None: all.
+    paused_until: Optional[int]  # The end of the pause that a worker has requested.
+    lost: int  # The number of failed events that retention has removed.
+    waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
 
 
 class FailedEvent(Record):

@@ -17,6 +17,7 @@ enum parcel_kind {
     PARCEL_REPORT = 7,           /* server/members/reports.h */
     PARCEL_PLACES = 8,           /* consensus/members/news.c */
     PARCEL_CLEAN = 9,            /* server/retention/cleans.h */
+    PARCEL_WAITING = 10,         /* server/consumers/waiting.h */
 };
 
 #endif

@@ -28,14 +28,17 @@ struct choice_request {
     struct bytes name;       /* The name of the consumer. */
     struct bytes request_id; /* May be BYTES_NONE. */
     struct bytes actor;      /* Identifies the worker. May be BYTES_NONE. */
-    uint32_t limit;          /* 1 to QO_LIMIT_MAX */
-    int64_t now;             /* The time that a log entry would get now. */
+    /* The worker's principal, which is checked by the rules of LEVEL_6. May be NULL. */
+    const struct principal *principal;
+    uint32_t limit; /* 1 to QO_LIMIT_MAX */
+    int64_t now;    /* The time that a log entry would get now. */
     /* A bitmap of the shards that other requests are about to lease. */
     uint64_t busy[QO_SHARDS_MAX / 64];
 };
 
 enum choice_kind {
     CHOICE_UNKNOWN,  /* No consumer has this name. */
+    CHOICE_DENIED,   /* The principal may not work for the consumer; see `needs`. */
     CHOICE_STOPPED,  /* `stopped` is the reason. */
     CHOICE_NONE,     /* Nothing to deliver until `due`, or until there are new events. */
     CHOICE_COMMANDS, /* `commands` must be written to the log. */
@@ -44,6 +47,8 @@ enum choice_kind {
 
 struct choice {
     enum choice_kind kind;
+    const char *needs;
+    struct consumer_options options; /* Set before the first call of choice_event_fn. */
     struct bytes stopped;
     int64_t due; /* When an event may next become due; 0 if that is unknown. */
     /* If `leases` is true, the first command leases events of `shard`. Otherwise the commands only

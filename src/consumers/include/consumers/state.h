@@ -16,8 +16,10 @@ struct consumer_state {
     struct arena *arena;
     uint32_t shards_count;
     struct consumer_record record;
-    struct consumer_names filters[CONSUMER_FILTERS_COUNT];
+    struct consumer_filters filters;
+    struct consumer_options options;
     struct consumer_shard *shards; /* An array of `shards_count` elements. */
+    uint32_t compared;             /* The number of orders that were read for the filter `match`. */
     struct buf scratch;            /* Freed by consumer_state_end(). */
 };
 
@@ -43,8 +45,14 @@ uint32_t consumer_state_lag(struct consumer_state *state, int64_t *oldest_at_out
 
 /* -- filters.c ----------------------------------------------------------------------------- */
 
-/* Returns a feed filter for the machines and states that the consumer accepts. It does not filter
- * by the event's name: the caller checks that with consumer_accepts_name(). */
+/* Returns a feed filter for the machines and states that the consumer accepts. The caller checks
+ * the other filters with consumer_state_selects(). */
 struct feed_filter consumer_feed_filter(const struct consumer_state *state, uint64_t from_seq);
+/* Reports whether the event passes all filters. `match` is compared with the order in the view. */
+bool consumer_state_selects(struct consumer_state *state, const struct event_record *event);
+/* Reads the present record of an event's order. It points into `bytes`. Returns false if the order
+ * was removed, even if another order has its id now. */
+bool consumer_read_order(struct store_view *view, const struct event_record *event,
+                         struct buf *bytes, struct order_record *record_out);
 
 #endif

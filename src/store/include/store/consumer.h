@@ -21,13 +21,17 @@
  *   CONSUMER_COUNT                                            struct consumer_count
  *   CONSUMER_MAIN         name                                struct consumer_record
  *   CONSUMER_FILTERS      consumer:be32                       consumer_filters_encode()
+ *   CONSUMER_OPTIONS      consumer:be32                       struct consumer_options (LEVEL_6)
+ *   CONSUMER_SECRET       name                                highest secret version:le32 that was
+ *                                                             replaced or removed (LEVEL_6)
  *   CONSUMER_SHARD        consumer:be32 shard:u8              struct consumer_shard
  *   CONSUMER_FAILED       consumer:be32 seq:be64              struct consumer_failed
  *   CONSUMER_ORDER        consumer:be32 id                    struct consumer_order
  *   CONSUMER_DUE          consumer:be32 due:be64 seq:be64 resumes:u8    shard:u8 id
  *   CONSUMER_LETTER       consumer:be32 letter:be64           seq:le64 of a dead letter that its
- *                                                             order has skipped (`skip_dead`)
- *   CONSUMER_REQUEST      consumer:be32 request id            shard:u8 that the request leased
+ *                                                             order has skipped (`skip_dead`), or
+ * of an event that is delivered again CONSUMER_REQUEST      consumer:be32 request id shard:u8 that
+ * the request leased
  *
  * Thread: any; pure. The functions in the section "Rows" are exceptions: their comments name the
  * thread.
@@ -42,6 +46,7 @@
 
 #include "common/bytes.h"
 #include "common/limits.h"
+#include "store/principals.h"
 #include "store/store.h"
 
 /* -- Keys ---------------------------------------------------------------------------------- */
@@ -50,6 +55,8 @@ enum consumer_row {
     CONSUMER_COUNT = 'N',
     CONSUMER_MAIN = 'C',
     CONSUMER_FILTERS = 'F',
+    CONSUMER_OPTIONS = 'X',
+    CONSUMER_SECRET = 'V',
     CONSUMER_SHARD = 'S',
     CONSUMER_FAILED = 'P',
     CONSUMER_ORDER = 'O',
@@ -66,8 +73,10 @@ struct consumer_key {
 /* Returns the key of the row CONSUMER_COUNT, or the common prefix of all CONSUMER_MAIN keys. */
 struct consumer_key consumer_key_kind(enum consumer_row kind);
 struct consumer_key consumer_key_main(struct bytes name);
-/* For CONSUMER_FILTERS, returns the key of the consumer's row. For CONSUMER_SHARD and the later
- * kinds in the table above, returns the common prefix of the consumer's keys of this kind. */
+struct consumer_key consumer_key_secret(struct bytes name);
+/* For CONSUMER_FILTERS and CONSUMER_OPTIONS, returns the key of the consumer's row. For
+ * CONSUMER_SHARD and the later kinds in the table above, returns the common prefix of the
+ * consumer's keys of this kind. */
 struct consumer_key consumer_key_of(enum consumer_row kind, uint32_t consumer);
 struct consumer_key consumer_key_shard(uint32_t consumer, uint8_t shard);
 /* The key of a row CONSUMER_FAILED or CONSUMER_LETTER. */
@@ -106,6 +115,10 @@ struct consumer_record {
     uint32_t failures;     /* Failed events since the last success. */
     bool blocked;          /* `failures` has reached `max_failures`. */
     int64_t next_delivery; /* While `blocked`: nothing is delivered before this time. */
+    /* These fields are 0 below LEVEL_6, and are stored only if one of them is not 0. */
+    bool matches;         /* The consumer's filters have a `match`. */
+    int64_t paused_until; /* No lease begins before this time. */
+    uint64_t lost;        /* Failed events that retention has removed. */
 };
 
 struct consumer_shard {
@@ -121,6 +134,11 @@ struct consumer_shard {
     bool leased;
     bool done;      /* The worker ended the last lease by calling consumer.done. */
     uint32_t epoch; /* The cluster's epoch when the last lease began. */
+    /* These two lists of seq:le64 are empty below LEVEL_6, and are stored only if one has a seq.
+     * `matched` has the events that have passed `match` in a lease that did not finish them. They
+     * are not compared again. `repeats` has the events of the current lease that an operator wants
+     * to be delivered once more. */
+    struct bytes matched, repeats;
     /* The remaining fields describe the current lease, and are stored only while `leased`. */
     int64_t until;
     uint64_t next;   /* The new `position` once all events of the lease are done. */
@@ -173,30 +191,59 @@ bool consumer_order_decode(struct bytes encoded, struct consumer_order *out);
 void consumer_seq_put(struct buf *out, uint64_t previous, uint64_t seq);
 uint64_t consumer_seq_next(struct cursor *events, uint64_t previous);
 
-/* A consumer has three filters. Each is a list of the names that it accepts: of machines, of
- * states, or of events. */
-enum consumer_filter {
-    CONSUMER_MACHINES,
-    CONSUMER_STATES,
-    CONSUMER_EVENTS,
-    CONSUMER_FILTERS_COUNT
-};
+/* Reports whether a list of seq:le64 has `seq`. */
+bool consumer_seqs_have(struct bytes seqs, uint64_t seq);
+
 struct consumer_names {
-    bool present; /* If false, the filter accepts all names. */
+    bool present; /* If false, a filter accepts all names. */
     uint32_t count;
     const struct bytes *names; /* Sorted. */
 };
-void consumer_filters_encode(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
-                             struct buf *out);
-bool consumer_filters_decode(struct bytes encoded, struct arena *arena,
-                             struct consumer_names filters_out[CONSUMER_FILTERS_COUNT]);
+/* Reports whether the list has the name, or is not `present`. */
+bool consumer_names_accept(const struct consumer_names *names, struct bytes name);
 
-/* These functions report whether the filters accept an event. The first checks the order's machine
- * and new state. The second checks the event's name. */
-bool consumer_accepts_place(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
-                            const struct event_record *event, const struct definition *definition);
-bool consumer_accepts_name(const struct consumer_names filters[CONSUMER_FILTERS_COUNT],
-                           const struct event_record *event, const struct definition *definition);
+/* An event must pass all filters. */
+struct consumer_filters {
+    struct consumer_names machines, states, events;
+    /* These filters exist from LEVEL_6 on, and are stored only if one of them is used. */
+    struct consumer_names enters;
+    bool skip_imported;
+    struct bytes match; /* An attribute list that is not empty, or BYTES_NONE. */
+};
+void consumer_filters_encode(const struct consumer_filters *filters, struct buf *out);
+bool consumer_filters_decode(struct bytes encoded, struct arena *arena,
+                             struct consumer_filters *filters_out);
+
+/* Reports whether the event passes all filters except `match`. `registry` must have the event's
+ * definitions in `view`. */
+bool consumer_accepts(const struct consumer_filters *filters, const struct registry *registry,
+                      enum registry_view view, const struct event_record *event);
+/* Reports whether an order with these attributes passes the filter `match`. */
+bool consumer_matches(const struct consumer_filters *filters, struct bytes attributes);
+
+/* The parts of a definition that exist from LEVEL_6 on and select no events. They have their own
+ * row, because they may be large, and struct consumer_record is written after each failure. */
+struct consumer_options {
+    uint32_t concurrency;
+    struct consumer_names include, workers;
+    struct bytes headers; /* A MessagePack map, or BYTES_NONE. */
+    /* The only host to which `headers` may be sent, in lower case. BYTES_NONE if the consumer has
+     * had no URL since they were set. */
+    struct bytes host;
+};
+void consumer_options_encode(const struct consumer_options *options, struct buf *out);
+/* BYTES_NONE, which stands for a missing row, is decoded to the defaults. */
+bool consumer_options_decode(struct bytes encoded, struct arena *arena,
+                             struct consumer_options *options_out);
+
+/* Checks whether a principal may take, renew and end leases, by the rules of LEVEL_6. Returns NULL
+ * if it may. Otherwise returns the value of `needs` for the error `forbidden`. */
+const char *consumer_denies(const struct consumer_definition *definition,
+                            const struct consumer_filters *filters,
+                            const struct consumer_options *options,
+                            const struct principal *principal);
+/* Reports whether the principal may see all machines that the filters select. */
+bool consumer_is_covered(const struct consumer_filters *filters, const struct principal *principal);
 
 /* The parts of a lease's name. The name includes the epoch, a number that changes when a cluster is
  * restored from a backup. So clusters that were restored from the same backup do not use the same

@@ -31,6 +31,14 @@
 #include "common/bytes.h"
 #include "common/right.h"
 
+/* Limits of the consumer.* methods. */
+#define QO_CONSUMER_CONCURRENCY_MAX 256u
+#define QO_CONSUMER_HEADERS_MAX 16u
+#define QO_CONSUMER_HEADERS_BYTES_MAX 4096u /* All names and values of a consumer's headers. */
+#define QO_CONSUMER_PAUSE_MS_MAX 3600000u   /* The longest pause that a worker can request. */
+#define QO_CONSUMER_WARNINGS_MAX 100u       /* Warnings in one result of consumer.put. */
+#define QO_CONSUMER_WAITING_MAX 256u        /* Waiting workers that are listed for one consumer. */
+
 /* The node that answers a request. */
 enum wire_class {
     WIRE_CLASS_LOCAL,        /* The node that received it, even without a leader. */
@@ -122,19 +130,23 @@ enum wire_class {
     X(WIRE_KEEP_CLEAN, "keep.clean", LOCAL, 5, OPERATE, RECORDED, NO_PARAMS)                       \
     X(WIRE_CONSUMER_PUT, "consumer.put", WRITE, 5, OPERATE, RECORDED_6,                            \
       PARAMS({CONSUMER, REQUIRED}, {MACHINES}, {ENTERED_STATES}, {EVENTS}, {FROM_SEQ}, {LEASE_MS}, \
-             {RETRY_MS}, {MAX_LEASES}, {MAX_FAILURES}, {SKIP_DEAD}, {URL}, {SECRET_VERSION}))      \
+             {RETRY_MS}, {MAX_LEASES}, {MAX_FAILURES}, {SKIP_DEAD}, {URL}, {SECRET_VERSION},       \
+             {ENTERS, FROM_LEVEL(6)}, {SKIP_IMPORTED, FROM_LEVEL(6)},                              \
+             {CONSUMER_MATCH, FROM_LEVEL(6)}, {INCLUDE, FROM_LEVEL(6)},                            \
+             {CONCURRENCY, FROM_LEVEL(6)}, {HEADERS, FROM_LEVEL(6)}, {WORKERS, FROM_LEVEL(6)}))    \
     X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, 5, READ, SILENT,                          \
       PARAMS({CONSUMER}, READ))                                                                    \
     X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, 5, READ, SILENT,                                 \
       PARAMS({CONSUMER, REQUIRED}, {LIMIT}, {WAIT_MS}, {TAKE_REQUEST_ID}, {WORKER}))               \
     X(WIRE_CONSUMER_RENEW, "consumer.renew", WRITE, 5, READ, SILENT,                               \
-      PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}))                                             \
+      PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {PAUSE_MS, FROM_LEVEL(6)}))                  \
     X(WIRE_CONSUMER_DONE, "consumer.done", WRITE, 5, READ, SILENT,                                 \
-      PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {COUNT}, {FAILED}, {DONE_OPERATIONS}))       \
+      PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {COUNT}, {FAILED},                           \
+             {PAUSE_MS, FROM_LEVEL(6)}, {DONE_OPERATIONS}))                                        \
     X(WIRE_CONSUMER_PARKED, "consumer.parked", LINEARIZABLE, 5, READ, SILENT,                      \
       PARAMS({CONSUMER, REQUIRED}, {DEAD}, {LIMIT}, {CURSOR}, READ))                               \
     X(WIRE_CONSUMER_RETRY, "consumer.retry", WRITE, 5, OPERATE, RECORDED_6,                        \
-      PARAMS({CONSUMER, REQUIRED}, {SEQS}))                                                        \
+      PARAMS({CONSUMER, REQUIRED}, {SEQS}, {AGAIN, FROM_LEVEL(6)}))                                \
     X(WIRE_CONSUMER_SKIP, "consumer.skip", WRITE, 5, OPERATE, RECORDED_6,                          \
       PARAMS({CONSUMER, REQUIRED}, {SEQS, REQUIRED}))                                              \
     X(WIRE_CONSUMER_RESET, "consumer.reset", WRITE, 5, OPERATE, RECORDED_6,                        \
@@ -215,6 +227,7 @@ enum wire_type {
     WIRE_TYPE_SEQS,       /* struct wire_numbers: up to max seqs. */
     WIRE_TYPE_DELAYS,     /* struct wire_numbers: up to max numbers of milliseconds. */
     WIRE_TYPE_FAILED,     /* struct wire_failed_events: up to max events that a worker failed on. */
+    WIRE_TYPE_HEADERS,    /* struct bytes: HTTP headers, as a MessagePack map sorted by name. */
     WIRE_TYPE_KIND,       /* enum wire_operation_kind: `op` of an operation in a batch. */
     WIRE_TYPE_OPERATIONS, /* min to max maps, each with `op` and the parameters of its method. */
 };
@@ -225,6 +238,7 @@ struct wire_param {
     enum wire_type type;
     bool required;
     bool lines;        /* Strings: newlines and tabs are allowed, from LEVEL_4 on. */
+    bool wildcard;     /* A list of names may contain `*`. */
     uint8_t level;     /* The lowest cluster level that has the parameter; 0 for all levels. */
     bool of_operation; /* The field is in struct wire_operation, else in struct wire_request. */
     uint16_t offset;   /* The offset of the field in that struct. */

@@ -166,11 +166,11 @@ struct wire_request {
     uint64_t expect_capacity;
 
     /* consumer.*, which also have `name`. The number 0 means that the parameter is missing. */
-    struct wire_names events;
+    struct wire_names events, enters, include, workers;
     struct wire_numbers retry_ms, seqs;
-    uint32_t lease_ms, max_leases, max_failures, secret_version;
-    bool has_skip_dead, skip_dead, dead;
-    struct bytes url, lease, actor, reason;
+    uint32_t lease_ms, max_leases, max_failures, secret_version, concurrency, pause_ms;
+    bool has_skip_dead, skip_dead, dead, again;
+    struct bytes url, headers, lease, actor, reason;
     bool has_count;
     uint64_t count;
     struct wire_failed_events failed;

@@ -73,9 +73,14 @@ void wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten)
 void wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id);
 void wire_put_machine(struct buf *buf, const struct wire_machine *machine);
 void wire_put_status(struct buf *buf, const struct wire_status *status);
-void wire_put_consumer_put(struct buf *buf, bool created, bool changed);
+/* `warnings` is an encoded list. If it is empty, the key is omitted. */
+void wire_put_consumer_put(struct buf *buf, bool created, bool changed, struct bytes warnings);
+/* The value of an event's key `order`. `attributes` is an attribute list. */
+void wire_put_included(struct buf *buf, struct bytes state, uint64_t version,
+                       struct bytes attributes);
 void wire_put_leased(struct buf *buf, const struct wire_leased *leased);
-void wire_put_renewed(struct buf *buf, int64_t until);
+/* If `paused_until` is 0, its key is omitted. */
+void wire_put_renewed(struct buf *buf, int64_t until, int64_t paused_until);
 void wire_put_handled(struct buf *buf, uint64_t count); /* consumer.retry, consumer.skip */
 /* feed.subscribe */
 void wire_put_subscribed(struct buf *buf, uint64_t subscription, uint64_t next_seq);

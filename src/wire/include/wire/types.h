@@ -89,6 +89,8 @@ struct wire_event {
     struct bytes principal;
     bool has_attempt; /* True only in the result of consumer.take. */
     uint32_t attempt;
+    /* Only for a consumer with `include`: a MessagePack map (wire_put_included()), or nil. */
+    struct bytes order;
 };
 
 /* The result of consumer.take. A lease reserves events for one worker until the time `until`. If
@@ -100,6 +102,7 @@ struct wire_leased {
     uint32_t shard;
     struct bytes events; /* Encoded, one after the other. */
     uint32_t events_count;
+    uint32_t concurrency; /* If 0, the key is omitted. */
     struct bytes stopped;
 };
 
@@ -132,6 +135,15 @@ struct wire_consumer {
     int64_t oldest_at; /* 0 is encoded as nil. */
     const struct wire_lease *leases;
     uint32_t leases_count;
+    bool has_level_6; /* If false, the keys of the following fields are omitted. */
+    struct wire_filter enters, include, workers;
+    bool skip_imported;
+    struct bytes match;   /* An attribute list, or BYTES_NONE for nil. */
+    struct bytes headers; /* A MessagePack map, or BYTES_NONE for nil. */
+    uint32_t concurrency;
+    int64_t paused_until; /* 0 is encoded as nil. */
+    uint64_t lost;
+    struct wire_texts waiting;
 };
 
 /* consumer.parked */

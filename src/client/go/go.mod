@@ -1,0 +1,7 @@
+module quorder.example/quorder
+
+go 1.23
+
+require github.com/vmihailenco/msgpack/v5 v5.4.1
+
+require github.com/vmihailenco/tagparser/v2 v2.0.0 // indirect

@@ -1,0 +1,138 @@
+package quorder
+
+import (
+	"context"
+	"iter"
+	"slices"
+)
+
+// PutMachine stores a definition in YAML. Storing the same definition again changes nothing.
+func (c *Client) PutMachine(ctx context.Context, source string) (Machine, error) {
+	return fetch[Machine](ctx, c, "machine.put", params{{"source", source}})
+}
+
+// GetMachine returns a definition with its source. Version 0 is the latest one.
+func (c *Client) GetMachine(ctx context.Context, name string, version int, options ...Option) (Machine, error) {
+	return fetch[Machine](ctx, c, "machine.get", newParams(options, Option{"machine", name}, unlessEmpty("version", version)))
+}
+
+// Machines returns all machines with their versions.
+func (c *Client) Machines(ctx context.Context, options ...Option) ([]MachineVersions, error) {
+	result, err := fetch[struct {
+		Machines []MachineVersions `json:"machines"`
+	}](ctx, c, "machine.list", newParams(options))
+	return result.Machines, err
+}
+
+// Status describes the cluster as any node sees it, or the one of [WithNode].
+func (c *Client) Status(ctx context.Context, options ...Option) (Status, error) {
+	return fetch[Status](ctx, c, "cluster.status", newParams(options))
+}
+
+// PutResource sets the capacity of a resource, and returns how much of it orders hold. The name "*"
+// stands for all resources of the kind without their own capacity. It accepts [WithExpectCapacity].
+func (c *Client) PutResource(ctx context.Context, kind, name string, capacity int64, options ...Option) (held int64, err error) {
+	p := newParams(options, Option{"kind", kind}, Option{"name", name}, Option{"capacity", capacity})
+	result, err := fetch[Resource](ctx, c, "resource.put", p)
+	return result.Held, err
+}
+
+// GetResources returns the resource of a kind for each name.
+func (c *Client) GetResources(ctx context.Context, kind string, names []string, options ...Option) ([]Resource, error) {
+	type found struct {
+		Resources []Resource `json:"resources"`
+	}
+	return inChunks(names, func(chunk []string) ([]Resource, error) {
+		result, err := fetch[found](ctx, c, "resource.get", newParams(options, Option{"kind", kind}, Option{"names", chunk}))
+		return result.Resources, err
+	})
+}
+
+// Resources iterates over the resources of a kind that have a capacity or are held, sorted by name.
+func (c *Client) Resources(ctx context.Context, kind string, options ...Option) iter.Seq2[Resource, error] {
+	return list[Resource](ctx, c, "resource.list", "resources", newParams(options, Option{"kind", kind}))
+}
+
+// An Erasure is the result of forgetting orders.
+type Erasure struct {
+	Forgotten     int      `json:"forgotten"` // Ended orders, whose personal data is now erased.
+	Waiting       int      `json:"waiting"`   // Live orders, which are forgotten when they end.
+	Erased        []string `json:"erased"`    // The attributes of which this call erased a value.
+	Personal      []string `json:"personal"`  // The attributes that the machine marks as personal.
+	WaitingOrders []struct {
+		ID    string `json:"id"`
+		State string `json:"state"`
+	} `json:"waiting_orders"`
+}
+
+// Forget erases the personal attributes of an order and its history. A repeat is harmless. It
+// accepts [WithActor] and [WithDryRun].
+func (c *Client) Forget(ctx context.Context, id, reason string, options ...Option) (Erasure, error) {
+	return fetch[Erasure](ctx, c, "order.forget", newParams(options, Option{"id", id}, Option{"reason", reason}))
+}
+
+// ForgetMatching is like [Client.Forget] for all orders of a machine with these values of indexed
+// attributes. After an error, some orders may already be erased: repeat the call.
+func (c *Client) ForgetMatching(ctx context.Context, machine string, match Attributes, reason string, options ...Option) (Erasure, error) {
+	p := newParams(options, Option{"machine", machine}, WithMatch(match), Option{"reason", reason})
+	var total Erasure
+	for {
+		result, err := fetch[struct {
+			Erasure
+			Cursor *string `json:"cursor"`
+		}](ctx, c, "order.forget", p)
+		if err != nil {
+			return total, err
+		}
+		total.Forgotten += result.Forgotten
+		total.Waiting += result.Waiting
+		total.Erased = slices.Compact(slices.Sorted(slices.Values(append(total.Erased, result.Erased...))))
+		total.Personal = result.Personal
+		total.WaitingOrders = append(total.WaitingOrders, result.WaitingOrders...)
+		if result.Cursor == nil {
+			return total, nil
+		}
+		p.set("cursor", *result.Cursor)
+	}
+}
+
+// Forgotten iterates over the ids of the forgotten orders that still exist.
+func (c *Client) Forgotten(ctx context.Context, options ...Option) iter.Seq2[string, error] {
+	return list[string](ctx, c, "order.forgotten", "orders", newParams(options))
+}
+
+// A Hold delays the removal of data.
+type Hold struct {
+	Name    string `json:"name"`
+	Seq     int64  `json:"seq"`     // The events after this one are kept; 0: all that exist.
+	Machine string `json:"machine"` // Empty: all machines.
+}
+
+// PutHold creates or replaces a hold, and returns the seq after which all events are kept.
+func (c *Client) PutHold(ctx context.Context, hold Hold) (seq int64, err error) {
+	p := newParams(nil, Option{"name", hold.Name}, unlessEmpty("seq", hold.Seq), unlessEmpty("machine", hold.Machine))
+	result, err := fetch[Hold](ctx, c, "keep.hold", p)
+	return result.Seq, err
+}
+
+// ReleaseHold ends a hold, so that data whose period is over can be removed.
+func (c *Client) ReleaseHold(ctx context.Context, name string) error {
+	return c.invoke(ctx, "keep.release", params{{"name", name}}, nil)
+}
+
+// Retention describes how long data is kept.
+type Retention struct {
+	Machines []struct {
+		Machine  string `json:"machine"`
+		Keep     string `json:"keep"`      // The period, such as "400d"; empty: forever.
+		FirstSeq int64  `json:"first_seq"` // The first position of a feed of this machine.
+		Orders   int    `json:"orders"`    // Ended orders whose period is over.
+		Complete bool   `json:"complete"`  // False if there are more such orders.
+	} `json:"machines"`
+	Holds []Hold `json:"holds"`
+}
+
+// Retention returns how long machines keep their data, and the holds. It accepts [WithMachine].
+func (c *Client) Retention(ctx context.Context, options ...Option) (Retention, error) {
+	return fetch[Retention](ctx, c, "keep.status", newParams(options))
+}

@@ -1,0 +1,124 @@
+package quorder
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"time"
+
+	"quorder.example/quorder/internal/codec"
+)
+
+const (
+	feedLimit = 1000 // Events in one page.
+	// A node waits this long for events. Then the client may ask another node.
+	pollWait = 5 * time.Second
+)
+
+// page has the keys of several results.
+type page struct {
+	Orders  []Order `json:"orders"`
+	Events  []Event `json:"events"`
+	More    bool    `json:"more"`
+	NextSeq int64   `json:"next_seq"`
+	Epoch   int64   `json:"epoch"`
+}
+
+// paginate iterates over the items of all pages. next reads one page, and changes the parameters so
+// that they request the following one. The items of a page precede its error.
+func paginate[T any](first params, next func(*params) (items []T, more bool, err error)) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		for p := slices.Clone(first); ; {
+			items, more, err := next(&p)
+			for _, item := range items {
+				if !yield(item, nil) {
+					return
+				}
+			}
+			if err != nil {
+				var zero T
+				yield(zero, err)
+			}
+			if err != nil || !more {
+				return
+			}
+		}
+	}
+}
+
+// list iterates over a result that continues at a cursor, and that has its items under key.
+func list[T any](ctx context.Context, c *Client, method, key string, first params) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		complete := true
+		paginate(first, func(p *params) ([]T, bool, error) {
+			result, err := fetch[map[string]codec.Raw](ctx, c, method, *p)
+			if err != nil {
+				return nil, false, err
+			}
+			var items []T
+			if err := codec.Unmarshal(result[key], &items); err != nil {
+				return nil, false, failure(ErrProtocol, err, "A node has returned an invalid page: %v.", err)
+			}
+			if known, err := convert[bool](result["complete"]); err == nil && !known {
+				complete = false
+			}
+			if cursor := result["cursor"]; cursor != nil {
+				p.set("cursor", cursor)
+				return items, true, nil
+			}
+			if !complete {
+				return items, false, ErrIncomplete
+			}
+			return items, false, nil
+		})(yield)
+	}
+}
+
+// Feed iterates over the events of the cluster, without gaps or repeats, and waits for new ones
+// until ctx ends. It accepts [WithMachines], [WithStates], [WithIDs] and [WithShards].
+//
+// By default it starts with the first event after the loop has begun. To resume after a restart,
+// store event.Seq+1 and event.Epoch with the results, and pass them to [WithFromSeq] and
+// [WithEpoch]. If the cluster no longer has that position, the error is [ErrPositionLost].
+//
+// The first request fails like any call if no node responds. Later ones outlast every outage.
+func (c *Client) Feed(ctx context.Context, options ...Option) iter.Seq2[Event, error] {
+	first := newParams([]Option{WithLimit(feedLimit)}, options...)
+	return func(yield func(Event, error) bool) {
+		f := feed{client: c}
+		paginate(first, func(p *params) ([]Event, bool, error) {
+			events, err := f.read(ctx, p)
+			return events, true, err
+		})(yield)
+	}
+}
+
+type feed struct {
+	client  *Client
+	begun   bool
+	hasNews bool // The last page has advanced the position.
+}
+
+func (f *feed) read(ctx context.Context, p *params) ([]Event, error) {
+	var result page
+	k, e := newCall("feed.read", *p, &result)
+	if e != nil {
+		return nil, e
+	}
+	if k.to == toAny && !f.hasNews {
+		k.to = toLeader // Another node may lag or be cut off.
+	}
+	if f.begun { // The first answer sets the position, so it must not be delayed.
+		k.wait = pollWait
+	}
+	if err := f.client.do(ctx, &k); err != nil {
+		if f.begun && isOutage(err) && sleep(ctx, retryLeast) == nil {
+			return nil, nil
+		}
+		return nil, err
+	}
+	f.begun, f.hasNews = true, p.get("from_seq") != result.NextSeq
+	p.set("from_seq", result.NextSeq)
+	p.set("epoch", result.Epoch)
+	return slices.DeleteFunc(result.Events, func(e Event) bool { return e.Kind != "order" }), nil
+}

@@ -1,0 +1,173 @@
+package quorder_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"reflect"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"quorder.example/quorder"
+	"quorder.example/quorder/quordertest"
+)
+
+var ctx = context.Background()
+
+func start(t *testing.T) (*quordertest.Node, *quorder.Client) {
+	t.Parallel()
+	node := quordertest.Start(t, "testdata/parcel.yaml")
+	return node, node.Client
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func errOf[T any](_ T, err error) error { return err }
+
+func all[T any](items iter.Seq2[T, error]) (found []T) {
+	for item, err := range items {
+		found = append(found, must(item, err))
+	}
+	return found
+}
+
+func equal[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func is(t *testing.T, err error, targets ...error) {
+	t.Helper()
+	for _, target := range targets {
+		if !errors.Is(err, target) {
+			t.Errorf("got %v, want %v", err, target)
+		}
+	}
+}
+
+func TestAttributesOfAllTypes(t *testing.T) {
+	node, q := start(t)
+	type parcel struct {
+		Weight float64        `json:"weight"`
+		DueAt  time.Time      `json:"due_at"`
+		Goods  map[string]int `json:"goods"`
+		Tags   []string       `json:"tags"`
+	}
+	want := parcel{2, time.Date(2030, 1, 2, 3, 4, 5, 6000, time.UTC), map[string]int{"mug": 2}, []string{"a"}}
+	must(q.Create(ctx, "p", "parcel", quorder.Attributes{"weight": 2, "due_at": want.DueAt, "goods": want.Goods, "tags": want.Tags}))
+	order := must(q.Get(ctx, "p"))
+	var got parcel
+	is(t, order.Attributes.Decode(&got), nil)
+	equal(t, got, want)
+	goods, _ := quorder.Attribute[map[string]int64](order.Attributes, "goods")
+	equal(t, goods["mug"], 2)
+	_, ok := quorder.Attribute[string](order.Attributes, "goods")
+	equal(t, ok, false)
+	equal(t, node.Advance(30*time.Minute), quordertest.Advanced{At: order.Deadline.At, Fired: 1})
+}
+
+func TestFaultsCauseNoSecondEffect(t *testing.T) {
+	node, q := start(t)
+	must(q.Create(ctx, "p", "parcel", nil))
+	node.Fault(quordertest.LostAnswer)
+	equal(t, must(q.Send(ctx, "p", "scan", nil)).Replayed, true)
+	node.Fault(quordertest.Unavailable)
+	equal(t, must(q.Send(ctx, "p", "scan", nil)).Version, 3)
+	node.Fault(quordertest.LostAnswer)
+	equal(t, must(q.Batch(ctx, []quorder.Operation{quorder.SendOp("p", "scan", nil)}))[0].Receipt.Version, 4)
+
+	node.Fault(quordertest.LostAnswer)
+	var batch struct {
+		Results []struct {
+			Receipt quorder.Receipt `json:"receipt"`
+		} `json:"results"`
+	}
+	operations := []any{map[string]string{"op": "transition", "id": "p", "event": "scan"}}
+	is(t, q.Call(ctx, "order.batch", map[string]any{"atomic": false, "operations": operations}, &batch), nil)
+	equal(t, batch.Results[0].Receipt.Version, 5)
+}
+
+func TestErrors(t *testing.T) {
+	_, q := start(t)
+	is(t, errOf(q.Get(ctx, "none")), quorder.ErrNotFound, quorder.ErrRefused)
+	is(t, errOf(q.Get(ctx, "none", quorder.WithActor("a"))), quorder.ErrBadRequest)
+	is(t, errOf(q.Create(ctx, "p", "parcel", quorder.Attributes{"name": strings.Repeat("x", 1<<20)})), quorder.ErrBadRequest)
+	is(t, q.Call(ctx, "feed.subscribe", nil, nil), quorder.ErrBadRequest)
+
+	var e *quorder.Error
+	_, err := q.AtomicBatch(ctx, []quorder.Operation{quorder.CreateOp("p", "parcel", nil), quorder.SendOp("p", "fly", nil)})
+	if !errors.As(err, &e) {
+		t.Fatal(err)
+	}
+	equal(t, []any{e.Index, e.Allowed, len(e.RequestIDs)}, []any{1, []string{"drop", "scan"}, 1})
+
+	canceled, cancel := context.WithCancel(ctx)
+	cancel()
+	is(t, errOf(q.Create(canceled, "p", "parcel", nil)), quorder.ErrFailed, context.Canceled)
+	q.Close()
+	is(t, errOf(q.Get(ctx, "p")), quorder.ErrClosed, quorder.ErrFailed)
+}
+
+func TestMoreCallsAndItemsThanFitAtOnce(t *testing.T) {
+	node, q := start(t)
+	ids := make([]string, 1500)
+	var calls sync.WaitGroup
+	for i := range ids {
+		ids[i] = fmt.Sprint("p-", i)
+		calls.Add(1)
+		go func() {
+			defer calls.Done()
+			is(t, errOf(q.Create(ctx, ids[i], "parcel", quorder.Attributes{"owner": "o", "name": "n"})), nil)
+		}()
+	}
+	calls.Wait()
+	equal(t, len(all(q.Orders(ctx, "parcel"))), len(ids))
+	found := must(q.GetMany(ctx, append(ids, "none")))
+	equal(t, []any{found[1499].ID, found[1500] == nil}, []any{"p-1499", true})
+
+	node.Advance(time.Hour)
+	equal(t, len(all(q.History(ctx, "p-1", quorder.WithLimit(1), quorder.WithDescending()))), 2)
+	erasure := must(q.ForgetMatching(ctx, "parcel", quorder.Attributes{"owner": "o"}, "request"))
+	equal(t, []any{erasure.Forgotten, erasure.Erased}, []any{len(ids), []string{"name"}})
+	equal(t, len(all(q.Forgotten(ctx))), len(ids))
+
+	following, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var seq int64
+	var last error
+	for event, err := range q.Feed(following, quorder.WithFromSeq(1)) {
+		if last = err; err == nil {
+			seq++
+			equal(t, event.Seq, seq)
+		}
+		if seq == 3*int64(len(ids)) {
+			cancel()
+		}
+	}
+	is(t, last, context.Canceled)
+}
+
+func TestManagement(t *testing.T) {
+	node, q := start(t)
+	equal(t, must(q.Machines(ctx))[0].Versions[0].Checksum, must(q.GetMachine(ctx, "parcel", 0)).Checksum)
+	equal(t, len(must(q.Status(ctx, quorder.WithNode(node.Address))).Members), 1)
+	must(q.PutHold(ctx, quorder.Hold{Name: "h"}))
+	equal(t, must(q.Retention(ctx)).Holds, []quorder.Hold{{Name: "h"}})
+	is(t, q.ReleaseHold(ctx, "h"), nil)
+
+	equal(t, must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Lease: time.Minute})).Created, true)
+	is(t, q.StopConsumer(ctx, "c", quorder.WithReason("why")), nil)
+	consumer := must(q.GetConsumer(ctx, "c"))
+	equal(t, []any{*consumer.Stopped, consumer.Lease}, []any{"why", time.Minute})
+	is(t, errors.Join(q.StartConsumer(ctx, "c"), q.ResetConsumer(ctx, "c", 1), q.RemoveConsumer(ctx, "c")), nil)
+}

@@ -1,0 +1,89 @@
+package quorder_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"quorder.example/quorder"
+)
+
+// sameShard creates orders until n of them share a shard, and returns these.
+func sameShard(q *quorder.Client, n int) []string {
+	shards := map[int][]string{}
+	for i := 0; ; i++ {
+		id := must(q.Create(ctx, fmt.Sprint("p-", i), "parcel", quorder.Attributes{"owner": "o", "name": "n"})).ID
+		shard := all(q.History(ctx, id))[0].Shard
+		if shards[shard] = append(shards[shard], id); len(shards[shard]) == n {
+			return shards[shard]
+		}
+	}
+}
+
+func TestConcurrencyKeepsEachOrderInSequence(t *testing.T) {
+	_, q := start(t)
+	const concurrency = 3
+	ids := sameShard(q, concurrency+1)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Concurrency: concurrency, Include: []string{"owner"}}))
+	want := map[string][]int64{}
+	for _, id := range ids {
+		want[id] = []int64{must(q.Send(ctx, id, "scan", nil)).Version, must(q.Send(ctx, id, "scan", nil)).Version}
+	}
+	var mu sync.Mutex
+	got, running, most := map[string][]int64{}, map[string]bool{}, 0
+	full := make(chan struct{})
+	release := sync.OnceFunc(func() { close(full) })
+	is(t, q.Consume(ctx, "c", func(_ context.Context, d *quorder.Delivery) error {
+		equal(t, d.Order, &quorder.IncludedOrder{State: "NEW", Version: 3, Attributes: quorder.Attributes{"owner": "o"}})
+		mu.Lock()
+		equal(t, running[d.ID], false)
+		running[d.ID] = true
+		if most = max(most, len(running)); most == concurrency {
+			release()
+		}
+		mu.Unlock()
+		<-full
+		mu.Lock()
+		defer mu.Unlock()
+		delete(running, d.ID)
+		got[d.ID] = append(got[d.ID], d.Version)
+		return nil
+	}, quorder.WithWait(0)), nil)
+	equal(t, got, want)
+	equal(t, most, concurrency)
+}
+
+func TestAPanicFailsTheEventAndDropsItsOperations(t *testing.T) {
+	node, q := start(t)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Events: []string{"create"}, Retry: []time.Duration{time.Minute}}))
+	must(q.Create(ctx, "p", "parcel", nil))
+	handler := func(_ context.Context, d *quorder.Delivery) error {
+		if d.Then(quorder.SendOp(d.ID, "scan", nil)); d.Attempt == 1 {
+			panic("oops")
+		}
+		return nil
+	}
+	is(t, q.Consume(ctx, "c", handler, quorder.WithWait(0)), nil)
+	equal(t, all(q.FailedEvents(ctx, "c"))[0].Error[:11], "panic: oops")
+	node.Advance(time.Minute)
+	is(t, q.Consume(ctx, "c", handler, quorder.WithWait(0)), nil)
+	equal(t, must(q.Get(ctx, "p")).Version, 2)
+}
+
+func TestCancellationReleasesUnfinishedEvents(t *testing.T) {
+	_, q := start(t)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c"}))
+	must(q.AtomicBatch(ctx, []quorder.Operation{quorder.CreateOp("p", "parcel", nil), quorder.SendOp("p", "scan", nil)}))
+	working, cancel := context.WithCancel(ctx)
+	defer cancel()
+	is(t, q.Consume(working, "c", func(ctx context.Context, d *quorder.Delivery) error {
+		if d.Version == 2 {
+			cancel()
+		}
+		return ctx.Err()
+	}), context.Canceled)
+	consumer := must(q.GetConsumer(ctx, "c"))
+	equal(t, []int{consumer.Lag, consumer.Parked, len(consumer.Leases)}, []int{1, 0, 0})
+}

@@ -1,0 +1,83 @@
+#!/usr/bin/python3
+"""
+Goal: a new project outside the checkout can install the Go client as its README describes, run the first
+program, and test a timeout against the test node.
+Method: commit the client to a git repository in a temporary folder, and install it from that URL.
+
+    tests/support/with-go tests/clients/go_install_test.py
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from bed import ROOT, integration
+
+CLIENT = ROOT / "src" / "client" / "go"
+README = (CLIENT / "README.md").read_text()
+MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
+SERVER = integration.BUILD / "src" / "server" / "quorderd"
+
+
+def block(language, text):
+    """Returns the README's block of code that contains `text`."""
+    [found] = [one for one in re.findall(rf"^```{language}\n(.*?)^```$", README, re.M | re.S) if text in one]
+    return found
+
+
+class Install(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        directory = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(directory.cleanup)
+        cls.home = pathlib.Path(directory.name)
+        cls.repository = cls.home / "quorder"
+        cls.environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORDER")}
+        # The module cache is private, but the dependencies come from the one that with-go has filled.
+        cache = subprocess.check_output(["go", "env", "GOMODCACHE"], text=True).strip()
+        proxy = subprocess.check_output(["go", "env", "GOPROXY"], text=True).strip()
+        cls.environment.update(
+            QUORDERD=str(SERVER), GIT_CONFIG_GLOBAL=str(cls.home / "gitconfig"), GIT_ALLOW_PROTOCOL="file",
+            GOMODCACHE=str(cls.home / "modules"), GOPROXY=f"file://{cache}/cache/download,{proxy}",
+            GOENV=str(cls.home / "goenv"), GOFLAGS="-buildvcs=false -modcacherw")
+        shutil.copytree(CLIENT, cls.repository / "src" / "client" / "go")
+        cls.shell(cls.repository, "git init -q -b main && git add . && "
+                  "git -c user.name=test -c user.email=test@example.com commit -qm client")
+
+    @classmethod
+    def shell(cls, folder, script, **variables):
+        done = subprocess.run(["bash", "-ec", script], cwd=folder, env=dict(cls.environment, **variables),
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        assert done.returncode == 0, f"{script}\n{done.stdout}"
+        return done.stdout
+
+    def project(self, name, installation):
+        """Creates a project with the first program and the README's test. Returns its folder."""
+        folder = self.home / name
+        (folder / "machines").mkdir(parents=True)
+        shutil.copy(MACHINE, folder / "machines" / "order.yaml")
+        shutil.copy(CLIENT / "examples" / "first" / "main.go", folder)
+        (folder / "order_test.go").write_text(block("go", "quordertest.Start"))
+        self.shell(folder, f"go mod init {name}\n" + installation.replace("/path/to/quorder", str(self.repository)))
+        return folder
+
+    def test_from_a_git_url(self):
+        folder = self.project("shop", block("sh", "insteadOf"))
+        self.assertIn("--- PASS: TestUnpaidOrderExpires", self.shell(folder, "go test -vet=off -v"))
+
+    def test_from_a_checkout(self):
+        folder = self.project("first", block("sh", "=/path/to/quorder"))
+        with subprocess.Popen([SERVER, "--dev", "--temporary", "--listen", "127.0.0.1:0"], text=True,
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as node:
+            output = self.shell(folder, f"'{integration.BUILD}/tools/ctl/quorderctl' machine put "
+                                "machines/order.yaml >/dev/null; go build; ./first; ./first",
+                                QUORDER_ENDPOINTS=node.stdout.readline().split()[1])
+        self.assertTrue(output.endswith(2 * block("text", "not yet")), output)
+
+
+if __name__ == "__main__":
+    integration.main()

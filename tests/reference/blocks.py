@@ -6,8 +6,8 @@ import re
 from typing import Callable
 
 # A block is between two comment lines, in the syntax of its file: "generated: NAME [ARGUMENT]" and "end".
-BLOCK = re.compile(r"^((?:<!--|//|#) generated: (\w+) ?([\w.]*).*\n)"
-                   r"((?:.*\n)*?)((?:<!--|//|#) end\b.*)$", re.M)
+BLOCK = re.compile(r"^( *(?:<!--|//|#) generated: (\w+) ?([\w.]*).*\n)"
+                   r"((?:.*\n)*?)( *(?:<!--|//|#) end\b.*)$", re.M)
 
 # Receives the argument and the present content of a block, and returns its new content.
 Generator = Callable[[str, str], str]

@@ -14,6 +14,7 @@ from description import NIL, ROOT, Description, Key, Type
 
 PYTHON = ROOT / "src" / "client" / "python" / "quorder"
 NODE = ROOT / "src" / "client" / "node"
+JAVA = ROOT / "src" / "client" / "java" / "src" / "main" / "java" / "io" / "quorder"
 WIDTH = 110
 
 # The classes of records.py, each with the records whose keys it has. Other records are plain dictionaries.
@@ -143,6 +144,10 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
         found = [f"{quote}{one['name']}{quote}," for one in tables["methods"] if one["kind"] == kind]
         return wrapped(" ".join(found), " " * indent, " " * indent)
 
+    def java_names(kind: str, _: str) -> str:
+        found = [f'          "{one["name"]}"' for one in tables["methods"] if one["kind"] == kind]
+        return f"  static final Set<String> {kind.upper()} =\n      Set.of(\n" + ",\n".join(found) + ");\n\n"
+
     subscriptions = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
     callable_methods = [one for one in description.methods if one not in subscriptions]
     generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
@@ -150,6 +155,7 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
             "results": lambda *_: "\n\n".join(python_class(description, name) for name in CLASSES)},
         PYTHON / "methods.py": {
             "methods": lambda kind, _: f"{kind.upper()} = frozenset({{\n" + names(kind, '"', 4) + "})\n"},
+        JAVA / "Methods.java": {"methods": java_names},
         NODE / "index.d.ts": {"results": lambda *_: typescript_results(description, callable_methods)},
         NODE / "lib" / "methods.js": {
             "methods": lambda kind, _: f"const {kind.upper()} = new Set([\n" + names(kind, "'", 2) + "]);\n"},

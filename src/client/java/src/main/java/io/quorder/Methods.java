@@ -41,7 +41,8 @@ final class Methods {
           "backup.begin",
           "backup.read",
           "backup.end",
-          "backup.log");
+          "backup.log",
+          "test.fault");
 
   // end
 

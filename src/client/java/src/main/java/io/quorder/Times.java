@@ -7,7 +7,7 @@ import java.time.temporal.ChronoUnit;
 public final class Times {
   private Times() {}
 
-  /** Converts the value of an attribute of the type time. */
+  /** Converts the value of an attribute of the type timestamp. */
   public static Instant toInstant(long micros) {
     return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }

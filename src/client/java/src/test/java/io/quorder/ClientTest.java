@@ -39,7 +39,7 @@ class ClientTest {
       attributes:
         owner: {type: string, indexed: true}
         address: {type: string, personal: true}
-        due: {type: time}
+        due: {type: timestamp}
         extra: {type: map}
       states:
         NEW: {timeout: {after: 30m, event: drop}}

@@ -1,0 +1,244 @@
+import com.google.gson.Gson;
+import com.google.gson.JsonParseException;
+import com.google.gson.annotations.SerializedName;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.quorder.FailedException;
+import io.quorder.InvalidTransitionException;
+import io.quorder.NotFoundException;
+import io.quorder.Order;
+import io.quorder.QuorderClient;
+import io.quorder.RefusedException;
+import io.quorder.TakeOptions;
+import io.quorder.UnknownOutcomeException;
+import io.quorder.WriteOptions;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * The backend of a small shop: checkout with stock, the webhook of a payment provider, and workers.
+ * It keeps no state, so you can run several instances. Every request can be repeated, on any
+ * instance.
+ */
+public final class Shop {
+  private static final Map<String, Long> PRICES = Map.of("mug", 1999L, "tea", 450L); // In cents.
+  private static final System.Logger LOG = System.getLogger("shop");
+  private static final Gson JSON = new Gson();
+
+  private record Cart(@SerializedName("customer_id") String customerId, Map<String, Long> goods) {}
+
+  private record Payment(
+      @SerializedName("order_id") String orderId, @SerializedName("payment_id") String id) {}
+
+  private record Answer(int status, Map<String, ?> body) {}
+
+  private final QuorderClient quorder = QuorderClient.connect(); // Connects to QUORDER_ENDPOINTS.
+  private final byte[] secret =
+      Objects.requireNonNull(System.getenv("PAYMENT_SECRET"), "set PAYMENT_SECRET")
+          .getBytes(StandardCharsets.UTF_8);
+  private final List<Thread> workers = new ArrayList<>();
+  private volatile boolean stopping;
+
+  private Shop() {}
+
+  public static void main(String[] args) throws IOException {
+    Shop shop = new Shop();
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0])), 0);
+    server.createContext("/", shop::serve);
+    server.setExecutor(Executors.newFixedThreadPool(32));
+    shop.startWorker("purchase", "PAID", "pack", Shop::pack, "ship");
+    shop.startWorker("refund", "DUE", "take", Shop::payBack, "paid");
+    shop.startWorker("notice", "DUE", "take", Shop::write, "sent");
+    Runtime.getRuntime().addShutdownHook(new Thread(shop::stop));
+    server.start();
+  }
+
+  private Map<String, Object> showOrder(String id) {
+    Order order = quorder.get(id);
+    Map<String, Object> shown =
+        new LinkedHashMap<>(Map.of("id", order.id(), "state", order.state()));
+    shown.putAll(order.attributes());
+    return shown;
+  }
+
+  /**
+   * Creates the order, which reserves the goods for half an hour. The browser chooses the id of the
+   * order, so a second click changes nothing.
+   */
+  private Map<String, Object> placeOrder(String id, Cart cart) {
+    if (cart == null
+        || cart.customerId() == null
+        || cart.goods() == null
+        || cart.goods().containsValue(null)
+        || !PRICES.keySet().containsAll(cart.goods().keySet())) {
+      throw new JsonParseException("expected customer_id, and goods from " + PRICES.keySet());
+    }
+    long total =
+        cart.goods().entrySet().stream()
+            .mapToLong(line -> Math.multiplyExact(PRICES.get(line.getKey()), line.getValue()))
+            .reduce(0, Math::addExact);
+    quorder.create(
+        id,
+        "purchase",
+        Map.of("customer_id", cart.customerId(), "goods", cart.goods(), "total_cents", total),
+        new WriteOptions().requestId("checkout"));
+    return showOrder(id);
+  }
+
+  /**
+   * Handles the webhook of the payment provider. The provider repeats its message until it gets
+   * status 200, but only the first message has an effect.
+   */
+  private Map<String, Object> receivePayment(Payment payment) {
+    if (payment == null || payment.orderId() == null || payment.id() == null) {
+      throw new JsonParseException("expected order_id and payment_id");
+    }
+    WriteOptions once = new WriteOptions().requestId(payment.id());
+    try {
+      quorder.send(payment.orderId(), "pay", Map.of("payment_id", payment.id()), once);
+    } catch (InvalidTransitionException e) { // Paid twice or too late: refund the money.
+      quorder.create(
+          "refund-" + payment.id(),
+          "refund",
+          Map.of("about", payment.orderId(), "payment_id", payment.id()),
+          once);
+    }
+    return Map.of();
+  }
+
+  private Answer respond(String method, String path, byte[] data, String signature) {
+    String body = new String(data, StandardCharsets.UTF_8);
+    String id = path.matches("/orders/[^/]+") ? path.substring("/orders/".length()) : null;
+    try {
+      if (method.equals("GET") && id != null) {
+        return new Answer(200, showOrder(id));
+      }
+      if (method.equals("PUT") && id != null) {
+        return new Answer(200, placeOrder(id, JSON.fromJson(body, Cart.class)));
+      }
+      if (method.equals("POST") && path.equals("/payments")) {
+        return isSigned(data, signature)
+            ? new Answer(200, receivePayment(JSON.fromJson(body, Payment.class)))
+            : new Answer(401, Map.of("error", "wrong signature"));
+      }
+      return new Answer(404, Map.of("error", "unknown path"));
+    } catch (JsonParseException | ArithmeticException e) {
+      return new Answer(400, Map.of("error", "invalid request: " + e.getMessage()));
+    } catch (RefusedException e) { // For example, the mugs are sold out.
+      return new Answer(
+          e instanceof NotFoundException ? 404 : 409,
+          Map.of("error", e.getMessage(), "code", e.code()));
+    } catch (FailedException | UnknownOutcomeException e) { // For example, no node can be reached.
+      return new Answer(503, Map.of("error", "please repeat the request"));
+    }
+  }
+
+  private boolean isSigned(byte[] data, String signature) {
+    try {
+      Mac mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(secret, "HmacSHA256"));
+      byte[] expected =
+          HexFormat.of().formatHex(mac.doFinal(data)).getBytes(StandardCharsets.UTF_8);
+      return signature != null
+          && MessageDigest.isEqual(expected, signature.getBytes(StandardCharsets.UTF_8));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private void serve(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      Answer answer =
+          respond(
+              exchange.getRequestMethod(),
+              exchange.getRequestURI().getPath(),
+              exchange.getRequestBody().readNBytes(1 << 20),
+              exchange.getRequestHeaders().getFirst("X-Signature"));
+      byte[] body = JSON.toJson(answer.body()).getBytes(StandardCharsets.UTF_8);
+      exchange.getResponseHeaders().set("Content-Type", "application/json");
+      exchange.sendResponseHeaders(answer.status(), body.length);
+      exchange.getResponseBody().write(body);
+    }
+  }
+
+  /**
+   * Starts a worker. It takes the oldest order in {@code state} by sending it {@code event}, runs
+   * the job, and then sends the event {@code done} with the result of the job.
+   */
+  private void startWorker(
+      String machine,
+      String state,
+      String event,
+      Function<Order, Map<String, ?>> job,
+      String done) {
+    TakeOptions waiting = new TakeOptions().maxWait(Duration.ofSeconds(2));
+    Thread worker =
+        new Thread(
+            () -> {
+              while (!stopping) {
+                try {
+                  for (Order order : quorder.take(machine, state, event, waiting)) {
+                    quorder.send(order.id(), done, job.apply(order));
+                  }
+                } catch (RuntimeException e) {
+                  LOG.log(
+                      Level.WARNING,
+                      machine + ": if an order was taken, a timeout returns it to " + state,
+                      e);
+                  LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+                }
+              }
+            });
+    workers.add(worker);
+    worker.start();
+  }
+
+  /** Lets the workers finish their orders. */
+  private void stop() {
+    stopping = true;
+    try {
+      for (Thread worker : workers) {
+        worker.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    quorder.close();
+    Runtime.getRuntime().halt(0); // After SIGTERM, the JVM would report status 143.
+  }
+
+  // These methods stand for calls to other services. A job can run twice, for example if its worker
+  // was killed, so pass the id of the order as the key by which the service recognises a repeat.
+  private static Map<String, ?> pack(Order purchase) {
+    return Map.of("tracking_id", "t-" + purchase.id());
+  }
+
+  private static Map<String, ?> payBack(Order refund) {
+    System.out.println("pay back " + refund.attributes().get("payment_id"));
+    return Map.of();
+  }
+
+  private static Map<String, ?> write(Order notice) {
+    Map<String, Object> text = notice.attributes();
+    System.out.println(
+        "to " + text.get("to") + ": your order " + text.get("about") + " is " + text.get("text"));
+    return Map.of();
+  }
+}

@@ -1,0 +1,245 @@
+#!/usr/bin/python3
+"""
+Goal: the Java client passes the tests that all clients share, also with TLS and tokens.
+Method: run these tests with its player. One JVM plays all scenarios, because starting one is expensive.
+
+    java_test.py scenarios   src/client/scenarios.yaml
+    java_test.py secure      the same with TLS and a token
+    java_test.py believing   the scenarios must notice a client that treats every refusal as final
+    java_test.py security    certificates and tokens, right and wrong, at a node that requires TLS
+    java_test.py shop        cluster/examples/Shop.java, while the leader is killed
+    java_test.py consume | outdated | tls    the test NAME_test.py
+"""
+
+import atexit
+import hashlib
+import hmac
+import json
+import os
+import select
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import types
+
+from bed import ROOT, integration
+import jvm
+import network
+import pki
+import scenarios_test
+
+PLAYER = "io.quorder.Player"
+SECRET = "a secret of the cluster"
+TOKEN = "the token of the player"
+
+
+class Session(scenarios_test.Player):
+    """A player with its own client, in a JVM that all sessions share: see Player.java."""
+
+    shared = None
+    environment = {}
+
+    def __init__(self, line, endpoints, copy_ms, call_ms):
+        if Session.shared is None:
+            Session.shared = subprocess.Popen([*line, "--sessions"], stdin=subprocess.PIPE,
+                                              stdout=subprocess.PIPE, text=True, bufsize=1)
+            atexit.register(Session.shared.kill)
+        self.process = types.SimpleNamespace(stdin=self.shared.stdin, kill=self.abort,
+                                             stdout=iter(self.shared.stdout.readline, "\n"))
+        start = {"arguments": [",".join(endpoints), str(copy_ms), str(call_ms)],
+                 "environment": self.environment}
+        self.process.stdin.write(json.dumps(start) + "\n")
+        self.call_ms, self.asked, self.waiting, self.lock = call_ms, 0, {}, threading.Lock()
+        self.is_closed = False
+        self.reader = threading.Thread(target=self.read, daemon=True)
+        self.reader.start()
+
+    def close(self):
+        self.process.stdin.write("\n")
+        self.reader.join(scenarios_test.SLACK_S)
+        assert not self.reader.is_alive() and self.shared.poll() is None, "the session did not end normally"
+        assert not self.waiting, f"{len(self.waiting)} questions were never answered"
+        self.is_closed = True
+
+    def abort(self):
+        """After a failed scenario, the next one gets a new JVM."""
+        if not self.is_closed:
+            self.shared.kill()
+            Session.shared = None
+
+
+def decrypt(outer, inner):
+    """Copies between a TLS socket and a plain one. One thread does both, as OpenSSL requires."""
+    with outer, inner:
+        try:
+            while True:
+                source = outer if outer.pending() else select.select([outer, inner], [], [])[0][0]
+                data = source.recv(1 << 16)
+                if not data:
+                    return
+                (inner if source is outer else outer).sendall(data)
+        except OSError:
+            pass  # Either side may reset its connection.
+
+
+class TlsStream(network.Stream):
+    """A connection whose gate ends TLS, because the scenarios must read the messages that they delay."""
+
+    context = None
+    handshakes = 0
+
+    def serve(self):
+        try:
+            if self.dialled.recv(1, socket.MSG_PEEK) == b"\x16":  # The first byte of a handshake.
+                outer = self.context.wrap_socket(self.dialled, server_side=True)
+                TlsStream.handshakes += 1
+                self.dialled, inner = socket.socketpair()
+                threading.Thread(target=decrypt, args=(outer, inner), daemon=True).start()
+        except OSError:
+            self.dialled.close()
+            return
+        super().serve()
+
+
+def issue_certificates(directory):
+    files = pki.Pki(directory / "pki")
+    files.issue("ca", extensions=pki.AUTHORITY)
+    files.issue("node", "ca", extensions=pki.HOST)
+    files.issue("player", "ca")
+    return files
+
+
+def write_secret(cluster):
+    secret = cluster.directory / "secret"
+    secret.touch(mode=0o600)
+    secret.write_text(SECRET)
+    return "--secret-file", str(secret)
+
+
+def require_tokens(cluster):
+    """Turns on access control. From then on, the test's own connections send the token too."""
+    class Authorized(integration.Connection):
+        def __init__(self, *args, **options):
+            super().__init__(*args, **options)
+            self.call("hello", token=TOKEN)
+
+    at = int(time.time())
+    proof = hmac.new(SECRET.encode(), f"quorder root {at}".encode(), "sha256").hexdigest()
+    with cluster.connect(cluster.leader()) as root:
+        root.call("hello", token=f"root.{at}.{proof}")
+        root.call("access.put", name="player", may=["read", "write", "amend", "operate", "admin"],
+                  tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
+        root.call("access.set", enabled=True)
+    integration.Connection = Authorized
+
+
+class Secure(scenarios_test.Scenarios):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        files = issue_certificates(cls.cluster.directory)
+        TlsStream.context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=files.cert("ca"))
+        TlsStream.context.load_cert_chain(files.cert("node"), files.key("node"))
+        TlsStream.context.verify_mode = ssl.CERT_REQUIRED
+        network.Stream = TlsStream
+        # Nodes that restart during a scenario keep their last options.
+        secret = write_secret(cls.cluster)
+        cls.cluster.kill_at_once(cls.cluster.all())
+        for n in cls.cluster.all():
+            cls.cluster.restart(n, "--listen", cls.network.real_addresses()[n - 1], *cls.flags, *secret)
+        cls.cluster.leader()
+        require_tokens(cls.cluster)
+        cls.other.close()
+        Session.environment = {
+            "QUORDER_TOKEN": TOKEN, "QUORDER_CA_FILE": str(files.cert("ca")),
+            "QUORDER_CERT_FILE": str(files.cert("player")), "QUORDER_KEY_FILE": str(files.key("player"))}
+
+    def tearDown(self):
+        self.assertGreater(TlsStream.handshakes, 0)
+        TlsStream.handshakes = 0
+
+
+class Security(integration.Test):
+    nodes = 1
+    machines = (integration.TOGGLE,)
+
+    def ask(self, question, call_ms=30_000, **variables):
+        Session.environment = {f"QUORDER_{name.upper()}": str(value) for name, value in variables.items()}
+        player = Session(jvm.java(PLAYER), self.cluster.addresses(), 5000, call_ms)
+        answer = player.answer(player.start(question))
+        player.close()
+        return answer
+
+    def test_certificates_and_tokens(self):
+        files = issue_certificates(self.cluster.directory)
+        self.cluster.restart(1, *write_secret(self.cluster), "--tls-required", "true",
+                             "--tls-cert-file", str(files.cert("node")),
+                             "--tls-key-file", str(files.key("node")))
+        integration.Connection.tls = ssl.create_default_context(cafile=files.cert("ca"))
+        self.cluster.leader()
+        require_tokens(self.cluster)
+        token, traditional = self.cluster.directory / "token", files.key("traditional")
+        token.write_text(f"{TOKEN}\r\n", encoding="utf-16")
+        subprocess.run(["openssl", "ec", "-in", files.key("player"), "-out", traditional], check=True,
+                       capture_output=True)
+        right = {"ca_file": files.cert("ca"), "token_file": token}
+
+        # Both the request and the answer are larger than the buffers of the connection.
+        operations = [{"op": "create", "id": f"{i:0128}", "machine": "toggle"} for i in range(1024)]
+        answer = self.ask({"do": "batch", "atomic": True, "operations": operations}, **right,
+                          cert_file=files.cert("player"), key_file=traditional)
+        self.assertEqual(len(answer.get("results", ())), len(operations), answer)
+
+        count = {"do": "count", "machine": "toggle"}
+        self.assertEqual(self.ask(count, **right, token="wrong")["code"], "unauthorized")
+        token.write_text("")
+        self.assertIn(f"{token} is empty", self.ask(count, **right)["message"])
+        for variables, message in (({}, "requires TLS"), (dict(right, server_name="other"), "other"),
+                                   ({"ca_file": files.cert("absent")}, "absent.pem does not exist")):
+            integration.eventually(
+                lambda: message in self.ask(count, 500, **variables)["message"], what=message)
+
+
+def believing_player():
+    """Returns the command line of a player whose client has the defect."""
+    right = (jvm.PROJECT / "src/main/java/io/quorder/Verdict.java").read_text()
+    wrong = right.replace("return live ? RETRY_LATE : FINAL;", "return FINAL;")
+    assert wrong != right
+    directory = tempfile.TemporaryDirectory()
+    atexit.register(directory.cleanup)
+    with open(f"{directory.name}/Verdict.java", "w", encoding="utf-8") as source:
+        source.write(wrong)
+    jvm.javac(directory.name, source.name)
+    return ["java", *jvm.FRUGAL, "-cp", f"{directory.name}:{jvm.classpath()}", PLAYER]
+
+
+def main(name):
+    line = jvm.java(PLAYER)
+    if name in ("consume", "outdated", "tls"):
+        os.execv(sys.executable, [sys.executable, str(ROOT / "tests" / "clients" / f"{name}_test.py"), *line])
+    if name == "shop":
+        os.environ["PYTHONPATH"] = str(ROOT / "tests" / "integration")
+        os.execv(sys.executable, [sys.executable, str(ROOT / "tests/integration/tools/shop_test.py"),
+                                  str(jvm.EXAMPLES[1])])
+    scenarios_test.Player = Session
+    if name == "believing":
+        Scenarios.player_line = believing_player()
+        scenarios_test.add_scenarios(Scenarios.notice, "late copy")
+    else:
+        Scenarios.player_line = line
+        scenarios_test.add_scenarios(Scenarios.play, os.environ.get("QO_SCENARIO", ""))
+    sys.argv[1:] = [CLASSES[name]]
+    integration.main()
+
+
+Scenarios = scenarios_test.Scenarios
+CLASSES = {"scenarios": "Scenarios", "believing": "Scenarios", "secure": "Secure", "security": "Security"}
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2 or sys.argv[1] not in (*CLASSES, "shop", "consume", "outdated", "tls"):
+        sys.exit(__doc__.strip())
+    main(sys.argv[1])

@@ -199,6 +199,8 @@ run_effect(struct apply *apply, struct changes *changes, struct reach *reach,
         outcome->error = QO_INVALID_ATTRIBUTE;
         outcome->why = effect->why;
         outcome->attribute = effect->at;
+        outcome->resource =
+            effect->item.data == NULL ? BYTES_NONE : arena_copy(apply->results, effect->item);
         return false;
     }
     struct operation operation = effect_operation(effect);

@@ -19,6 +19,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "machine/match.h"
 #include "state.h"
 
 struct forgetting {
@@ -102,14 +103,6 @@ personal_nils(struct apply *apply, const struct forgetting *forgetting)
 
 /* -- Events -------------------------------------------------------------------------------- */
 
-static bool
-has_value(struct bytes list, const struct attribute *attribute)
-{
-    struct attribute found;
-    return attributes_find(list, attribute->name, &found) &&
-           bytes_equal(found.value, attribute->value);
-}
-
 /* Deletes the index rows of the personal values in `list`, except values that are also in `kept`.
  * The rows of those values are written immediately instead. The reason is that the store writes
  * index rows with a delay, during which reads derive them from the events (store/lists/late.h).
@@ -121,21 +114,27 @@ erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t 
     const struct machine_indexes *indexes = forgetting->definition->indexes;
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
     for (uint32_t i = 0; i < count; i++) {
-        struct attribute attribute;
-        if (personal_has(forgetting->personal, indexes->items[i].name) &&
-            attributes_find(list, indexes->items[i].name, &attribute) &&
-            attribute.type != VALUE_NIL) {
+        const struct machine_index *index = &indexes->items[i];
+        struct match_values values, kept_values;
+        if (!personal_has(forgetting->personal, index->name)) {
+            continue;
+        }
+        match_values_read(index->form, list, index->name, &values);
+        match_values_read(index->form, kept, index->name, &kept_values);
+        for (uint32_t v = 0; v < values.count; v++) {
             const struct store_indexed row = {.machine = forgetting->definition->machine_number,
-                                              .attribute = indexes->items[i].number,
-                                              .value = attribute.value,
+                                              .attribute = index->number,
+                                              .value = values.of[v],
                                               .created_at = created_at,
                                               .id = forgetting->id};
-            if (has_value(kept, &attribute)) {
+            if (match_values_have(&kept_values, row.value)) {
                 store_write_indexed(apply->store, &row);
             } else {
                 store_delete_indexed(apply->store, &row);
             }
         }
+        match_values_free(&values);
+        match_values_free(&kept_values);
     }
 }
 

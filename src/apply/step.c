@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "timeouts.h"
 
 /* -- From the machine's decision to a change ----------------------------------------------- */
 
@@ -29,13 +30,12 @@ static int64_t
 deadline_since(const struct apply *apply, const struct machine *machine,
                const struct machine_step *step, bool timer, int64_t since)
 {
-    enum { PAUSE_US = 1000000 };
     int64_t now = apply->applied.time;
     int64_t deadline = machine_deadline(machine, step->to, step->held, since);
     if (deadline == 0) {
         return 0;
     }
-    int64_t least = timer && timeout_moves(machine, step->to) ? now + PAUSE_US : now;
+    int64_t least = timer && timeout_moves(machine, step->to) ? now + TIMEOUTS_PAUSE_US : now;
     return deadline > least ? deadline : least;
 }
 
@@ -78,7 +78,8 @@ change_entered(const struct apply *apply, struct order_record *record,
     change->stayed_us =
         change->left_state == RECORD_NONE ? -1 : apply->applied.time - record->entered_at;
     change->deadline_left = change->deadline_put = change->left_given_at = 0;
-    bool starts = change->entered || step->restart || moved ||
+    bool listed = machine_lists_timeouts(machine, step->to);
+    bool starts = change->entered || step->restart || moved || listed ||
                   (timeout_moves(machine, step->to) &&
                    machine_deadline(machine, step->to, step->held, 0) !=
                        machine_deadline(machine, step->to, record->attributes, 0));
@@ -94,8 +95,12 @@ change_entered(const struct apply *apply, struct order_record *record,
         record->entered_at = entered_since(apply, record, cause);
     }
     change->imported = change->entered && cause->since != 0;
-    if (starts) {
+    if (listed) {
+        timeouts_update(apply, record, step, cause, change);
+        change->deadline_put = record->deadline;
+    } else if (starts) {
         int64_t since = change->entered || moved ? record->entered_at : apply->applied.time;
+        record->timeouts_count = record->next_timeout = 0;
         record->deadline = expired_before_import(apply, machine, step, cause, since)
                                ? 0
                                : deadline_since(apply, machine, step, cause->timer, since);
@@ -162,6 +167,7 @@ change_event(struct apply *apply, const struct order_record *record,
         .entered_seq = record->entered_seq,
         .entered_at = record->entered_at,
         .deadline = record->deadline,
+        .next_timeout = record->next_timeout,
         .content = cause->content,
         .id = change->id,
         .request_id = cause->request_id,
@@ -297,6 +303,8 @@ check_attributes(struct apply *apply, enum qo_error decided, bool timer,
         outcome->error = decided;
         outcome->attribute = arena_copy(apply->results, refusal->attribute);
         outcome->why = refusal->why;
+        outcome->resource =
+            refusal->item.data == NULL ? BYTES_NONE : arena_copy(apply->results, refusal->item);
         return false;
     }
     if (attributes_encoded_size(step->held) > bytes_max) {

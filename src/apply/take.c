@@ -109,7 +109,8 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
         order_definition(apply, record)->state_numbers[record->state] == taking->state) {
         struct outcome *outcome = &taking->result->outcomes[taking->result->outcomes_count];
         taking->looked++;
-        bool taken = attributes_have(record->attributes, taking->take->match) &&
+        bool taken = indexes_match(order_definition(apply, record)->indexes, QO_DEFINITIONS_MAX,
+                                   record->attributes, taking->take->match) &&
                      send_take_event(apply, taking->take, taking->caller, row->id, &prepared,
                                      &changes, outcome);
         taking->result->outcomes_count += taken;

@@ -4,6 +4,7 @@
 
 #include "common/assert.h"
 #include "common/log.h"
+#include "timeouts.h"
 
 /* Reports whether the order is still in the state that set this timeout, the timeout was not
  * restarted since, and the time of the log entry has reached the deadline. */
@@ -37,13 +38,11 @@ retry_time(const struct apply *apply, const struct order_record *record)
 }
 
 static struct bytes
-timeout_event(const struct definition *definition, uint16_t state)
+timeout_event(const struct definition *definition, const struct order_record *record)
 {
-    int64_t after_us;
-    uint16_t event;
-    bool has = machine_state_timeout(definition->machine, state, &after_us, &event);
-    QO_ASSERT(has); /* Otherwise the record would have no deadline. */
-    return machine_event_name(definition->machine, event);
+    const struct machine *machine = definition->machine;
+    return machine_event_name(machine,
+                              machine_timeout(machine, record->state, record->next_timeout).event);
 }
 
 /* Postpones or removes a timeout whose event was refused. If the timeout stayed due, the leader
@@ -53,7 +52,7 @@ timeout_event(const struct definition *definition, uint16_t state)
  * machine_has_rules()), the event can only be refused because the order has lost an attribute that
  * the next state must have (`has` in the definition). This happens if a client has set the
  * attribute to nil. Such a timeout is removed. If the machine has rules, the timeout is tried again
- * later. */
+ * later, and the state's other timeouts do not wait for it. */
 static void
 timer_refused(struct apply *apply, const struct command *command,
               const struct prepared_operation *prepared, const struct outcome *outcome)
@@ -66,14 +65,18 @@ timer_refused(struct apply *apply, const struct command *command,
     bool again = machine_has_rules(definition->machine);
     const struct operation operation = {.kind = OPERATION_TRANSITION,
                                         .id = command->timer_id,
-                                        .event = timeout_event(definition, record->state),
+                                        .event = timeout_event(definition, record),
                                         .actor = bytes_text("timer")};
     refusal_keep(apply, &operation, BYTES_NONE, outcome);
     log_limited(&limit, LOG_WARN, again ? "timeout_refused" : "timeout_without_effect",
                 "id=%s code=%s attribute=%.*s", log_quote(command->timer_id).text,
                 error_code(outcome->error), BYTES_FORMAT(outcome->attribute));
-    order_move_deadline(apply, command->timer_id, prepared, record,
-                        again ? retry_time(apply, record) : 0);
+    int64_t deadline = again ? retry_time(apply, record) : 0;
+    if (record->timeouts_count > 0) {
+        record->timeouts[record->next_timeout].not_before = deadline;
+        deadline = timeouts_choose_next(record, apply->applied.time);
+    }
+    order_move_deadline(apply, command->timer_id, prepared, record, deadline);
 }
 
 /* Sends the event of the timeout, with the actor `timer`. */
@@ -88,11 +91,13 @@ timer_fire(struct apply *apply, const struct command *command,
         !timer_due(apply, command, record)) {
         return TIMER_NOT_DUE;
     }
-    const struct operation operation = {
-        .kind = OPERATION_TRANSITION,
-        .id = command->timer_id,
-        .event = timeout_event(order_definition(apply, record), record->state)};
+    const struct operation operation = {.kind = OPERATION_TRANSITION,
+                                        .id = command->timer_id,
+                                        .event =
+                                            timeout_event(order_definition(apply, record), record)};
     struct cause cause = {.actor = bytes_text("timer"), .operations = 1, .timer = true};
+    /* Marks the timeout as fired. If its event is refused, this copy of the record is dropped. */
+    record->timeouts[record->next_timeout].due = 0;
     if (!transition_execute(apply, &changes, &operation, &cause, prepared, outcome)) {
         timer_refused(apply, command, prepared, outcome);
         return TIMER_REFUSED;

@@ -161,6 +161,7 @@ feed_read_as_of(struct store_view *view, struct bytes id, int64_t at, struct are
             .entered_seq = event->entered_seq,
             .entered_at = event->entered_at,
             .deadline = event->deadline,
+            .next_timeout = event->next_timeout,
             .chain = event->chain,
         };
         struct buf held = {0};

@@ -2,9 +2,10 @@ qo_module(machine
     SOURCES
         compile.c machine.c outline.c
         checks/check.c checks/check_event.c checks/check_timeout.c checks/held.c checks/reach.c
-        checks/warn.c checks/warn_others.c checks/warn_rules.c
+        checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_values.c
         decide/amend.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
-        decide/empty.c decide/evaluate.c decide/names.c decide/result.c decide/roles.c decide/uses.c
+        decide/empty.c decide/evaluate.c decide/lists.c decide/match.c
+        decide/names.c decide/result.c decide/roles.c decide/uses.c
         decide/value.c
         language/additions.c language/code.c language/decode.c language/decode_rule.c language/definition.c
         language/diagram.c language/encode.c language/findings.c language/finish.c
@@ -13,7 +14,7 @@ qo_module(machine
         language/read_values.c language/scalars.c language/term.c language/tree.c language/words.c
     HEADERS
         include/machine/diagram.h include/machine/machine.h include/machine/outline.h
-        include/machine/rules.h include/machine/types.h
+        include/machine/match.h include/machine/rules.h include/machine/types.h
     USES_IN_HEADERS common
     USES wire
     LINKS PkgConfig::YAML)

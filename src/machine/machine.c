@@ -89,9 +89,10 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_EARLIER ? LEVEL_5
-           : compiled.data[0] == COMPILED_FORMAT_RULES ? LEVEL_4
-                                                       : LEVEL_1;
+    return compiled.data[0] >= COMPILED_FORMAT_5         ? LEVEL_6
+           : compiled.data[0] >= COMPILED_FORMAT_EARLIER ? LEVEL_5
+           : compiled.data[0] == COMPILED_FORMAT_RULES   ? LEVEL_4
+                                                         : LEVEL_1;
 }
 
 struct bytes
@@ -129,6 +130,13 @@ machine_keep(const struct machine *machine, struct bytes *text_out)
 {
     *text_out = machine->definition.keep;
     return machine->definition.keep_us;
+}
+
+int64_t
+machine_forget(const struct machine *machine, struct bytes *text_out)
+{
+    *text_out = machine->definition.forget;
+    return machine->definition.forget_us;
 }
 
 bool
@@ -219,41 +227,84 @@ machine_state_final(const struct machine *machine, uint16_t state)
     return machine->definition.states[state].final;
 }
 
+uint32_t
+machine_timeouts_count(const struct machine *machine, uint16_t state)
+{
+    QO_PRE(state < machine->definition.states_count);
+    return machine->definition.states[state].timeouts_count;
+}
+
+bool
+machine_lists_timeouts(const struct machine *machine, uint16_t state)
+{
+    QO_PRE(state < machine->definition.states_count);
+    return machine->definition.states[state].lists_timeouts;
+}
+
+struct machine_timeout
+machine_timeout(const struct machine *machine, uint16_t state, uint32_t timeout)
+{
+    QO_PRE(timeout < machine_timeouts_count(machine, state));
+    const struct definition_timeout *found = &machine->definition.states[state].timeouts[timeout];
+    return (struct machine_timeout){
+        .event = found->event,
+        .after_us = found->at ? 0 : found->us,
+        .attribute = found->at ? attribute_at(machine, found->attribute)->name : BYTES_NONE};
+}
+
+int64_t
+machine_timeout_due(const struct machine *machine, uint16_t state, uint32_t timeout,
+                    struct bytes held, int64_t since)
+{
+    QO_PRE(timeout < machine_timeouts_count(machine, state));
+    const struct definition_timeout *found = &machine->definition.states[state].timeouts[timeout];
+    struct attribute attribute;
+    if (found->at) {
+        if (!attributes_find(held, attribute_at(machine, found->attribute)->name, &attribute)) {
+            return 0;
+        }
+        since = value_integer(attribute.value);
+        /* The deadline must be at least 1, because 0 means that the order has none. */
+        since = since > 0 ? since : 1;
+        if (found->us < 0) {
+            return since > -found->us ? since + found->us : 1;
+        }
+    }
+    return since > INT64_MAX - found->us ? INT64_MAX : since + found->us;
+}
+
+bool
+machine_may_stay(const struct machine *machine, uint16_t state, uint16_t event)
+{
+    QO_PRE(state < machine->definition.states_count);
+    for (uint32_t i = machine->first_edge[state]; i < machine->first_edge[state + 1]; i++) {
+        const struct definition_edge *edge = &machine->definition.edges[i];
+        if (edge->event == event && edge->to == state) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 machine_state_timeout(const struct machine *machine, uint16_t state, int64_t *after_us_out,
                       uint16_t *event_out)
 {
-    QO_PRE(state < machine->definition.states_count);
-    const struct definition_state *found = &machine->definition.states[state];
-    if (!state_has_timeout(found)) {
+    if (machine_timeouts_count(machine, state) == 0) {
         return false;
     }
-    *after_us_out = found->timeout_at ? 0 : found->timeout_us;
-    *event_out = found->timeout_event;
+    const struct definition_timeout *first = &machine->definition.states[state].timeouts[0];
+    *after_us_out = first->at ? 0 : first->us;
+    *event_out = first->event;
     return true;
 }
 
 int64_t
 machine_deadline(const struct machine *machine, uint16_t state, struct bytes held, int64_t since)
 {
-    QO_PRE(state < machine->definition.states_count);
-    const struct definition_state *found = &machine->definition.states[state];
-    struct attribute attribute;
-    if (found->timeout_at) {
-        struct bytes name = machine->definition.attributes[found->timeout_attribute].name;
-        if (!attributes_find(held, name, &attribute)) {
-            return 0;
-        }
-        since = value_integer(attribute.value);
-        /* The deadline must be at least 1, because 0 means that the order has none. */
-        since = since > 0 ? since : 1;
-        if (found->timeout_us < 0) {
-            return since > -found->timeout_us ? since + found->timeout_us : 1;
-        }
-    } else if (found->timeout_us == 0) {
-        return 0;
-    }
-    return since > INT64_MAX - found->timeout_us ? INT64_MAX : since + found->timeout_us;
+    return machine_timeouts_count(machine, state) == 0
+               ? 0
+               : machine_timeout_due(machine, state, 0, held, since);
 }
 
 uint32_t

@@ -109,8 +109,7 @@ machine_way(const struct machine *machine, uint32_t way)
                                 .event = edge->event,
                                 .to = edge->to,
                                 .restart = definition->rules[edge->rule].restart,
-                                .by_itself =
-                                    state_has_timeout(from) && from->timeout_event == edge->event};
+                                .by_itself = state_sends_event(from, edge->event)};
 }
 
 struct machine_note
@@ -219,25 +218,40 @@ machine_state_holds(const struct machine *machine, uint16_t state, uint16_t kind
 }
 
 struct machine_time
-machine_timeout_text(const struct machine *machine, uint16_t state)
+machine_timeout_text(const struct machine *machine, uint16_t state, uint32_t timeout)
 {
-    QO_PRE(state < machine->definition.states_count);
-    const struct definition_state *found = &machine->definition.states[state];
+    QO_PRE(timeout < machine_timeouts_count(machine, state));
+    const struct definition_timeout *found = &machine->definition.states[state].timeouts[timeout];
     struct machine_duration after = {""};
-    struct machine_time time = {.at = found->timeout_at};
-    const char *sign = found->timeout_us < 0 ? " - " : found->timeout_us > 0 ? " + " : "";
-    if (found->timeout_us != 0) {
-        after =
-            machine_duration_text(found->timeout_us < 0 ? -found->timeout_us : found->timeout_us);
+    struct machine_time time = {.at = found->at};
+    const char *sign = found->us < 0 ? " - " : found->us > 0 ? " + " : "";
+    if (found->us != 0) {
+        after = machine_duration_text(found->us < 0 ? -found->us : found->us);
     }
-    if (found->timeout_at) {
-        struct bytes name = machine_attribute_name(machine, found->timeout_attribute);
+    if (found->at) {
+        struct bytes name = machine_attribute_name(machine, found->attribute);
         (void)snprintf(time.text, sizeof time.text, "%.*s%s%s", BYTES_FORMAT(name), sign,
                        after.text);
     } else {
         (void)snprintf(time.text, sizeof time.text, "%s", after.text);
     }
     return time;
+}
+
+struct machine_times
+machine_way_times(const struct machine *machine, uint32_t way)
+{
+    const struct machine_way shown = machine_way(machine, way);
+    struct machine_times times = {""};
+    for (uint32_t i = 0; i < machine_timeouts_count(machine, shown.from); i++) {
+        if (machine_timeout(machine, shown.from, i).event == shown.event) {
+            const struct machine_time time = machine_timeout_text(machine, shown.from, i);
+            size_t size = strlen(times.text);
+            (void)snprintf(times.text + size, sizeof times.text - size, "%s%s %s",
+                           size > 0 ? ", " : "", time.at ? "at" : "after", time.text);
+        }
+    }
+    return times;
 }
 
 /* -- Description and attributes -------------------------------------------------------------- */

@@ -117,10 +117,10 @@ render_order(struct bytes id, const struct order_record *record,
         .has_deadline = record->deadline != 0,
         .deadline_at = record->deadline,
     };
-    int64_t after_us;
-    uint16_t event;
     if (order.has_deadline &&
-        machine_state_timeout(definition->machine, record->state, &after_us, &event)) {
+        record->next_timeout < machine_timeouts_count(definition->machine, record->state)) {
+        uint16_t event =
+            machine_timeout(definition->machine, record->state, record->next_timeout).event;
         order.deadline_event = machine_event_name(definition->machine, event);
     }
     return order;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/level.h"
 #include "common/limits.h"
 #include "machine/machine.h"
 #include "machine/outline.h"
@@ -87,6 +88,8 @@ type_words(enum machine_type type)
         return "a map";
     case MACHINE_COUNTS:
         return "a map from names to positive integers";
+    case MACHINE_AMOUNTS:
+        return "a map from names to integers of 0 or more";
     }
     return "of another type";
 }
@@ -163,11 +166,46 @@ add_needed(struct sentence *sentence, const struct machine *machine, struct byte
     }
 }
 
+/* Adds the message for a refusal that an indexed list or a calculation has caused. Returns false if
+ * the refusal has another cause. */
+static bool
+add_list_or_calculation(struct sentence *sentence, const struct machine *machine,
+                        uint16_t attribute, enum machine_why why)
+{
+    struct bytes name = machine_attribute_name(machine, attribute);
+    enum machine_type type = machine_attribute_type(machine, attribute);
+    int32_t kind = -1;
+    if (type == MACHINE_LIST && machine_attribute_indexed(machine, attribute) &&
+        (why == MACHINE_MAX ||
+         (why == MACHINE_TYPE && !machine_names_resource(machine, attribute, &kind)))) {
+        add(sentence,
+            "The attribute `%.*s` is indexed, so it must be a list of at most %u strings.",
+            BYTES_FORMAT(name), (unsigned)MACHINE_INDEXED_ITEMS_MAX);
+        return true;
+    }
+    /* Only definitions of level 6 can divide. */
+    if (why == MACHINE_MAX && type != MACHINE_LIST &&
+        !machine_attribute_max(machine, attribute).given &&
+        machine_level(machine_compiled(machine)) >= LEVEL_6) {
+        add(sentence,
+            "A calculation with `%.*s` has a result that is too large, or divides by zero.",
+            BYTES_FORMAT(name));
+        return true;
+    }
+    return false;
+}
+
 struct bytes
 sentence_of_attribute(const struct outcome *outcome, struct arena *arena)
 {
     struct sentence sentence = {.size = 0};
     struct bytes name = outcome->attribute;
+    if (outcome->why == MACHINE_MISSING && outcome->resource.data != NULL) {
+        add(&sentence, "An amount for `%.*s` is missing %s `%.*s`.",
+            BYTES_FORMAT(outcome->resource),
+            outcome->order.data == NULL ? "in the attribute" : "to compute", BYTES_FORMAT(name));
+        return finish_sentence(&sentence, arena);
+    }
     /* If `outcome->order` is set, the attribute belongs to that order, and `outcome->of` may be the
      * definition of another machine. */
     bool is_own = outcome->of != NULL && outcome->order.data == NULL;
@@ -177,6 +215,9 @@ sentence_of_attribute(const struct outcome *outcome, struct arena *arena)
     }
     const struct machine *machine = outcome->of->machine;
     uint16_t attribute = (uint16_t)found;
+    if (add_list_or_calculation(&sentence, machine, attribute, outcome->why)) {
+        return finish_sentence(&sentence, arena);
+    }
     bool is_type = outcome->why == MACHINE_TYPE;
     bool is_bound = outcome->why == MACHINE_MIN || outcome->why == MACHINE_MAX;
     if (outcome->why == MACHINE_MISSING && outcome->of_event == RECORD_NONE) {

@@ -22,6 +22,8 @@
  *   flags:u8 definition:n state:n version:n seq:n created_at:z (updated_at - created_at):z
  *   (seq - entered_seq):n (version - entered_version):n (entered_at - updated_at):z
  *   if `flags` has FLAG_DEADLINE: (deadline - entered_at):z
+ *   if `flags` has FLAG_TIMEOUTS (LEVEL_6): (4 * timeouts_count + next_timeout):n, and for each
+ *       timeout: due:n not_before:n
  *   prefixes:n each, as differences between neighbours, backwards from the last, which is `seq`
  *   chain:32
  *   if `flags` has FLAG_FINGERPRINTS_SET: fingerprints_set:le32
@@ -47,8 +49,9 @@ enum {
     CHECKED_FROM = 5, /* The checksum covers the bytes from here on. */
     FLAG_DEADLINE = 1,
     FLAG_FINGERPRINTS_SET = 2,
+    FLAG_TIMEOUTS = 4,
     NUMBER_MAX = 9, /* The size of the largest number. */
-    PACKED_NUMBERS = 10,
+    PACKED_NUMBERS = 11 + 2 * RECORD_TIMEOUTS_MAX,
     CHAIN_SIZE = 32,
     /* The maximum size of format 2 without prefixes, fingerprints and attributes. */
     PACKED_SIZE_MAX = CHECKED_FROM + 1 + PACKED_NUMBERS * NUMBER_MAX + CHAIN_SIZE + 4,
@@ -148,7 +151,7 @@ get_fingerprints(const uint8_t *at, struct order_record *record)
 void
 order_record_encode(const struct order_record *record, struct buf *out)
 {
-    QO_PRE(order_record_valid(record));
+    QO_PRE(order_record_valid(record) && record->timeouts_count == 0);
     size_t size = RECORD_FIXED_SIZE + 8 * (size_t)record->prefixes_count +
                   4 * (size_t)popcount32(record->fingerprints_set) + record->attributes.size;
     uint8_t *start = buf_reserve(out, size);
@@ -207,6 +210,7 @@ decode_fixed(struct bytes encoded, struct order_record *record)
     record->entered_version = step_get64(&at);
     record->entered_at = (int64_t)step_get64(&at);
     record->deadline = (int64_t)step_get64(&at);
+    record->timeouts_count = record->next_timeout = 0;
     memcpy(record->chain.bytes, at, CHAIN_SIZE);
     at += CHAIN_SIZE;
     record->fingerprints_set = step_get32(&at);
@@ -277,6 +281,39 @@ get_time(struct numbers *numbers, int64_t from)
     return (int64_t)((number >> 1 ^ (0 - (number & 1))) + (uint64_t)from);
 }
 
+static uint8_t *
+put_timeouts(uint8_t *at, const struct order_record *record)
+{
+    QO_PRE(record->next_timeout < record->timeouts_count &&
+           record->timeouts_count <= RECORD_TIMEOUTS_MAX);
+    at = put_number(at,
+                    (uint64_t)RECORD_TIMEOUTS_MAX * record->timeouts_count + record->next_timeout);
+    for (uint32_t i = 0; i < record->timeouts_count; i++) {
+        at = put_number(at, (uint64_t)record->timeouts[i].due);
+        at = put_number(at, (uint64_t)record->timeouts[i].not_before);
+    }
+    return at;
+}
+
+/* Takes and returns the cursor by value, so that the caller can keep its own in registers. If the
+ * timeouts are invalid, the result is after its `last`. */
+static struct numbers
+get_timeouts(struct numbers numbers, struct order_record *record)
+{
+    static_assert(RECORD_TIMEOUTS_MAX == 4, "part of the format");
+    uint64_t both = get_number(&numbers), count = both / RECORD_TIMEOUTS_MAX;
+    if (count > RECORD_TIMEOUTS_MAX || both % RECORD_TIMEOUTS_MAX >= count) {
+        return (struct numbers){numbers.last + 1, numbers.last};
+    }
+    record->timeouts_count = (uint8_t)count;
+    record->next_timeout = (uint8_t)(both % RECORD_TIMEOUTS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        record->timeouts[i].due = (int64_t)get_number(&numbers);
+        record->timeouts[i].not_before = (int64_t)get_number(&numbers);
+    }
+    return numbers;
+}
+
 void
 order_record_pack(const struct order_record *record, struct buf *out)
 {
@@ -299,6 +336,10 @@ order_record_pack(const struct order_record *record, struct buf *out)
     at = put_time(at, record->entered_at, record->updated_at);
     if (record->deadline != 0) {
         at = put_time(at, record->deadline, record->entered_at);
+        if (record->timeouts_count > 0) {
+            start[CHECKED_FROM] |= FLAG_TIMEOUTS;
+            at = put_timeouts(at, record);
+        }
     }
     for (uint32_t i = record->prefixes_count - 1; i > 0; i--) {
         at = put_number(at, record->prefixes[i] - record->prefixes[i - 1]);
@@ -329,6 +370,10 @@ unpack_numbers(struct numbers *numbers, uint8_t flags, struct order_record *reco
     record->entered_version = record->version - get_number(numbers);
     record->entered_at = get_time(numbers, record->updated_at);
     record->deadline = (flags & FLAG_DEADLINE) != 0 ? get_time(numbers, record->entered_at) : 0;
+    record->timeouts_count = record->next_timeout = 0;
+    if ((flags & FLAG_TIMEOUTS) != 0) {
+        *numbers = get_timeouts(*numbers, record);
+    }
     record->prefixes_count = popcount64(record->version);
     if (record->prefixes_count == 0) {
         return false;
@@ -349,7 +394,7 @@ unpack(struct bytes encoded, struct order_record *record)
     }
     uint8_t flags = encoded.data[CHECKED_FROM];
     struct numbers numbers = {encoded.data + CHECKED_FROM + 1, end - CHAIN_SIZE};
-    if (flags > (FLAG_DEADLINE | FLAG_FINGERPRINTS_SET) ||
+    if (flags > (FLAG_DEADLINE | FLAG_FINGERPRINTS_SET | FLAG_TIMEOUTS) ||
         !unpack_numbers(&numbers, flags, record)) {
         return false;
     }

@@ -36,7 +36,9 @@ enum {
     EVENT_FLAG_TIMER = 1,
     EVENT_FLAG_TRACE = 2, /* There is a trace, possibly empty. */
     EVENT_FLAG_PRINCIPAL = 4,
-    EVENT_FLAGS = EVENT_FLAG_TIMER | EVENT_FLAG_TRACE | EVENT_FLAG_PRINCIPAL,
+    EVENT_NEXT_TIMEOUT_SHIFT = 3, /* The next two bits have `next_timeout`: 0 before LEVEL_6. */
+    EVENT_FLAGS =
+        EVENT_FLAG_TIMER | EVENT_FLAG_TRACE | EVENT_FLAG_PRINCIPAL | 3 << EVENT_NEXT_TIMEOUT_SHIFT,
     EVENT_FORMAT_RULES = 2,
     EVENT_FORMAT_AMENDED = 3,
     BODY_FIXED_SIZE = 3 + 2 * 2 + 4 + 4 * 2 + 7 * 8 + 16 + 4,
@@ -78,7 +80,8 @@ body_write(const struct event_record *event, uint8_t format, uint8_t *at)
 {
     *at++ = (uint8_t)((event->timer ? EVENT_FLAG_TIMER : 0) |
                       (event->trace.data != NULL ? EVENT_FLAG_TRACE : 0) |
-                      (event->principal.data != NULL ? EVENT_FLAG_PRINCIPAL : 0));
+                      (event->principal.data != NULL ? EVENT_FLAG_PRINCIPAL : 0) |
+                      event->next_timeout << EVENT_NEXT_TIMEOUT_SHIFT);
     *at++ = (uint8_t)event->kind;
     *at++ = event->shard;
     at = step_put16(at, event->operation);
@@ -154,6 +157,7 @@ body_read(const uint8_t *at, const uint8_t *end, struct event_record *event)
     }
     uint8_t flags = *at++;
     event->timer = (flags & EVENT_FLAG_TIMER) != 0;
+    event->next_timeout = (uint8_t)(flags >> EVENT_NEXT_TIMEOUT_SHIFT);
     event->kind = EVENT_KIND_ORDER;
     at++;
     event->shard = *at++;

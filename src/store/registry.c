@@ -12,6 +12,7 @@
 #include "common/assert.h"
 #include "common/hash.h"
 #include "machine/machine.h"
+#include "machine/match.h"
 #include "registry_private.h"
 
 enum {
@@ -253,16 +254,52 @@ registry_state_ends(const struct registry *registry, enum registry_view view,
     return entry->ends[state];
 }
 
-static bool
-is_indexed(const struct machine_indexes *indexes, uint16_t number)
+/* Returns the newest index of an attribute, or NULL. */
+static const struct machine_index *
+newest_index(const struct machine_indexes *indexes, struct bytes name)
 {
-    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
-    for (uint32_t i = 0; i < count; i++) {
-        if (indexes->items[i].number == number) {
-            return true;
+    for (uint32_t i = atomic_load_explicit(&indexes->count, memory_order_relaxed); i > 0; i--) {
+        if (bytes_equal(indexes->items[i - 1].name, name)) {
+            return &indexes->items[i - 1];
         }
     }
-    return false;
+    return NULL;
+}
+
+static bool
+needs_index(const struct machine_indexes *indexes, const struct machine *machine,
+            uint16_t attribute)
+{
+    if (!machine_attribute_indexed(machine, attribute)) {
+        return false;
+    }
+    const struct machine_index *index =
+        newest_index(indexes, machine_attribute_name(machine, attribute));
+    return index == NULL || (match_form(machine, attribute) & ~index->form) != 0;
+}
+
+bool
+indexes_match(const struct machine_indexes *indexes, uint32_t definitions, struct bytes attributes,
+              struct bytes wanted)
+{
+    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
+    struct attributes_iterator iterator = attributes_begin(wanted);
+    struct attribute one, held;
+    bool found = true;
+    while (found && attributes_next(&iterator, &one)) {
+        found = attributes_find(attributes, one.name, &held) && bytes_equal(held.value, one.value);
+        for (uint32_t i = 0; !found && i < count; i++) {
+            const struct machine_index *index = &indexes->items[i];
+            if (index->form != 0 && index->since < definitions &&
+                bytes_equal(index->name, one.name)) {
+                struct buf key = {0};
+                found = match_finds(index->form, attributes, one.name,
+                                    match_key(index->form, &one, &key));
+                buf_free(&key);
+            }
+        }
+    }
+    return found;
 }
 
 /* Adds indexes that no earlier definition has. */
@@ -278,12 +315,19 @@ add_indexes(struct entry *entry)
     }
     struct machine_indexes *indexes = definition->indexes;
     for (uint16_t i = 0; i < machine_attribute_count(entry->machine); i++) {
-        uint16_t number = definition->attribute_numbers[i];
-        if (machine_attribute_indexed(entry->machine, i) && !is_indexed(indexes, number)) {
+        if (needs_index(indexes, entry->machine, i)) {
+            struct machine_index index = {machine_attribute_name(entry->machine, i),
+                                          definition->attribute_numbers[i], definition->number,
+                                          match_form(entry->machine, i)};
+            const struct machine_index *earlier = newest_index(indexes, index.name);
+            if (earlier != NULL) {
+                /* The attribute has its number already, so registry_fits() has reserved one. */
+                index.number = (uint16_t)entry->attributes_count++;
+                index.form |= earlier->form;
+            }
             uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
             QO_ASSERT(count < QO_DECLARED_ATTRIBUTES_MAX); /* Guaranteed by registry_fits(). */
-            indexes->items[count] = (struct machine_index){
-                machine_attribute_name(entry->machine, i), number, definition->number};
+            indexes->items[count] = index;
             atomic_store_explicit(&indexes->count, count + 1, memory_order_release);
         }
     }
@@ -400,11 +444,7 @@ indexes_with(const struct entry *newest, const struct machine *machine)
     const struct machine_indexes *indexes = newest->definition.indexes;
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        int32_t number = attribute_number(newest, machine_attribute_name(machine, i));
-        if (machine_attribute_indexed(machine, i) &&
-            (number < 0 || !is_indexed(indexes, (uint16_t)number))) {
-            count++;
-        }
+        count += needs_index(indexes, machine, i) ? 1 : 0;
     }
     return count;
 }

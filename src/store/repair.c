@@ -7,9 +7,9 @@
 #include "repair.h"
 
 #include "common/assert.h"
-#include "common/attributes.h"
 #include "common/level.h"
 #include "common/log.h"
+#include "lists/late.h"
 #include "rows.h"
 #include "store/forget.h"
 #include "store_state.h"
@@ -91,7 +91,6 @@ is_current_row(struct store *store, struct bytes key, struct buf *encoded)
 {
     struct store_indexed row;
     struct order_record record;
-    struct attribute attribute;
     if (!key_indexed_decode(key, &row)) {
         qo_fatal(FATAL_CORRUPT, "store: the key of an index row does not decode");
     }
@@ -103,14 +102,7 @@ is_current_row(struct store *store, struct bytes key, struct buf *encoded)
     if (!order_record_decode(buf_bytes(encoded), &record)) {
         qo_fatal(FATAL_CORRUPT, "store: order '%.*s' does not decode", BYTES_FORMAT(row.id));
     }
-    if (!attributes_find(record.attributes, index_name(store, row.machine, row.attribute),
-                         &attribute)) {
-        return false;
-    }
-    row.value = attribute.value;
-    row.created_at = record.created_at;
-    struct key current = key_indexed(&row);
-    return bytes_equal(key, bytes_make(current.bytes, current.size));
+    return index_has_key(store, row, &record, key);
 }
 
 /* Returns whether the row was deleted. The first check needs no lock, so commits wait only for the

@@ -121,8 +121,6 @@ bool view_next_event(struct store_events *events, struct event_record *event_out
  * the seq of the last event that is included in the numbers saved in this view. */
 uint64_t census_seq(const struct store_view *view);
 
-/* Returns the name of an indexed attribute by its number in the registry. Thread: any. */
-struct bytes index_name(const struct store *store, uint16_t machine, uint16_t attribute);
 /* Records which indexes are new with this definition, so that store_fill_indexes() fills them.
  * Thread: state. */
 void index_defined(struct store *store, const struct definition *definition);

@@ -96,7 +96,7 @@ add_attribute(struct qo_attributes *attributes, const char *name, json_t *value)
 }
 
 /* Converts a string such as `mug=2` to the map {"mug": 2} if the machine declares the attribute as
- * `counts`. */
+ * `counts` or `amounts`. */
 static bool
 convert_counts(struct ctl *ctl, const char *name, json_t **value)
 {
@@ -108,7 +108,7 @@ convert_counts(struct ctl *ctl, const char *name, json_t **value)
     const struct machine *machine = hint_subject_machine(&cache);
     int32_t attribute = machine != NULL ? machine_attribute_find(machine, bytes_text(name)) : -1;
     bool is_counts =
-        attribute >= 0 && machine_attribute_type(machine, (uint16_t)attribute) == MACHINE_COUNTS;
+        attribute >= 0 && counts_is_type(machine_attribute_type(machine, (uint16_t)attribute));
     bool is_valid = !is_counts || typed_convert(machine, name, value, why);
     if (!is_valid) {
         fprintf(stderr, "-a: '%s' %s.\n", name, why);
@@ -225,7 +225,9 @@ read_match(struct qo_attributes *match, const struct machine *machine, const cha
     }
     (void)snprintf(name, sizeof name, "%.*s", (int)name_size, text);
     int32_t attribute = machine != NULL ? machine_attribute_find(machine, bytes_text(name)) : -1;
-    if (attribute >= 0 && json_is_string(value)) {
+    /* A list is matched by one of its strings. */
+    if (attribute >= 0 && json_is_string(value) &&
+        machine_attribute_type(machine, (uint16_t)attribute) != MACHINE_LIST) {
         json_t *converted = typed_read_cell(machine, (uint16_t)attribute,
                                             bytes_text(json_string_value(value)), why);
         json_decref(value);

@@ -155,8 +155,8 @@ explain_value(const struct ctl *ctl, const struct machine *machine, uint16_t att
     char name_string[QO_NAME_MAX + 1];
     (void)snprintf(name_string, sizeof name_string, "%.*s", BYTES_FORMAT(name));
     char why[VALUE_WHY_SIZE];
-    if (type == MACHINE_COUNTS &&
-        counts_explain_limit(json_object_get(ctl->brought, name_string), why)) {
+    if (counts_is_type(type) &&
+        counts_explain_limit(type, json_object_get(ctl->brought, name_string), why)) {
         text_format(out, "`%s` %s", name_string, why);
         return;
     }
@@ -164,8 +164,7 @@ explain_value(const struct ctl *ctl, const struct machine *machine, uint16_t att
     if (!is_wrong_type) {
         bounds_put_enum(out, machine, attribute);
     } else {
-        text_format(out, "%s",
-                    type == MACHINE_COUNTS ? "counts, such as mug=2,tea=1" : typed_name(type));
+        text_format(out, "%s", counts_is_type(type) ? counts_example(type) : typed_name(type));
     }
     const char *given = find_given_value(ctl, name_string);
     if (given != NULL) {

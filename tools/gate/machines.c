@@ -10,6 +10,7 @@
 #include "gate.h"
 #include "http/params.h"
 #include "http/url.h"
+#include "machine/match.h"
 #include "machine/outline.h"
 #include "machine/rules.h"
 #include "tools/json.h"
@@ -122,6 +123,7 @@ convert_value(const struct machine *machine, const char *name, const char *text)
     case MACHINE_LIST:
     case MACHINE_MAP:
     case MACHINE_COUNTS:
+    case MACHINE_AMOUNTS:
         break;
     }
     return json_string(text);
@@ -196,18 +198,31 @@ outline_of_states(const struct machine *machine)
     return states;
 }
 
-/* Adds the timeout that triggers the transition `way`, if there is one. A duration such as "30m"
- * goes into the key `after`, which is null in all other cases. A time that is relative to an
- * attribute, such as "due_at + 4h", goes into the key `at`. */
+/* Adds the timeouts that trigger the transition `way`. The list `timeouts` has all of them, and the
+ * way itself repeats the first. A duration such as "30m" goes into the key `after`, which the way
+ * has even if it is null. A time that is relative to an attribute, such as "due_at + 4h", goes into
+ * the key `at`. */
 static void
 add_timeout(json_t *object, const struct machine *machine, const struct machine_way *way)
 {
-    struct machine_time time = machine_timeout_text(machine, way->from);
-    bool after = way->by_itself && !time.at;
-    json_set(object, "after", after ? json_text(time.text) : json_null());
-    if (way->by_itself && time.at) {
-        json_set(object, "at", json_text(time.text));
+    json_t *timeouts = json_array();
+    json_set(object, "after", json_null());
+    for (uint32_t i = 0; i < machine_timeouts_count(machine, way->from); i++) {
+        if (machine_timeout(machine, way->from, i).event != way->event) {
+            continue;
+        }
+        struct machine_time time = machine_timeout_text(machine, way->from, i);
+        json_t *timeout = json_object();
+        json_set(timeout, time.at ? "at" : "after", json_text(time.text));
+        if (json_array_size(timeouts) == 0) {
+            (void)json_object_update(object, timeout);
+        }
+        json_add(timeouts, timeout);
     }
+    if (way->by_itself && machine_lists_timeouts(machine, way->from)) {
+        json_set(object, "timeouts", json_incref(timeouts));
+    }
+    json_decref(timeouts);
 }
 
 static void
@@ -287,7 +302,7 @@ outline_of_attributes(const struct machine *machine)
         [MACHINE_NUMBER] = "number",       [MACHINE_BOOLEAN] = "boolean",
         [MACHINE_TIMESTAMP] = "timestamp", [MACHINE_ENUM] = "enum",
         [MACHINE_LIST] = "list",           [MACHINE_MAP] = "map",
-        [MACHINE_COUNTS] = "counts",
+        [MACHINE_COUNTS] = "counts",       [MACHINE_AMOUNTS] = "amounts",
     };
     json_t *attributes = json_array();
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
@@ -302,6 +317,9 @@ outline_of_attributes(const struct machine *machine)
         json_set(attribute, "immutable", json_boolean(machine_attribute_immutable(machine, i)));
         json_set(attribute, "unique", json_boolean(machine_attribute_unique(machine, i)));
         json_set(attribute, "indexed", json_boolean(machine_attribute_indexed(machine, i)));
+        if (match_form(machine, i) == MATCH_LOOSE) {
+            json_set(attribute, "loose", json_true());
+        }
         json_set(attribute, "values", values);
         json_add(attributes, attribute);
     }
@@ -349,10 +367,13 @@ machine_outline(const struct machine *machine)
 {
     json_t *outline = json_object();
     uint16_t initial = machine_initial(machine);
-    struct bytes keep;
+    struct bytes keep, forget;
     (void)machine_keep(machine, &keep);
     json_set(outline, "description", json_bytes(machine_description(machine)));
     json_set(outline, "keep", keep.data == NULL ? json_null() : json_bytes(keep));
+    if (machine_forget(machine, &forget) != 0) {
+        json_set(outline, "forget", json_bytes(forget));
+    }
     json_set(outline, "initial", json_bytes(machine_state_name(machine, initial)));
     json_set(outline, "states", outline_of_states(machine));
     json_set(outline, "creations", outline_of_creations(machine));

@@ -3,10 +3,11 @@
  *
  * In a valid definition, every state can be reached, and every state that is not final can be left.
  * If the machine is `acyclic`, no order returns to a state that it has left. Every order has the
- * attributes that its state lists under `has`. The event of a timeout leads to another state and
- * requires no attributes. If the definition uses conditions, `set`, resources or another feature
- * that definition_uses_rules() lists, there must also be no case in which the event of a timeout is
- * refused. A valid definition may get warnings about parts that the author probably did not intend.
+ * attributes that its state lists under `has`. The event of a timeout requires no attributes, and
+ * leads to another state unless it is under `timeouts`. If the definition uses conditions, `set`,
+ * resources or another feature that definition_uses_rules() lists, there must also be no case in
+ * which the event of a timeout is refused. A valid definition may get warnings about parts that the
+ * author probably did not intend.
  *
  * Thread: any.
  */

@@ -4,8 +4,9 @@
  * When a timeout sends its event, there is no client that could add a missing attribute or repeat a
  * refused event. In the definition, an event has one or more entries: maps with `from`, `to` and
  * other keywords. Each entry that a timeout can use must lead to another state and require no
- * attributes. If the definition uses conditions, `set`, resources or the like
- * (definition_uses_rules()), the entry must also do nothing else that could be refused.
+ * attributes. Under `timeouts`, it may also stay in the state, without `restart`. If the definition
+ * uses conditions, `set`, resources or the like (definition_uses_rules()), the entry must also do
+ * nothing else that could be refused.
  */
 #include "held.h"
 #include "language/code.h"
@@ -50,6 +51,16 @@ conflict_with_others(const struct definition *definition, uint16_t attribute)
     return NULL;
 }
 
+/* Whether the new value of an indexed list may have too many items, or items that are not
+ * strings. */
+static bool
+may_overfill(const struct definition *definition, const struct definition_set *set)
+{
+    int32_t source = code_first_attribute(definition, set->value);
+    return source >= 0 && (!definition->attributes[source].indexed ||
+                           code_has_trait(definition, set->value, CODE_APPENDS));
+}
+
 /* Returns why setting the attribute may be refused, or NULL if that is impossible. */
 static const char *
 conflict_of_set(const struct timeout_entry *entry, const struct definition_set *set)
@@ -66,8 +77,17 @@ conflict_of_set(const struct timeout_entry *entry, const struct definition_set *
     if (attribute->immutable && set_contains(&entry->possible, set->attribute)) {
         return "is `immutable` and may be set already";
     }
-    if (code_subtracts_counts(definition, set->value)) {
+    if (code_has_trait(definition, set->value, CODE_SUBTRACTS_COUNTS)) {
         return "may fall below 0";
+    }
+    if (code_has_trait(definition, set->value, CODE_DIVIDES_BY_VARIABLE)) {
+        return "divides by a value that is not a constant and may be zero";
+    }
+    if (code_has_trait(definition, set->value, CODE_MULTIPLIES_AMOUNTS)) {
+        return "needs an amount for each name";
+    }
+    if (attribute->type == MACHINE_LIST && attribute->indexed && may_overfill(definition, set)) {
+        return "is `indexed` and holds only 64 strings";
     }
     for (uint16_t i = 0; i < definition->attributes_count; i++) {
         if (is_bound_by(&definition->attributes[i], set->attribute)) {
@@ -75,17 +95,6 @@ conflict_of_set(const struct timeout_entry *entry, const struct definition_set *
         }
     }
     return NULL;
-}
-
-/* Returns the key of an attribute under `set`. */
-static const struct node *
-key_of_set(const struct timeout_entry *entry, uint16_t attribute)
-{
-    const struct node *key = entry->words[ENTRY_SET].value->first;
-    while (!bytes_equal(key->text, entry->draft->attributes.sorted[attribute].name)) {
-        key = key->next->next;
-    }
-    return key;
 }
 
 static void
@@ -97,17 +106,16 @@ check_sets(const struct timeout_entry *entry)
     for (uint32_t i = 0; i < entry->rule->sets_count; i++) {
         const struct definition_set *set = &definition->sets[entry->rule->sets + i];
         const char *conflict = conflict_of_set(entry, set);
-        struct attribute_set missing =
-            set_without(draft->set_needs[entry->rule->sets + i], present);
+        bool has_value = code_needs_are_met(&draft->set_needs[entry->rule->sets + i], present);
         if (conflict != NULL && !code_is_nil(set->value)) {
             (void)DRAFT_ERROR(
-                draft, key_of_set(entry, set->attribute),
+                draft, check_key_of_set(draft, entry->edge->rule, set->attribute),
                 "the timeout of `%s` may be refused: it sets `%s`, which %s; set that "
                 "in another event",
                 FROM(entry), CHECK_NAME(draft, attributes, set->attribute), conflict);
-        } else if (!set_empty(&missing) && definition->attributes[set->attribute].required) {
+        } else if (!has_value && definition->attributes[set->attribute].required) {
             (void)DRAFT_ERROR(
-                draft, key_of_set(entry, set->attribute),
+                draft, check_key_of_set(draft, entry->edge->rule, set->attribute),
                 "the timeout of `%s` may be refused: `%s` is required, and this value "
                 "may be absent; add the attributes that it uses to `has` of `%s`",
                 FROM(entry), CHECK_NAME(draft, attributes, set->attribute), FROM(entry));
@@ -148,12 +156,21 @@ check_next_state(const struct timeout_entry *entry)
 static void
 check_condition(const struct timeout_entry *entry)
 {
-    if (code_subtracts_counts(&entry->draft->definition, entry->rule->when)) {
-        (void)DRAFT_ERROR(
-            entry->draft, entry->words[ENTRY_WHEN].value,
-            "the timeout of `%s` may be refused: the difference of these counts may be "
-            "below 0; compare the counts without a minus",
-            FROM(entry));
+    static const struct {
+        enum code_trait trait;
+        const char *why;
+    } risks[] = {
+        {CODE_SUBTRACTS_COUNTS, "the difference of these counts may be below 0; compare the counts "
+                                "without a minus"},
+        {CODE_DIVIDES_BY_VARIABLE, "this may divide by zero; divide only by a constant"},
+        {CODE_MULTIPLIES_AMOUNTS, "a name may have no amount; multiply the counts by the amounts "
+                                  "in another event"},
+    };
+    for (size_t i = 0; i < sizeof risks / sizeof risks[0]; i++) {
+        if (code_has_trait(&entry->draft->definition, entry->rule->when, risks[i].trait)) {
+            (void)DRAFT_ERROR(entry->draft, entry->words[ENTRY_WHEN].value,
+                              "the timeout of `%s` may be refused: %s", FROM(entry), risks[i].why);
+        }
     }
 }
 
@@ -210,7 +227,7 @@ check_effects(const struct timeout_entry *entry)
 
 /* -- All timeouts ---------------------------------------------------------------------------- */
 
-/* Returns false if the entry requires attributes or does not leave the state. */
+/* Returns false if the entry requires attributes, or stays in the state although it must not. */
 static bool
 check_entry(const struct timeout_entry *entry)
 {
@@ -221,9 +238,16 @@ check_entry(const struct timeout_entry *entry)
                            "another event",
                            CHECK_NAME(draft, events, entry->edge->event), FROM(entry));
     }
-    if (entry->edge->to == entry->edge->from) {
+    if (entry->from->lists_timeouts && entry->rule->restart) {
+        return DRAFT_ERROR(draft, entry->words[ENTRY_RESTART].key,
+                           "event `%s` is sent by a timeout of `%s`, so it cannot have `restart`: "
+                           "remove it, and list the event again with a later time",
+                           CHECK_NAME(draft, events, entry->edge->event), FROM(entry));
+    }
+    if (entry->edge->to == entry->edge->from && !entry->from->lists_timeouts) {
         return DRAFT_ERROR(draft, entry->event,
-                           "event `%s` does not leave `%s`: a timeout must lead to another state",
+                           "event `%s` does not leave `%s`: a timeout must lead to another state, "
+                           "unless it is in a list under `timeouts`",
                            CHECK_NAME(draft, events, entry->edge->event), FROM(entry));
     }
     if (draft->definition.rules_used) {
@@ -236,22 +260,26 @@ check_entry(const struct timeout_entry *entry)
 }
 
 static void
-check_timeout(struct draft *draft, uint16_t index, const struct attribute_set *possible)
+check_timeout(struct draft *draft, uint16_t index, uint8_t timeout,
+              const struct attribute_set *possible)
 {
     const struct definition_state *state = &draft->definition.states[index];
     const struct draft_state *nodes = &draft->state_nodes[index];
-    struct timeout_entry entry = {
-        .draft = draft, .from = state, .event = nodes->timeout_event, .possible = possible[index]};
+    struct timeout_entry entry = {.draft = draft,
+                                  .from = state,
+                                  .event = nodes->timeout_events[timeout],
+                                  .possible = possible[index]};
     if (state->final) {
         (void)DRAFT_ERROR(draft, nodes->timeout_key,
                           "`%s` is final and cannot have a timeout: remove one of the two",
                           CHECK_NAME(draft, states, index));
         return;
     }
+    uint16_t event = state->timeouts[timeout].event;
     bool valid = true;
     for (uint32_t i = 0; valid && i < draft->edges_count; i++) {
         const struct draft_edge *edge = &draft->edges[i];
-        if (edge->from == index && edge->event == state->timeout_event) {
+        if (edge->from == index && edge->event == event) {
             entry.edge = edge;
             entry.to = &draft->definition.states[edge->to];
             entry.rule = &draft->rules[edge->rule];
@@ -259,11 +287,15 @@ check_timeout(struct draft *draft, uint16_t index, const struct attribute_set *p
             valid = check_entry(&entry);
         }
     }
-    if (entry.edge == NULL) {
-        (void)DRAFT_ERROR(draft, nodes->timeout_event,
+    if (entry.edge == NULL && state->lists_timeouts) {
+        (void)DRAFT_ERROR(draft, entry.event,
+                          "`%s` does not accept event `%s`: add the state to "
+                          "its `from`",
+                          CHECK_NAME(draft, states, index), CHECK_NAME(draft, events, event));
+    } else if (entry.edge == NULL) {
+        (void)DRAFT_ERROR(draft, nodes->timeout_events[timeout],
                           "event `%s` does not leave `%s`: a timeout must lead to another state",
-                          CHECK_NAME(draft, events, state->timeout_event),
-                          CHECK_NAME(draft, states, index));
+                          CHECK_NAME(draft, events, event), CHECK_NAME(draft, states, index));
     } else if (valid && entry.words[ENTRY_WHEN].key != NULL) {
         (void)DRAFT_ERROR(
             draft, entry.words[ENTRY_WHEN].value,
@@ -280,8 +312,8 @@ check_timeouts(struct draft *draft)
     held_solve_possible(draft, possible);
     for (uint16_t i = 0; i < draft->states.count; i++) {
         uint16_t state = draft->states.in_source[i];
-        if (state_has_timeout(&draft->definition.states[state])) {
-            check_timeout(draft, state, possible);
+        for (uint8_t t = 0; t < draft->definition.states[state].timeouts_count; t++) {
+            check_timeout(draft, state, t, possible);
         }
     }
 }

@@ -71,9 +71,8 @@ held_after(const struct draft *draft, uint32_t entry, struct attribute_set befor
     struct attribute_set seen = set_union(before, rule->requires), after = seen;
     for (uint32_t i = rule->sets; i < rule->sets + rule->sets_count; i++) {
         const struct definition_set *set = &definition->sets[i];
-        struct attribute_set missing = set_without(draft->set_needs[i], seen);
         if (definition->attributes[set->attribute].required ||
-            (set_empty(&missing) && !code_is_nil(set->value))) {
+            (code_needs_are_met(&draft->set_needs[i], seen) && !code_is_nil(set->value))) {
             set_add(&after, set->attribute);
         } else {
             set_remove(&after, set->attribute);

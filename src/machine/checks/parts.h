@@ -14,7 +14,18 @@
 /* The name of a state, event, attribute or kind of resource in a message. */
 #define CHECK_NAME(draft, names, index) QUOTE((draft)->names.sorted[index].name)
 
-/* Checks that the event of each timeout leads to another state and requires no attributes, and, in
+/* Returns the key of an attribute under `set` in one of the draft's entries. */
+static inline const struct node *
+check_key_of_set(const struct draft *draft, uint32_t entry, uint16_t attribute)
+{
+    const struct node *key = draft->entries[entry].words[ENTRY_SET].value->first;
+    while (!bytes_equal(key->text, draft->attributes.sorted[attribute].name)) {
+        key = key->next->next;
+    }
+    return key;
+}
+
+/* Checks that the event of each timeout suits its state and requires no attributes, and, in
  * definitions with rules, that the event can never be refused (check_timeout.c). */
 void check_timeouts(struct draft *draft);
 
@@ -27,6 +38,14 @@ void warn_of_events(struct draft *draft, const struct attribute_set *held,
 /* Warns about `roles`, `actor` and the keywords for resources if they have no effect, or have one
  * only in some cases (warn_rules.c). */
 void warn_of_rules(struct draft *draft, const struct attribute_set *held);
+
+/* Warns about comparisons of emptied counts with nil, and about copies of personal attributes that
+ * are not personal (warn_values.c). */
+void warn_of_values(struct draft *draft);
+/* Warns if the effect copies a personal attribute to an attribute of `other` that is not personal.
+ * `item` is the effect in the source. */
+void warn_of_sent_values(struct draft *draft, const struct definition_effect *effect,
+                         const struct definition *other, const struct node *item);
 
 /* Warns about conflicts with the other machines of the cluster, and with live orders
  * (warn_others.c). */

@@ -11,14 +11,14 @@ warn_of_timeout(struct draft *draft, const struct draft_edge *edge,
                 const struct attribute_set *kept)
 {
     const struct definition_state *from = &draft->definition.states[edge->from];
-    if (!state_has_timeout(from) || from->timeout_event != edge->event) {
+    if (!state_sends_event(from, edge->event)) {
         return;
     }
     struct attribute_set lost = set_without(draft->definition.states[edge->to].has,
                                             held_after(draft, edge->rule, kept[edge->from]));
     for (uint16_t i = 0; i < draft->attributes.count; i++) {
         if (set_contains(&lost, i)) {
-            (void)DRAFT_WARNING(draft, draft->state_nodes[edge->from].timeout_event,
+            (void)DRAFT_WARNING(draft, draft->state_nodes[edge->from].timeout_events[0],
                                 "this timeout has no effect on an order that has lost `%s`, which "
                                 "`%s` must have: add it to `has` of `%s`",
                                 CHECK_NAME(draft, attributes, i),
@@ -33,6 +33,7 @@ warn_of_all(struct draft *draft, struct attribute_set *held, const struct reach 
 {
     warn_of_events(draft, held, reach);
     warn_of_rules(draft, held);
+    warn_of_values(draft);
     warn_of_others(draft);
     if (draft->definition.rules_used) {
         /* If the definition uses rules (definition_uses_rules()), check_timeouts() reports a

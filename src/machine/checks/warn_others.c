@@ -143,7 +143,10 @@ warn_of_effects(struct draft *draft)
             struct bytes name =
                 effect->creates ? effect->name : definition->attributes[effect->attribute].name;
             const struct machine *other = draft->others->find(draft->others->context, name);
-            if (other != NULL && !bytes_equal(name, definition->name)) {
+            if (bytes_equal(name, definition->name)) {
+                warn_of_sent_values(draft, effect, definition, item);
+            } else if (other != NULL) {
+                warn_of_sent_values(draft, effect, &other->definition, item);
                 warn_of_effect(draft, effect, name, &other->definition, item);
             }
         }

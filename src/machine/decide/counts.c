@@ -5,7 +5,7 @@
 #include "common/limits.h"
 
 bool
-counts_valid(struct bytes map)
+counts_valid(struct bytes map, int64_t least)
 {
     struct wire_reader reader = wire_reader_of(map);
     struct wire_token head, name, count;
@@ -15,7 +15,7 @@ counts_valid(struct bytes map)
     for (uint32_t i = 0; i < head.count; i++) {
         if (!wire_next(&reader, &name) || name.kind != WIRE_STR || name.bytes.size == 0 ||
             name.bytes.size > QO_RESOURCE_NAME_MAX || !wire_next(&reader, &count) ||
-            count.kind != WIRE_INTEGER || count.integer < 1 || count.integer > QO_COUNT_MAX) {
+            count.kind != WIRE_INTEGER || count.integer < least || count.integer > QO_COUNT_MAX) {
             return false;
         }
     }
@@ -61,6 +61,7 @@ counts_pair_next(struct counts_pair *pair)
     }
     int order = !pair->has_b ? -1 : !pair->has_a ? 1 : bytes_compare(pair->a.name, pair->b.name);
     pair->name = order <= 0 ? pair->a.name : pair->b.name;
+    pair->is_in_b = order >= 0;
     pair->in_a = order <= 0 ? pair->a.count : 0;
     pair->in_b = order >= 0 ? pair->b.count : 0;
     if (order <= 0) {

@@ -1,6 +1,6 @@
 /*
- * counts: reads attributes of type `counts`. Such a value maps names to whole numbers, for example
- * {mug: 2}, and is encoded as canonical MessagePack. Thread: any; pure.
+ * counts: reads attributes of type `counts` or `amounts`. Such a value maps names to whole numbers,
+ * for example {mug: 2}, and is encoded as canonical MessagePack. Thread: any; pure.
  */
 #ifndef MACHINE_DECIDE_COUNTS_H
 #define MACHINE_DECIDE_COUNTS_H
@@ -18,9 +18,9 @@ struct counts {
     int64_t count;
 };
 
-/* Returns whether a MessagePack map is a valid value of type `counts`: it has at most QO_COUNTS_MAX
- * names, each with a count from 1 to QO_COUNT_MAX. */
-bool counts_valid(struct bytes map);
+/* Returns whether a MessagePack map is a valid value: it has at most QO_COUNTS_MAX names, each with
+ * a number from `least` to QO_COUNT_MAX. */
+bool counts_valid(struct bytes map, int64_t least);
 
 /* Starts to iterate over a valid map, in the order of the names. */
 struct counts counts_begin(struct bytes map);
@@ -33,6 +33,7 @@ struct counts_pair {
     struct counts a, b;
     bool has_a, has_b;
     struct bytes name;
+    bool is_in_b;
     int64_t in_a, in_b; /* 0 if the map does not have the name. */
 };
 struct counts_pair counts_pair_begin(struct bytes a, struct bytes b);

@@ -95,6 +95,18 @@ read_brought(struct decision *decision)
 
 /* -- The rule -------------------------------------------------------------------------------- */
 
+/* Refuses the command because an expression has failed. Returns false. */
+static bool
+refuse_evaluation(const struct decision *decision, struct bytes attribute)
+{
+    const struct evaluation *evaluation = &decision->evaluation;
+    (void)refuse_attribute(decision->refusal,
+                           evaluation->why == MACHINE_MISSING ? evaluation->at : attribute,
+                           evaluation->why);
+    decision->refusal->item = evaluation->item;
+    return false;
+}
+
 /* Returns the position in `rules` of the first rule whose condition is true. If the command is
  * refused, fills `decision->refusal` and returns -1. */
 static int32_t
@@ -107,7 +119,7 @@ select_rule(struct decision *decision, const uint16_t *rules, uint32_t count)
         evaluation->absent = BYTES_NONE;
         bool holds = evaluate_condition(evaluation, definition->rules[rules[i]].when);
         if (evaluation->failed && !decision->command->timer) {
-            (void)refuse_attribute(decision->refusal, evaluation->at, evaluation->why);
+            (void)refuse_evaluation(decision, evaluation->at);
             return -1;
         }
         holds = holds && !evaluation->failed;
@@ -185,7 +197,7 @@ set_attributes(struct decision *decision)
         struct bytes name = declaration_of(decision, set->attribute)->name;
         struct value value = evaluate(&decision->evaluation, set->value);
         if (decision->evaluation.failed) {
-            return refuse_attribute(decision->refusal, name, decision->evaluation.why);
+            return refuse_evaluation(decision, name);
         }
         value =
             value_as_declared(decision->machine, set->attribute, value, decision->command->arena);

@@ -80,6 +80,9 @@ collect_attributes(struct evaluation *evaluation, const struct definition_effect
     made->fails = evaluation->failed;
     made->why = evaluation->why;
     made->at = evaluation->at;
+    if (made->fails && evaluation->item.data != NULL) {
+        made->item = arena_copy(evaluation->command->arena, evaluation->item);
+    }
 }
 
 /* Returns the number of order ids in the value, which is nil, one id or a list of ids. */

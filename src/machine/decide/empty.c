@@ -15,7 +15,7 @@ correct_empty(const struct machine *machine, struct attribute *attribute)
         return false;
     }
     enum machine_type type = machine_attribute_type(machine, (uint16_t)index);
-    bool wants_map = type == MACHINE_MAP || type == MACHINE_COUNTS;
+    bool wants_map = type == MACHINE_MAP || type == MACHINE_COUNTS || type == MACHINE_AMOUNTS;
     if (wants_map && attribute->type == VALUE_LIST) {
         attribute->type = VALUE_MAP;
         attribute->value = bytes_make(map, 1);

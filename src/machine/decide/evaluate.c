@@ -10,6 +10,7 @@
 
 #include "counts.h"
 #include "language/code.h"
+#include "lists.h"
 #include "opened.h"
 #include "wire/writer.h"
 
@@ -19,7 +20,8 @@ struct operand {
     bool boolean;
     int64_t integer;
     double number;
-    /* The characters of a string. For nil, the name of the absent attribute, or "actor". */
+    /* The characters of a string. For nil, the name of the absent attribute, or "actor". For
+     * amounts, the name of the attribute that they come from; `data` is NULL for counts. */
     struct bytes text;
     /* The value in MessagePack. Always set for lists and maps. For other types, set only if the
      * value was loaded from an attribute. */
@@ -85,7 +87,7 @@ operand_of(struct value value)
 }
 
 /* Returns the value of an attribute. An absent integer is 0, and an absent attribute of type
- * `counts` is an empty map. */
+ * `counts` or `amounts` is an empty map. */
 static struct operand
 load_attribute(const struct evaluation *evaluation, uint8_t attribute)
 {
@@ -95,17 +97,17 @@ load_attribute(const struct evaluation *evaluation, uint8_t attribute)
     if (value.type == VALUE_NIL && type == MACHINE_INTEGER) {
         return (struct operand){.type = VALUE_INTEGER};
     }
-    if (value.type == VALUE_NIL && type == MACHINE_COUNTS) {
-        return (struct operand){.type = VALUE_MAP, .encoded = bytes_make(none, sizeof none)};
+    if (value.type == VALUE_NIL && (type == MACHINE_COUNTS || type == MACHINE_AMOUNTS)) {
+        value = (struct value){VALUE_MAP, bytes_make(none, sizeof none)};
     }
     struct operand operand = operand_of(value);
-    if (value.type == VALUE_NIL) {
+    if (value.type == VALUE_NIL || type == MACHINE_AMOUNTS) {
         operand.text = machine_attribute_name(evaluation->machine, attribute);
     }
     return operand;
 }
 
-/* -- Sums ------------------------------------------------------------------------------------ */
+/* -- Arithmetic ------------------------------------------------------------------------------ */
 
 /* Marks the evaluation as failed, and returns nil. */
 static struct operand
@@ -114,6 +116,7 @@ fail_range(struct evaluation *evaluation, enum machine_why why)
     if (!evaluation->failed) {
         evaluation->failed = true;
         evaluation->why = why;
+        evaluation->item = BYTES_NONE;
     }
     return (struct operand){.type = VALUE_NIL};
 }
@@ -128,12 +131,25 @@ sum_integers(struct evaluation *evaluation, int64_t a, int64_t b, bool subtract)
     return (struct operand){.type = VALUE_INTEGER, .integer = sum};
 }
 
+/* Returns the map of `count` encoded pairs, and frees `pairs`. */
+static struct operand
+finish_map(const struct evaluation *evaluation, struct buf *pairs, uint32_t count)
+{
+    struct buf map = {0};
+    wire_put_map(&map, count);
+    buf_append(&map, pairs->data, pairs->size);
+    struct bytes encoded = arena_copy(evaluation->command->arena, buf_bytes(&map));
+    buf_free(pairs);
+    buf_free(&map);
+    return (struct operand){.type = VALUE_MAP, .encoded = encoded};
+}
+
 /* Adds or subtracts two values of type `counts`, such as {mug: 2}, name by name. A name whose
  * result is 0 is omitted. */
 static struct operand
 sum_counts(struct evaluation *evaluation, struct bytes a, struct bytes b, bool subtract)
 {
-    struct buf pairs = {0}, map = {0};
+    struct buf pairs = {0};
     struct counts_pair pair = counts_pair_begin(a, b);
     uint32_t count = 0;
     while (counts_pair_next(&pair)) {
@@ -150,23 +166,112 @@ sum_counts(struct evaluation *evaluation, struct bytes a, struct bytes b, bool s
     if (count > QO_COUNTS_MAX) {
         (void)fail_range(evaluation, MACHINE_MAX);
     }
-    wire_put_map(&map, count);
-    buf_append(&map, pairs.data, pairs.size);
-    struct bytes encoded = arena_copy(evaluation->command->arena, buf_bytes(&map));
-    buf_free(&pairs);
-    buf_free(&map);
-    return (struct operand){.type = VALUE_MAP, .encoded = encoded};
+    return finish_map(evaluation, &pairs, count);
+}
+
+/* Appends the string to the list, or removes it. The list may be absent. */
+static struct operand
+change_list(struct evaluation *evaluation, struct operand list, struct bytes text, bool subtract)
+{
+    struct arena *arena = evaluation->command->arena;
+    struct bytes items = list.type == VALUE_NIL ? BYTES_NONE : list.encoded;
+    if (subtract && !list_has_text(items, text)) {
+        return list;
+    }
+    struct bytes changed =
+        subtract ? list_remove_text(items, text, arena) : list_append_text(items, text, arena);
+    /* A canonical list of attributes cannot hold a longer value. */
+    return changed.size > UINT16_MAX ? fail_range(evaluation, MACHINE_MAX)
+                                     : (struct operand){.type = VALUE_LIST, .encoded = changed};
 }
 
 static struct operand
 sum_operands(struct evaluation *evaluation, struct operand a, struct operand b, bool subtract)
 {
+    if (b.type == VALUE_TEXT) {
+        return change_list(evaluation, a, b.text, subtract);
+    }
     if (a.type == VALUE_NIL || b.type == VALUE_NIL) {
-        return a.type == VALUE_NIL ? a : b;
+        return a.type == VALUE_NIL || a.type == VALUE_LIST ? a : b;
     }
     QO_ASSERT(a.type == b.type && (a.type == VALUE_INTEGER || a.type == VALUE_MAP));
     return a.type == VALUE_MAP ? sum_counts(evaluation, a.encoded, b.encoded, subtract)
                                : sum_integers(evaluation, a.integer, b.integer, subtract);
+}
+
+/* Multiplies each count by the amount of the same name. */
+static struct operand
+multiply_amounts(struct evaluation *evaluation, struct operand counts, struct operand amounts)
+{
+    struct buf pairs = {0};
+    struct counts_pair pair = counts_pair_begin(counts.encoded, amounts.encoded);
+    uint32_t count = 0;
+    while (!evaluation->failed && counts_pair_next(&pair)) {
+        int64_t product;
+        if (pair.in_a == 0) {
+            continue;
+        }
+        if (!pair.is_in_b) {
+            (void)fail_range(evaluation, MACHINE_MISSING);
+            evaluation->at = amounts.text;
+            evaluation->item = pair.name;
+        } else if (__builtin_mul_overflow(pair.in_a, pair.in_b, &product) ||
+                   product > QO_COUNT_MAX) {
+            (void)fail_range(evaluation, MACHINE_MAX);
+        } else {
+            wire_put_text(&pairs, pair.name);
+            wire_put_integer(&pairs, product);
+            count++;
+        }
+    }
+    struct operand result = finish_map(evaluation, &pairs, count);
+    result.text = amounts.text;
+    return result;
+}
+
+/* Runs `*`, `/`, min() or max(). */
+static struct operand
+run_arithmetic(struct evaluation *evaluation, uint8_t operation, struct operand a, struct operand b)
+{
+    struct operand result = {.type = VALUE_INTEGER};
+    if (a.type == VALUE_NIL || b.type == VALUE_NIL) {
+        return a.type == VALUE_NIL ? a : b;
+    }
+    if (a.type == VALUE_MAP) {
+        return a.text.data == NULL ? multiply_amounts(evaluation, a, b)
+                                   : multiply_amounts(evaluation, b, a);
+    }
+    if (operation == EXPRESSION_MULTIPLY) {
+        return __builtin_mul_overflow(a.integer, b.integer, &result.integer)
+                   ? fail_range(evaluation,
+                                (a.integer < 0) != (b.integer < 0) ? MACHINE_MIN : MACHINE_MAX)
+                   : result;
+    }
+    if (operation != EXPRESSION_DIVIDE) {
+        return (a.integer < b.integer) == (operation == EXPRESSION_MIN) ? a : b;
+    }
+    if (b.integer == 0 || (a.integer == INT64_MIN && b.integer == -1)) {
+        return fail_range(evaluation, MACHINE_MAX);
+    }
+    result.integer = a.integer / b.integer;
+    return result;
+}
+
+/* Runs sum() or size(). */
+static struct operand
+run_total(const struct evaluation *evaluation, uint8_t operation, struct operand of)
+{
+    struct operand total = {.type = VALUE_INTEGER};
+    if (of.type == VALUE_LIST) {
+        total.integer = list_items_begin(of.encoded).left;
+    } else if (of.type == VALUE_MAP && !evaluation->failed) {
+        static_assert(QO_COUNT_MAX <= INT64_MAX / QO_COUNTS_MAX, "the sum of a valid map fits");
+        struct counts counts = counts_begin(of.encoded);
+        while (counts_next(&counts)) {
+            total.integer += operation == EXPRESSION_SUM ? counts.count : 1;
+        }
+    }
+    return total;
 }
 
 /* -- Comparisons ----------------------------------------------------------------------------- */
@@ -218,6 +323,18 @@ compare_operands(const struct operand *a, const struct operand *b)
     return 0;
 }
 
+/* Whether no name has a higher count in `a` than in `b`. */
+static bool
+counts_are_within(struct bytes a, struct bytes b)
+{
+    struct counts_pair pair = counts_pair_begin(a, b);
+    bool within = true;
+    while (within && counts_pair_next(&pair)) {
+        within = pair.in_a <= pair.in_b;
+    }
+    return within;
+}
+
 static struct operand
 run_comparison(struct evaluation *evaluation, uint8_t operation, struct operand a, struct operand b)
 {
@@ -226,6 +343,14 @@ run_comparison(struct evaluation *evaluation, uint8_t operation, struct operand 
             evaluation->absent = a.type == VALUE_NIL ? a.text : b.text;
         }
         return boolean_operand(false);
+    }
+    if (operation == EXPRESSION_IN) {
+        return boolean_operand(list_has_text(b.encoded, a.text));
+    }
+    if (a.type == VALUE_MAP && operation > EXPRESSION_UNEQUAL) {
+        return boolean_operand(operation == EXPRESSION_LESS_OR_EQUAL
+                                   ? counts_are_within(a.encoded, b.encoded)
+                                   : counts_are_within(b.encoded, a.encoded));
     }
     int order = compare_operands(&a, &b);
     switch (operation) {
@@ -305,6 +430,24 @@ run_operand(const struct evaluation *evaluation, uint8_t operation, struct curso
     return true;
 }
 
+/* Runs `x in [A, B]`. `constants` is the code of A and B. */
+static struct operand
+run_one_of(struct evaluation *evaluation, struct operand x, struct bytes constants)
+{
+    struct cursor cursor = cursor_of(constants);
+    bool found = false;
+    while (!found && !cursor_done(&cursor)) {
+        struct operand constant = {.type = VALUE_INTEGER};
+        if (cursor_u8(&cursor) == EXPRESSION_INTEGER) {
+            constant.integer = (int64_t)cursor_le64(&cursor);
+        } else {
+            constant = text_operand(cursor_bytes16(&cursor));
+        }
+        found = run_comparison(evaluation, EXPRESSION_EQUAL, x, constant).boolean;
+    }
+    return boolean_operand(found);
+}
+
 static struct operand
 run_code(struct evaluation *evaluation, struct bytes code)
 {
@@ -322,6 +465,12 @@ run_code(struct evaluation *evaluation, struct bytes code)
             push(&stack, boolean_operand(!is_true(b)));
             continue;
         }
+        if (operation >= EXPRESSION_ONE_OF) {
+            push(&stack, operation == EXPRESSION_ONE_OF
+                             ? run_one_of(evaluation, b, cursor_bytes16(&cursor))
+                             : run_total(evaluation, operation, b));
+            continue;
+        }
         struct operand a = pop(&stack);
         if (operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT) {
             push(&stack, sum_operands(evaluation, a, b, operation == EXPRESSION_SUBTRACT));
@@ -329,6 +478,8 @@ run_code(struct evaluation *evaluation, struct bytes code)
             push(&stack, boolean_operand(is_true(a) && is_true(b)));
         } else if (operation == EXPRESSION_OR) {
             push(&stack, boolean_operand(is_true(a) || is_true(b)));
+        } else if (operation >= EXPRESSION_MULTIPLY && operation <= EXPRESSION_MAX) {
+            push(&stack, run_arithmetic(evaluation, operation, a, b));
         } else {
             push(&stack, run_comparison(evaluation, operation, a, b));
         }
@@ -337,15 +488,15 @@ run_code(struct evaluation *evaluation, struct bytes code)
     return stack.items[0];
 }
 
-/* Runs the code. If a sum is out of range, the error for the client must name an attribute, so this
- * function sets `evaluation->at` to the first attribute in the expression. */
+/* Runs the code. If a result is out of range, the error for the client must name an attribute, so
+ * this function sets `evaluation->at` to the first attribute in the expression. */
 static struct operand
 run_and_locate(struct evaluation *evaluation, struct bytes code)
 {
     const struct definition *definition = &evaluation->machine->definition;
     bool failed = evaluation->failed;
     struct operand result = run_code(evaluation, code);
-    if (evaluation->failed && !failed) {
+    if (evaluation->failed && !failed && evaluation->why != MACHINE_MISSING) {
         int32_t first = code_first_attribute(definition, code);
         /* A sum that contains no attribute usually adds a duration to `now`. */
         evaluation->at = first < 0 ? bytes_text("now") : definition->attributes[first].name;

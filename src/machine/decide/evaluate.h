@@ -13,11 +13,13 @@ struct evaluation {
     const struct machine *machine;
     const struct machine_command *command;
     const struct attribute_values *values;
-    /* Set if a sum is out of range. Then `why` is MACHINE_MIN or MACHINE_MAX. `at` is the name to
-     * report in the error: the first attribute in the expression, or `now`. */
+    /* Set if a result is out of range, or on a division by zero. Then `why` is MACHINE_MIN or
+     * MACHINE_MAX. `at` is the name to report in the error: the first attribute in the expression,
+     * or `now`. Also set if a name has no amount. Then `why` is MACHINE_MISSING, `item` is this
+     * name, and `at` is the attribute with the amounts. */
     bool failed;
     enum machine_why why;
-    struct bytes at;
+    struct bytes at, item;
     /* A comparison with an absent value is false. This is the name of the first such value, for the
      * error message: an attribute, or `actor`. The caller clears it before it evaluates a
      * condition. */

@@ -3,6 +3,7 @@
 #include "result.h"
 
 #include "counts.h"
+#include "lists.h"
 #include "names.h"
 #include "opened.h"
 
@@ -105,6 +106,21 @@ check_resource_names(const struct machine *machine, uint16_t state,
     return true;
 }
 
+static bool
+check_indexed_list(struct bytes name, struct bytes list, struct machine_refusal *refusal_out)
+{
+    struct list_items items = list_items_begin(list);
+    if (items.left > MACHINE_INDEXED_ITEMS_MAX) {
+        return refuse_attribute(refusal_out, name, MACHINE_MAX);
+    }
+    while (list_items_next(&items)) {
+        if (items.text.data == NULL) {
+            return refuse_attribute(refusal_out, name, MACHINE_TYPE);
+        }
+    }
+    return true;
+}
+
 bool
 result_check(const struct machine *machine, uint16_t state, const struct attribute_values *values,
              struct machine_refusal *refusal_out)
@@ -125,6 +141,10 @@ result_check(const struct machine *machine, uint16_t state, const struct attribu
         }
         if (exceeds(values, &attribute->max, value, true)) {
             return refuse_attribute(refusal_out, attribute->name, MACHINE_MAX);
+        }
+        if (value.type == VALUE_LIST && attribute->indexed &&
+            !check_indexed_list(attribute->name, value.encoded, refusal_out)) {
+            return false;
         }
     }
     return check_resource_names(machine, state, values, refusal_out);

@@ -7,9 +7,10 @@
 
 /* Returns whether an order with these attributes may be in the state. It may if the required
  * attributes and those that the state lists under `has` are present, all values are within their
- * `min` and `max`, and the attributes that name resources contain valid names. If not,
- * `refusal_out` describes the invalid attribute. If there are several, it describes the one whose
- * name sorts first. An invalid name of a resource is reported only if nothing else is wrong. */
+ * `min` and `max`, indexed lists have only a few strings, and the attributes that name resources
+ * contain valid names. If not, `refusal_out` describes the invalid attribute. If there are several,
+ * it describes the one whose name sorts first. An invalid name of a resource is reported only if
+ * nothing else is wrong. */
 bool result_check(const struct machine *machine, uint16_t state,
                   const struct attribute_values *values, struct machine_refusal *refusal_out);
 

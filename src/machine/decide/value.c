@@ -37,7 +37,9 @@ type_fits(enum machine_type type, const struct attribute *brought)
     case MACHINE_MAP:
         return brought->type == VALUE_MAP;
     case MACHINE_COUNTS:
-        return brought->type == VALUE_MAP && counts_valid(brought->value);
+    case MACHINE_AMOUNTS:
+        return brought->type == VALUE_MAP &&
+               counts_valid(brought->value, type == MACHINE_COUNTS ? 1 : 0);
     }
     return false;
 }

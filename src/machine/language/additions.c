@@ -1,57 +1,108 @@
 /* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
- * 4 (definition.h). There are two: the retention period `keep`, and the set of attributes that are
- * marked `personal`. Each addition begins with a tag of one byte. The additions are sorted by tag.
- * Thread: any; pure. */
+ * 4 or 5 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
+ * tag. Thread: any; pure. */
 #include "decode.h"
 #include "quantity.h"
 
-enum addition { ADDITION_END = 0, ADDITION_KEEP = 1, ADDITION_PERSONAL = 2 };
+enum addition {
+    ADDITION_END = 0,
+    ADDITION_KEEP = 1,
+    ADDITION_PERSONAL = 2,
+    ADDITION_FORGET = 3,
+    ADDITION_LOOSE = 4,
+};
 
+/* Returns the attributes that are personal, or those with a loose index. */
 static struct attribute_set
-personal_attributes(const struct definition *definition)
+marked_attributes(const struct definition *definition, enum addition tag)
 {
-    struct attribute_set personal = {{0, 0}};
+    struct attribute_set marked = {{0, 0}};
     for (uint16_t i = 0; i < definition->attributes_count; i++) {
-        if (definition->attributes[i].personal) {
-            set_add(&personal, i);
+        const struct definition_attribute *attribute = &definition->attributes[i];
+        if (tag == ADDITION_PERSONAL ? attribute->personal : attribute->loose) {
+            set_add(&marked, i);
         }
     }
-    return personal;
+    return marked;
+}
+
+bool
+definition_has_personal(const struct definition *definition)
+{
+    struct attribute_set personal = marked_attributes(definition, ADDITION_PERSONAL);
+    return !set_empty(&personal);
 }
 
 bool
 definition_has_additions(const struct definition *definition)
 {
-    struct attribute_set personal = personal_attributes(definition);
-    return definition->keep.data != NULL || !set_empty(&personal);
+    return definition->keep.data != NULL || definition_has_personal(definition);
+}
+
+static void
+put_period(struct buf *out, enum addition tag, struct bytes period)
+{
+    if (period.data != NULL) {
+        buf_put_u8(out, (uint8_t)tag);
+        buf_put_bytes8(out, period);
+    }
+}
+
+static void
+put_marked(struct buf *out, enum addition tag, const struct definition *definition)
+{
+    struct attribute_set marked = marked_attributes(definition, tag);
+    if (!set_empty(&marked)) {
+        buf_put_u8(out, (uint8_t)tag);
+        encode_set(out, &marked, definition->attributes_count);
+    }
 }
 
 void
 definition_put_additions(struct buf *out, const struct definition *definition)
 {
-    struct attribute_set personal = personal_attributes(definition);
-    if (definition->keep.data != NULL) {
-        buf_put_u8(out, ADDITION_KEEP);
-        buf_put_bytes8(out, definition->keep);
-    }
-    if (!set_empty(&personal)) {
-        buf_put_u8(out, ADDITION_PERSONAL);
-        encode_set(out, &personal, definition->attributes_count);
-    }
+    put_period(out, ADDITION_KEEP, definition->keep);
+    put_marked(out, ADDITION_PERSONAL, definition);
+    put_period(out, ADDITION_FORGET, definition->forget);
+    put_marked(out, ADDITION_LOOSE, definition);
     buf_put_u8(out, ADDITION_END);
 }
 
 static bool
-get_personal(struct cursor *cursor, struct definition *definition)
+get_marked(struct cursor *cursor, enum addition tag, struct definition *definition)
 {
-    struct attribute_set personal;
-    if (!decode_set(cursor, definition->attributes_count, &personal) || set_empty(&personal)) {
+    struct attribute_set marked;
+    bool valid = decode_set(cursor, definition->attributes_count, &marked) && !set_empty(&marked);
+    for (uint16_t i = 0; valid && i < definition->attributes_count; i++) {
+        struct definition_attribute *attribute = &definition->attributes[i];
+        if (tag == ADDITION_PERSONAL) {
+            attribute->personal = set_contains(&marked, i);
+        } else if (set_contains(&marked, i)) {
+            attribute->loose = true;
+            valid = attribute->indexed && attribute->type == MACHINE_STRING;
+        }
+    }
+    return valid;
+}
+
+static bool
+get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
+{
+    switch (tag) {
+    case ADDITION_KEEP:
+        definition->keep = cursor_bytes8(cursor);
+        return quantity_keep(definition->keep, &definition->keep_us);
+    case ADDITION_FORGET:
+        definition->forget = cursor_bytes8(cursor);
+        return quantity_keep(definition->forget, &definition->forget_us) &&
+               definition_has_personal(definition) &&
+               (definition->keep_us == 0 || definition->forget_us < definition->keep_us);
+    case ADDITION_PERSONAL:
+    case ADDITION_LOOSE:
+        return get_marked(cursor, (enum addition)tag, definition);
+    default:
         return false;
     }
-    for (uint16_t i = 0; i < definition->attributes_count; i++) {
-        definition->attributes[i].personal = set_contains(&personal, i);
-    }
-    return true;
 }
 
 bool
@@ -59,17 +110,9 @@ definition_get_additions(struct cursor *cursor, struct definition *definition)
 {
     uint8_t last = ADDITION_END, tag;
     for (; (tag = cursor_u8(cursor)) != ADDITION_END; last = tag) {
-        if (tag <= last) {
-            return false;
-        }
-        if (tag == ADDITION_KEEP) {
-            definition->keep = cursor_bytes8(cursor);
-            if (!quantity_keep(definition->keep, &definition->keep_us)) {
-                return false;
-            }
-        } else if (tag != ADDITION_PERSONAL || !get_personal(cursor, definition)) {
+        if (tag <= last || !get_addition(cursor, tag, definition)) {
             return false;
         }
     }
-    return !cursor->failed && last != ADDITION_END;
+    return !cursor->failed;
 }

@@ -23,6 +23,8 @@ code_type_of(enum machine_type type)
         return CODE_MAP;
     case MACHINE_COUNTS:
         return CODE_COUNTS;
+    case MACHINE_AMOUNTS:
+        return CODE_AMOUNTS;
     }
     return CODE_WRONG;
 }
@@ -48,24 +50,70 @@ is_numeric(enum code_type type)
     return type == CODE_INTEGER || type == CODE_NUMBER;
 }
 
+static bool
+is_map_of_integers(enum code_type type)
+{
+    return type == CODE_COUNTS || type == CODE_AMOUNTS;
+}
+
+static enum code_type
+type_of_arithmetic(enum expression_operation operation, enum code_type left, enum code_type right)
+{
+    bool is_sum = operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT;
+    if (left == CODE_INTEGER && right == CODE_INTEGER) {
+        return CODE_INTEGER;
+    }
+    if (is_sum && ((left == CODE_COUNTS && right == CODE_COUNTS) ||
+                   (left == CODE_LIST && right == CODE_TEXT))) {
+        return left;
+    }
+    bool one_of_each = left != right && is_map_of_integers(left) && is_map_of_integers(right);
+    return operation == EXPRESSION_MULTIPLY && one_of_each ? CODE_AMOUNTS : CODE_WRONG;
+}
+
+/* Whether an operation whose result is true or false accepts these operands. */
+static bool
+can_test(enum expression_operation operation, enum code_type left, enum code_type right)
+{
+    bool numbers = is_numeric(left) && is_numeric(right), same = left == right;
+    if (operation == EXPRESSION_EQUAL || operation == EXPRESSION_UNEQUAL) {
+        return numbers ||
+               (same && (left == CODE_TEXT || left == CODE_BOOLEAN || is_map_of_integers(left)));
+    }
+    if (operation == EXPRESSION_LESS || operation == EXPRESSION_GREATER) {
+        return numbers;
+    }
+    if (operation == EXPRESSION_LESS_OR_EQUAL || operation == EXPRESSION_GREATER_OR_EQUAL) {
+        return numbers || (same && left == CODE_COUNTS);
+    }
+    if (operation == EXPRESSION_IN) {
+        return left == CODE_TEXT && right == CODE_LIST;
+    }
+    if (operation == EXPRESSION_ONE_OF) {
+        return same && (left == CODE_TEXT || left == CODE_INTEGER);
+    }
+    QO_PRE(operation >= EXPRESSION_NOT && operation <= EXPRESSION_OR);
+    return same && left == CODE_BOOLEAN;
+}
+
+bool
+code_is_test(enum expression_operation operation)
+{
+    return (operation >= EXPRESSION_EQUAL && operation <= EXPRESSION_OR) ||
+           operation == EXPRESSION_IN || operation == EXPRESSION_ONE_OF;
+}
+
 enum code_type
 code_type_after(enum expression_operation operation, enum code_type left, enum code_type right)
 {
-    bool numbers = is_numeric(left) && is_numeric(right);
-    if (operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT) {
-        bool sum = left == right && (left == CODE_INTEGER || left == CODE_COUNTS);
-        return sum ? left : CODE_WRONG;
+    if (code_is_test(operation)) {
+        return can_test(operation, left, right) ? CODE_BOOLEAN : CODE_WRONG;
     }
-    if (operation == EXPRESSION_EQUAL || operation == EXPRESSION_UNEQUAL) {
-        bool same =
-            left == right && (left == CODE_TEXT || left == CODE_BOOLEAN || left == CODE_COUNTS);
-        return numbers || same ? CODE_BOOLEAN : CODE_WRONG;
+    if (operation == EXPRESSION_SUM || operation == EXPRESSION_SIZE) {
+        bool fits = is_map_of_integers(left) || (operation == EXPRESSION_SIZE && left == CODE_LIST);
+        return fits ? CODE_INTEGER : CODE_WRONG;
     }
-    if (operation >= EXPRESSION_LESS && operation <= EXPRESSION_GREATER_OR_EQUAL) {
-        return numbers ? CODE_BOOLEAN : CODE_WRONG;
-    }
-    QO_PRE(operation >= EXPRESSION_NOT && operation <= EXPRESSION_OR);
-    return left == CODE_BOOLEAN && right == CODE_BOOLEAN ? CODE_BOOLEAN : CODE_WRONG;
+    return type_of_arithmetic(operation, left, right);
 }
 
 /* -- Reading code ---------------------------------------------------------------------------- */
@@ -73,7 +121,8 @@ code_type_after(enum expression_operation operation, enum code_type left, enum c
 struct operation {
     enum expression_operation operation;
     uint16_t attribute; /* For EXPRESSION_ATTRIBUTE, _THERE and _MISSING. */
-    struct bytes text;
+    struct bytes text;  /* For EXPRESSION_TEXT; for EXPRESSION_ONE_OF, the constants. */
+    int64_t integer;
 };
 
 /* Reads the next operation. Returns false at the end of the code. If the operation is invalid, sets
@@ -87,53 +136,107 @@ next_operation(const struct definition *definition, struct cursor *code, struct 
     uint8_t operation = cursor_u8(code);
     *out = (struct operation){.operation = (enum expression_operation)operation};
     if (operation == EXPRESSION_INTEGER) {
-        (void)cursor_le64(code);
+        out->integer = (int64_t)cursor_le64(code);
     } else if (operation == EXPRESSION_NUMBER) {
         uint64_t bits = cursor_le64(code);
         double number;
         memcpy(&number, &bits, sizeof number);
         /* Rejects infinity and NaN. Also rejects -0, so that zero has only one encoding. */
         code->failed = code->failed || number - number != 0 || bits == UINT64_C(1) << 63;
-    } else if (operation == EXPRESSION_TEXT) {
+    } else if (operation == EXPRESSION_TEXT || operation == EXPRESSION_ONE_OF) {
         out->text = cursor_bytes16(code);
     } else if (operation >= EXPRESSION_ATTRIBUTE && operation <= EXPRESSION_MISSING) {
         out->attribute = cursor_u8(code);
         code->failed = code->failed || out->attribute >= definition->attributes_count;
     } else {
-        code->failed = operation < EXPRESSION_NIL || operation > EXPRESSION_OR;
+        code->failed = operation < EXPRESSION_NIL || operation > EXPRESSION_SIZE;
     }
     return !code->failed;
 }
 
-/* Returns the type of an expression. Sets `subtracts_counts_out` to whether the expression
- * subtracts values of type counts, which are maps from names to positive integers. */
+/* Returns the common type of the constants of EXPRESSION_ONE_OF. */
 static enum code_type
-check_types(const struct definition *definition, struct bytes code, bool *subtracts_counts_out)
+type_of_constants(const struct definition *definition, struct bytes constants)
+{
+    struct cursor cursor = cursor_of(constants);
+    struct operation constant;
+    enum expression_operation first = EXPRESSION_NIL;
+    while (next_operation(definition, &cursor, &constant)) {
+        first = first == EXPRESSION_NIL ? constant.operation : first;
+        if (constant.operation != first ||
+            (first != EXPRESSION_INTEGER && first != EXPRESSION_TEXT)) {
+            return CODE_WRONG;
+        }
+    }
+    return cursor.failed || first == EXPRESSION_NIL ? CODE_WRONG : code_type_alone(first);
+}
+
+/* Returns the traits of one operation. `left` is the type of its first operand. `before` is the
+ * previous operation, which has computed the last operand. */
+static uint32_t
+traits_of(enum expression_operation operation, enum code_type left, const struct operation *before)
+{
+    uint32_t traits = operation > EXPRESSION_OR ? CODE_NEEDS_FORMAT_5 : 0;
+    if (left == CODE_LIST) {
+        return CODE_NEEDS_FORMAT_5 | (operation == EXPRESSION_ADD ? CODE_APPENDS : 0);
+    }
+    if (left == CODE_COUNTS && operation == EXPRESSION_SUBTRACT) {
+        return CODE_SUBTRACTS_COUNTS;
+    }
+    if (left == CODE_COUNTS &&
+        (operation == EXPRESSION_LESS_OR_EQUAL || operation == EXPRESSION_GREATER_OR_EQUAL)) {
+        return CODE_NEEDS_FORMAT_5;
+    }
+    if (operation == EXPRESSION_MULTIPLY && left != CODE_INTEGER) {
+        return traits | CODE_MULTIPLIES_AMOUNTS;
+    }
+    if (operation == EXPRESSION_DIVIDE && before->operation != EXPRESSION_INTEGER) {
+        return traits | CODE_DIVIDES_BY_VARIABLE;
+    }
+    return traits;
+}
+
+/* Returns the type of an operation's result. `operands` has the types of its operands. */
+static enum code_type
+type_of_result(const struct definition *definition, const struct operation *operation,
+               const struct operation *before, const enum code_type *operands)
+{
+    uint32_t count = expression_operands(operation->operation);
+    if (operation->operation == EXPRESSION_ATTRIBUTE) {
+        return code_type_of(definition->attributes[operation->attribute].type);
+    }
+    if (count == 0) {
+        return code_type_alone(operation->operation);
+    }
+    if (operation->operation == EXPRESSION_DIVIDE && before->operation == EXPRESSION_INTEGER &&
+        before->integer == 0) {
+        return CODE_WRONG;
+    }
+    return code_type_after(operation->operation, operands[0],
+                           operation->operation == EXPRESSION_ONE_OF
+                               ? type_of_constants(definition, operation->text)
+                               : operands[count - 1]);
+}
+
+/* Returns the type of an expression, and sets `traits_out` to its bits of enum code_trait. */
+static enum code_type
+check_types(const struct definition *definition, struct bytes code, uint32_t *traits_out)
 {
     struct cursor cursor = cursor_of(code);
-    struct operation operation;
+    struct operation operation, before = {.operation = EXPRESSION_NIL};
     enum code_type stack[EXPRESSION_DEPTH_MAX] = {CODE_WRONG};
     uint32_t depth = 0;
-    *subtracts_counts_out = false;
-    while (next_operation(definition, &cursor, &operation)) {
-        uint32_t operands = operation.operation < EXPRESSION_ADD    ? 0
-                            : operation.operation == EXPRESSION_NOT ? 1
-                                                                    : 2;
+    *traits_out = 0;
+    for (; next_operation(definition, &cursor, &operation); before = operation) {
+        uint32_t operands = expression_operands(operation.operation);
         if (depth < operands || depth - operands >= EXPRESSION_DEPTH_MAX) {
             return CODE_WRONG;
         }
         depth -= operands;
-        *subtracts_counts_out =
-            *subtracts_counts_out ||
-            (operation.operation == EXPRESSION_SUBTRACT && stack[depth] == CODE_COUNTS);
         if (operands > 0) {
-            stack[depth] =
-                code_type_after(operation.operation, stack[depth], stack[depth + operands - 1]);
-        } else if (operation.operation == EXPRESSION_ATTRIBUTE) {
-            stack[depth] = code_type_of(definition->attributes[operation.attribute].type);
-        } else {
-            stack[depth] = code_type_alone(operation.operation);
+            *traits_out |= traits_of(operation.operation, stack[depth], &before);
         }
+        stack[depth] = type_of_result(definition, &operation, &before, &stack[depth]);
         if (stack[depth] == CODE_WRONG) {
             return CODE_WRONG;
         }
@@ -145,16 +248,16 @@ check_types(const struct definition *definition, struct bytes code, bool *subtra
 enum code_type
 code_type(const struct definition *definition, struct bytes code)
 {
-    bool subtracts_counts;
-    return check_types(definition, code, &subtracts_counts);
+    uint32_t traits;
+    return check_types(definition, code, &traits);
 }
 
 bool
-code_subtracts_counts(const struct definition *definition, struct bytes code)
+code_has_trait(const struct definition *definition, struct bytes code, enum code_trait trait)
 {
-    bool subtracts_counts;
-    (void)check_types(definition, code, &subtracts_counts);
-    return subtracts_counts;
+    uint32_t traits;
+    (void)check_types(definition, code, &traits);
+    return (traits & (uint32_t)trait) != 0;
 }
 
 /* Returns whether an expression of type CODE_TEXT always yields a value that the enum attribute
@@ -214,30 +317,94 @@ code_first_attribute(const struct definition *definition, struct bytes code)
     return -1;
 }
 
-/* Returns whether an absent attribute of this type evaluates to nil. Only two types do not: an
- * absent integer evaluates to 0, and an absent attribute of type counts to an empty map. */
+struct attribute_set
+code_copies(const struct definition *definition, struct bytes code)
+{
+    struct cursor cursor = cursor_of(code);
+    struct operation operation;
+    struct attribute_set stack[EXPRESSION_DEPTH_MAX + 1] = {{{0, 0}}};
+    enum code_type type = code_type(definition, code);
+    uint32_t depth = 0;
+    while (type != CODE_WRONG && next_operation(definition, &cursor, &operation)) {
+        depth -= expression_operands(operation.operation);
+        struct attribute_set copies = {{0, 0}};
+        if (operation.operation == EXPRESSION_ATTRIBUTE) {
+            set_add(&copies, operation.attribute);
+        } else if (operation.operation == EXPRESSION_MIN || operation.operation == EXPRESSION_MAX ||
+                   (operation.operation == EXPRESSION_ADD && type != CODE_INTEGER)) {
+            copies = set_union(stack[depth], stack[depth + 1]);
+        } else if (operation.operation == EXPRESSION_SUBTRACT && type != CODE_INTEGER) {
+            copies = stack[depth];
+        }
+        stack[depth++] = copies;
+    }
+    return stack[0];
+}
+
+/* -- Absent values --------------------------------------------------------------------------- */
+
+/* Returns whether an absent attribute of this type evaluates to nil. An absent integer evaluates to
+ * 0, and absent counts or amounts to an empty map. */
 static bool
 is_nil_if_absent(enum machine_type type)
 {
-    return type != MACHINE_INTEGER && type != MACHINE_COUNTS;
+    return type != MACHINE_INTEGER && !is_map_of_integers(code_type_of(type));
 }
 
-struct attribute_set
+/* An expression of type list is a list attribute, followed by pairs of a string and `+` or `-`. It
+ * has a value if the list or one of the appended strings has one. */
+static struct code_needs
+needs_of_list(const struct definition *definition, struct bytes code)
+{
+    struct cursor cursor = cursor_of(code);
+    struct operation string = {.operation = EXPRESSION_NIL}, sign;
+    struct code_needs needs = {.all = {{0, 0}}};
+    (void)next_operation(definition, &cursor, &string);
+    set_add(&needs.any, string.attribute);
+    while (next_operation(definition, &cursor, &string) &&
+           next_operation(definition, &cursor, &sign)) {
+        if (sign.operation == EXPRESSION_ADD && string.operation != EXPRESSION_ATTRIBUTE) {
+            return (struct code_needs){.all = {{0, 0}}};
+        }
+        if (sign.operation == EXPRESSION_ADD) {
+            set_add(&needs.any, string.attribute);
+        }
+    }
+    return needs;
+}
+
+struct code_needs
 code_needs(const struct definition *definition, struct bytes code)
 {
     struct cursor cursor = cursor_of(code);
-    struct operation operation = {.operation = EXPRESSION_NIL};
-    struct attribute_set needs = {{0, 0}}, none = {{0, 0}};
+    struct operation operation;
+    struct code_needs needs = {.all = {{0, 0}}};
+    enum code_type type = code_type(definition, code);
+    if (type == CODE_LIST) {
+        return needs_of_list(definition, code);
+    }
+    bool is_test = false;
     while (next_operation(definition, &cursor, &operation)) {
-        if (operation.operation == EXPRESSION_ATTRIBUTE &&
-            is_nil_if_absent(definition->attributes[operation.attribute].type)) {
-            set_add(&needs, operation.attribute);
+        is_test = code_is_test(operation.operation);
+        if (operation.operation != EXPRESSION_ATTRIBUTE) {
+            continue;
+        }
+        /* The lists and strings in an integer expression are in size(), which always has a
+         * value. */
+        enum machine_type of = definition->attributes[operation.attribute].type;
+        if (type == CODE_INTEGER ? of == MACHINE_TIMESTAMP : is_nil_if_absent(of)) {
+            set_add(&needs.all, operation.attribute);
         }
     }
     /* The code is in postfix order, so the last operation is the outermost one. A comparison is
      * never nil, even if an operand is. */
-    bool may_be_nil = operation.operation == EXPRESSION_ATTRIBUTE ||
-                      operation.operation == EXPRESSION_ADD ||
-                      operation.operation == EXPRESSION_SUBTRACT;
-    return may_be_nil ? needs : none;
+    return is_test ? (struct code_needs){.all = {{0, 0}}} : needs;
+}
+
+bool
+code_needs_are_met(const struct code_needs *needs, struct attribute_set present)
+{
+    struct attribute_set missing = set_without(needs->all, present);
+    struct attribute_set found = set_without(needs->any, set_without(needs->any, present));
+    return set_empty(&missing) && (set_empty(&needs->any) || !set_empty(&found));
 }

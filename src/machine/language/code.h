@@ -6,9 +6,15 @@
  * evaluation cannot fail on a type. A value of type counts is a map from names to positive
  * integers. These are the operands of each operation:
  *
- *   + -                 two integers (times are integers), or two counts
- *   = !=                two numbers (integer or binary64), strings, booleans or counts
- *   < <= > >=           two numbers (integer or binary64)
+ *   + -                 two integers (times are integers), two counts, or a list and a string
+ *   *                   two integers, or counts and amounts in either sequence
+ *   /, min, max         two integers; the divisor is not the constant 0
+ *   = !=                two numbers (integer or binary64), strings, booleans, counts or amounts
+ *   < >                 two numbers (integer or binary64)
+ *   <= >=               two numbers, or two counts
+ *   in                  a string and a list; or a string or an integer, and constants of its type
+ *   sum                 counts or amounts
+ *   size                counts, amounts or a list
  *   not, and, or        booleans
  *   nil                 valid only as a whole expression; setting an attribute to nil removes it
  *
@@ -30,6 +36,7 @@ enum code_type {
     CODE_COUNTS,
     CODE_LIST,
     CODE_MAP,
+    CODE_AMOUNTS,
 };
 
 /* Returns the type of an attribute's value. */
@@ -39,8 +46,11 @@ enum code_type code_type_of(enum machine_type type);
  * whose type depends on the attribute. */
 enum code_type code_type_alone(enum expression_operation operation);
 
-/* Returns the result type of an operation on two operands. For EXPRESSION_NOT, pass its operand
- * twice. */
+/* Whether an operation with operands has the result true or false. */
+bool code_is_test(enum expression_operation operation);
+
+/* Returns the result type of an operation on two operands. If the operation has only one, pass it
+ * twice. For EXPRESSION_ONE_OF, `right` is the type of the constants. */
 enum code_type code_type_after(enum expression_operation operation, enum code_type left,
                                enum code_type right);
 
@@ -58,9 +68,17 @@ code_is_nil(struct bytes code)
     return code.size == 1 && code.data[0] == EXPRESSION_NIL;
 }
 
-/* Whether the expression subtracts counts. Such an expression can fail: if a count falls below 0,
- * the command is refused. */
-bool code_subtracts_counts(const struct definition *definition, struct bytes code);
+/* The parts of an expression that matter to the checks of a definition, as bits. */
+enum code_trait {
+    /* These three can refuse a command even if all numbers are small. */
+    CODE_SUBTRACTS_COUNTS = 1,
+    CODE_DIVIDES_BY_VARIABLE = 2,
+    CODE_MULTIPLIES_AMOUNTS = 4,
+    CODE_APPENDS = 8,
+    CODE_NEEDS_FORMAT_5 = 16,
+};
+/* Whether the expression has the trait. Empty code has none. */
+bool code_has_trait(const struct definition *definition, struct bytes code, enum code_trait trait);
 
 /* Whether the expression contains the operation. */
 bool code_contains(const struct definition *definition, struct bytes code,
@@ -69,7 +87,16 @@ bool code_contains(const struct definition *definition, struct bytes code,
 /* Returns the first attribute whose value the expression uses, or -1. */
 int32_t code_first_attribute(const struct definition *definition, struct bytes code);
 
-/* Returns the attributes that must be present for a valid expression to have a value. */
-struct attribute_set code_needs(const struct definition *definition, struct bytes code);
+/* Returns the attributes whose values become the result, or items of it. */
+struct attribute_set code_copies(const struct definition *definition, struct bytes code);
+
+/* The attributes that must be present for an expression to have a value: all of `all`, and one of
+ * `any` unless that is empty. For example, `list + string` needs only one of the two. */
+struct code_needs {
+    struct attribute_set all, any;
+};
+/* Returns the needs of a valid expression. */
+struct code_needs code_needs(const struct definition *definition, struct bytes code);
+bool code_needs_are_met(const struct code_needs *needs, struct attribute_set present);
 
 #endif

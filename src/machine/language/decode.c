@@ -15,7 +15,7 @@ get_bound(struct cursor *cursor, const struct definition_attribute *attribute,
     uint8_t kind = cursor_u8(cursor);
     if (kind == BOUND_INTEGER) {
         bound->integer = (int64_t)cursor_le64(cursor);
-        if (type != CODE_INTEGER && type != CODE_COUNTS) {
+        if (type != CODE_INTEGER && type != CODE_COUNTS && type != CODE_AMOUNTS) {
             return false;
         }
     } else if (kind == BOUND_NUMBER) {
@@ -40,7 +40,7 @@ get_attribute(struct cursor *cursor, struct definition *definition,
 {
     uint8_t type = cursor_u8(cursor), flags = cursor_u8(cursor);
     bool rules = definition->rules_used;
-    if (cursor->failed || type < MACHINE_STRING || type > (rules ? MACHINE_COUNTS : MACHINE_MAP) ||
+    if (cursor->failed || type < MACHINE_STRING || type > (rules ? MACHINE_AMOUNTS : MACHINE_MAP) ||
         flags > (rules ? 63 : 7) || !QO_IMPLIES(!rules && (flags & 4) != 0, (flags & 3) == 3)) {
         return false;
     }
@@ -131,19 +131,33 @@ get_kinds(struct cursor *cursor, struct definition *definition)
 
 static bool
 get_timeout(struct cursor *cursor, const struct definition *definition,
-            struct definition_state *state)
+            struct definition_timeout *timeout)
 {
-    int64_t after_us = (int64_t)cursor_le64(cursor);
-    int64_t least = state->timeout_at ? -DURATION_US_MAX : DURATION_US_MIN;
-    if (after_us < least || after_us > DURATION_US_MAX || after_us % DURATION_US_MIN != 0) {
+    timeout->us = (int64_t)cursor_le64(cursor);
+    timeout->event = cursor_le16(cursor);
+    int64_t least = timeout->at ? -DURATION_US_MAX : DURATION_US_MIN;
+    if (timeout->us < least || timeout->us > DURATION_US_MAX ||
+        timeout->us % DURATION_US_MIN != 0) {
         return false;
     }
-    state->timeout_us = after_us;
-    state->timeout_event = cursor_le16(cursor);
-    return !state->timeout_at ||
-           (decode_attribute_of(cursor, definition, 1u << CODE_INTEGER,
-                                &state->timeout_attribute) &&
-            definition->attributes[state->timeout_attribute].type == MACHINE_TIMESTAMP);
+    return !timeout->at ||
+           (decode_attribute_of(cursor, definition, 1u << CODE_INTEGER, &timeout->attribute) &&
+            definition->attributes[timeout->attribute].type == MACHINE_TIMESTAMP);
+}
+
+static bool
+get_timeouts(struct cursor *cursor, const struct definition *definition,
+             struct definition_state *state)
+{
+    uint8_t count = cursor_u8(cursor);
+    bool valid = count >= 1 && count <= MACHINE_TIMEOUTS_MAX;
+    for (; valid && state->timeouts_count < count; state->timeouts_count++) {
+        struct definition_timeout *timeout = &state->timeouts[state->timeouts_count];
+        uint8_t at = cursor_u8(cursor);
+        timeout->at = at == 1;
+        valid = at <= 1 && get_timeout(cursor, definition, timeout);
+    }
+    return valid;
 }
 
 static bool
@@ -151,13 +165,15 @@ get_state(struct cursor *cursor, const struct definition *definition,
           struct definition_state *state)
 {
     uint8_t flags = cursor_u8(cursor);
-    bool timeout = (flags & 2) != 0;
-    state->final = (flags & 1) != 0;
-    state->timeout_at = (flags & 4) != 0;
-    if ((state->final && timeout) || (state->timeout_at && !timeout) ||
-        flags > (definition->rules_used ? 6 : 2) ||
+    bool single = (flags & 2) != 0;
+    state->final = flags == 1;
+    state->lists_timeouts = flags == 8;
+    state->timeouts_count = single ? 1 : 0;
+    state->timeouts[0].at = flags == 6;
+    if ((flags > 2 && !(definition->rules_used && (flags == 6 || flags == 8))) ||
         !decode_set(cursor, definition->attributes_count, &state->has) ||
-        (timeout && !get_timeout(cursor, definition, state))) {
+        (single && !get_timeout(cursor, definition, &state->timeouts[0])) ||
+        (state->lists_timeouts && !get_timeouts(cursor, definition, state))) {
         return false;
     }
     return !definition->rules_used || (decode_held_kinds(cursor, definition, &state->holds) &&
@@ -269,12 +285,36 @@ get_creations(struct cursor *cursor, struct definition *definition)
     return true;
 }
 
-/* Whether a timeout may send the event of this edge: the edge must leave the state and require no
- * attributes. */
+/* Whether a timeout may send the event of this edge. It must require no attributes, and it must
+ * leave the state. Under `timeouts`, it may also stay there without `restart`. */
 static bool
 suits_timeout(const struct definition *definition, const struct definition_edge *edge)
 {
-    return edge->to != edge->from && set_empty(&definition->rules[edge->rule].requires);
+    const struct definition_rule *rule = &definition->rules[edge->rule];
+    bool may_stay = definition->states[edge->from].lists_timeouts && !rule->restart;
+    return (edge->to != edge->from || may_stay) && set_empty(&rule->requires);
+}
+
+/* Whether each timeout of the state has an edge, and all its edges suit it. `first` is the first
+ * edge of the state, whose edges are the last ones in the table. */
+static bool
+timeouts_have_edges(const struct definition *definition, const struct definition_state *state,
+                    uint32_t first)
+{
+    for (uint8_t t = 0; t < state->timeouts_count; t++) {
+        bool found = false;
+        for (uint32_t i = first; i < definition->edges_count; i++) {
+            const struct definition_edge *edge = &definition->edges[i];
+            if (edge->event == state->timeouts[t].event && !suits_timeout(definition, edge)) {
+                return false;
+            }
+            found = found || edge->event == state->timeouts[t].event;
+        }
+        if (!found) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool
@@ -299,7 +339,6 @@ get_edges_of_state(struct cursor *cursor, struct definition *definition, uint16_
     if (cursor->failed || (state->final && count > 0)) {
         return false;
     }
-    bool timeout_leaves = !state_has_timeout(state);
     const struct definition_edge *before = NULL;
     uint32_t position = 0; /* The position among the entries of the same event. */
     for (uint16_t i = 0; i < count; i++) {
@@ -312,16 +351,10 @@ get_edges_of_state(struct cursor *cursor, struct definition *definition, uint16_
         if (position > 0 && !may_follow(&definition->rules[before->rule], position)) {
             return false;
         }
-        if (state_has_timeout(state) && edge.event == state->timeout_event) {
-            if (!suits_timeout(definition, &edge)) {
-                return false;
-            }
-            timeout_leaves = true;
-        }
         definition->edges[definition->edges_count] = edge;
         before = &definition->edges[definition->edges_count++];
     }
-    return timeout_leaves;
+    return timeouts_have_edges(definition, state, definition->edges_count - count);
 }
 
 static bool
@@ -376,7 +409,7 @@ get_heading(struct cursor *cursor, struct definition *definition, bool *earlier_
     uint8_t format = cursor_u8(cursor);
     definition->line = cursor_le32(cursor);
     definition->column = cursor_le32(cursor);
-    *more_out = format == COMPILED_FORMAT_MORE;
+    *more_out = format == COMPILED_FORMAT_MORE || format == COMPILED_FORMAT_5;
     format = *more_out ? cursor_u8(cursor) : format;
     *earlier_out = format == COMPILED_FORMAT_EARLIER;
     definition->rules_used = format == COMPILED_FORMAT_RULES || format == COMPILED_FORMAT_EARLIER;
@@ -407,5 +440,6 @@ definition_decode(struct bytes compiled, struct definition *definition)
            (!rules || get_creations(&cursor, definition)) && get_edges(&cursor, definition) &&
            (!more || definition_get_additions(&cursor, definition)) && cursor_done(&cursor) &&
            is_all_used(definition) && definition_uses_format_3(definition) == earlier &&
+           encode_format(definition) == compiled.data[0] &&
            rules == definition_uses_rules(definition, definition->rules, definition->rules_count);
 }

@@ -1,7 +1,7 @@
 /*
  * decode: functions for reading a compiled definition, which decode.c, decode_rule.c and
  * additions.c share. They return false for bytes that the encoder never writes. This header also
- * declares encode_set(), which encode.c and additions.c share. definition.h describes the format.
+ * declares the functions of encode.c that these files use. definition.h describes the format.
  *
  * Thread: any.
  */
@@ -10,6 +10,8 @@
 
 #include "definition.h"
 
+/* Returns the first byte of the compiled form. */
+uint8_t encode_format(const struct definition *definition);
 /* Appends a set of attributes. */
 void encode_set(struct buf *out, const struct attribute_set *set, uint16_t attributes_count);
 /* Reads a sorted set of attributes. */

@@ -2,6 +2,7 @@
  * Thread: any. */
 #include "definition.h"
 
+#include "code.h"
 #include "common/assert.h"
 
 bool
@@ -73,8 +74,9 @@ definition_add_with(struct definition *definition, struct definition_with with)
 static bool
 attribute_uses_rules(const struct definition_attribute *attribute)
 {
-    return attribute->type == MACHINE_COUNTS || attribute->indexed ||
-           attribute->min.kind != BOUND_NONE || attribute->max.kind != BOUND_NONE ||
+    return attribute->type == MACHINE_COUNTS || attribute->type == MACHINE_AMOUNTS ||
+           attribute->indexed || attribute->min.kind != BOUND_NONE ||
+           attribute->max.kind != BOUND_NONE ||
            (attribute->unique && !(attribute->required && attribute->immutable));
 }
 
@@ -87,7 +89,7 @@ definition_uses_rules(const struct definition *definition, const struct definiti
         uses = uses || attribute_uses_rules(&definition->attributes[i]);
     }
     for (uint16_t i = 0; i < definition->states_count; i++) {
-        uses = uses || definition->states[i].timeout_at;
+        uses = uses || definition->states[i].lists_timeouts || definition->states[i].timeouts[0].at;
     }
     for (uint32_t i = 0; i < rules_count; i++) {
         uses =
@@ -101,7 +103,7 @@ definition_uses_format_3(const struct definition *definition)
 {
     bool has = false;
     for (uint16_t i = 0; i < definition->states_count; i++) {
-        has = has || definition->states[i].timeout_us < 0;
+        has = has || definition->states[i].timeouts[0].us < 0;
     }
     for (uint16_t i = 0; i < definition->creations_count; i++) {
         has = has || definition->rules[definition->creations[i].rule].roles_given;
@@ -111,6 +113,37 @@ definition_uses_format_3(const struct definition *definition)
         has = has || (kind->used && definition->attributes[kind->attribute].type == MACHINE_LIST);
     }
     return has;
+}
+
+static bool
+expressions_use_format_5(const struct definition *definition)
+{
+    bool uses = false;
+    for (uint16_t i = 0; i < definition->rules_count; i++) {
+        uses = uses || code_has_trait(definition, definition->rules[i].when, CODE_NEEDS_FORMAT_5);
+    }
+    for (uint32_t i = 0; i < definition->sets_count; i++) {
+        uses = uses || code_has_trait(definition, definition->sets[i].value, CODE_NEEDS_FORMAT_5);
+    }
+    for (uint32_t i = 0; i < definition->withs_count; i++) {
+        uses = uses || code_has_trait(definition, definition->withs[i].value, CODE_NEEDS_FORMAT_5);
+    }
+    return uses;
+}
+
+bool
+definition_uses_format_5(const struct definition *definition)
+{
+    bool uses = definition->forget_us != 0;
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        const struct definition_attribute *attribute = &definition->attributes[i];
+        uses = uses || attribute->type == MACHINE_AMOUNTS || attribute->loose ||
+               (attribute->type == MACHINE_LIST && attribute->indexed);
+    }
+    for (uint16_t i = 0; i < definition->states_count; i++) {
+        uses = uses || definition->states[i].lists_timeouts;
+    }
+    return uses || expressions_use_format_5(definition);
 }
 
 struct attribute_set

@@ -52,6 +52,14 @@
  *   content   = format:u8 (1, 2 or 3) content of that format, addition*, 0:u8
  *   addition  = 1:u8 keep:bytes8, as in the source | 2:u8 personal:set
  *
+ * Format 5 has the layout of format 4, but may have no additions. A definition has format 5 if it
+ * uses a feature that definition_uses_format_5() lists. It then always uses rules, unless `forget`
+ * is the only such feature.
+ *
+ *   state     = … flags:u8 (8 `timeouts`) has:set count:u8 timeout*  held kinds:le32
+ *   timeout   = at:u8 after_us:le64 event:le16, and if `at` is 1: attribute:u8
+ *   addition  = … | 3:u8 forget:bytes8, as in the source | 4:u8 loose:set
+ *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
  */
@@ -71,6 +79,7 @@ enum {
     COMPILED_FORMAT_RULES = 2,   /* Needs a cluster of LEVEL_4. */
     COMPILED_FORMAT_EARLIER = 3, /* Needs LEVEL_5. */
     COMPILED_FORMAT_MORE = 4,    /* Needs LEVEL_5. */
+    COMPILED_FORMAT_5 = 5,       /* Needs LEVEL_6. */
     COMPILED_HEADER_SIZE = 9,    /* Bytes before the content. */
     VERSION_MAX_BITS = 31,
 };
@@ -146,6 +155,7 @@ struct definition_attribute {
     struct bytes name;
     enum machine_type type;
     bool required, immutable, unique, indexed;
+    bool loose;                    /* `indexed: loose`. Implies `indexed`. */
     bool personal;                 /* order.forget erases the value. */
     uint32_t values, values_count; /* For an enum: its values, a sorted range of `texts`. */
     /* For an enum: the enum attributes that have no other values than this one. Not encoded. */
@@ -164,24 +174,34 @@ struct definition_kind {
     uint16_t attribute;
 };
 
+struct definition_timeout {
+    /* If `at` is set, the timeout expires `us` after the time in `attribute`, or before that time
+     * if `us` is negative. Otherwise it expires when the order has been in the state for `us`. */
+    int64_t us;
+    bool at;
+    uint16_t event, attribute;
+};
+
 struct definition_state {
     struct bytes name;
     bool final;
-    /* If set, the timeout expires `timeout_us` after the time in `timeout_attribute`, or before
-     * that time if `timeout_us` is negative. */
-    bool timeout_at;
-    /* If `timeout_at` is not set: how long an order may be in the state before the timeout expires,
-     * or 0 if the state has no timeout. */
-    int64_t timeout_us;
-    uint16_t timeout_event, timeout_attribute;
+    bool lists_timeouts; /* The state has `timeouts` instead of `timeout`. */
+    uint8_t timeouts_count;
+    struct definition_timeout timeouts[MACHINE_TIMEOUTS_MAX]; /* In the sequence of the source. */
     struct attribute_set has;
     uint32_t holds; /* The kinds of resources that an order holds here, one bit for each. */
 };
 
+/* Whether a timeout of the state sends the event. */
 static inline bool
-state_has_timeout(const struct definition_state *state)
+state_sends_event(const struct definition_state *state, uint16_t event)
 {
-    return state->timeout_at || state->timeout_us != 0;
+    for (uint8_t i = 0; i < state->timeouts_count; i++) {
+        if (state->timeouts[i].event == event) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* In the source, an event consists of one or more entries: YAML maps with `from`, `to` and so on. A
@@ -243,6 +263,9 @@ struct definition {
     /* The retention period as written in the source; `data` is NULL if there is none. */
     struct bytes keep;
     int64_t keep_us; /* `keep` in microseconds, or 0 if everything is kept forever. */
+    /* The same for `forget`, the period after which ended orders lose their personal data. */
+    struct bytes forget;
+    int64_t forget_us;
     /* The result of definition_uses_rules(). If set, decide_rules.c decides commands. */
     bool rules_used;
     uint16_t initial;
@@ -277,9 +300,9 @@ void definition_add_effect(struct definition *definition, struct definition_effe
 void definition_add_with(struct definition *definition, struct definition_with with);
 
 /* Whether the tables need format 2: they contain conditions, `set`, `then`, `create`, resources, a
- * timeout `at` a time, counts, `indexed`, `min` or `max`, or a `unique` attribute that is not both
- * required and immutable. `rules` is a separate argument, because the compiler calls this function
- * while the rules are still in its draft (draft.h). */
+ * timeout `at` a time, `timeouts`, counts, amounts, `indexed`, `min` or `max`, or a `unique`
+ * attribute that is not both required and immutable. `rules` is a separate argument, because the
+ * compiler calls this function while the rules are still in its draft (draft.h). */
 bool definition_uses_rules(const struct definition *definition, const struct definition_rule *rules,
                            uint32_t rules_count);
 
@@ -287,8 +310,14 @@ bool definition_uses_rules(const struct definition *definition, const struct def
  * the resources that they use in an attribute of type list. */
 bool definition_uses_format_3(const struct definition *definition);
 
-/* Whether the definition has additions (`keep` or `personal` attributes), which need format 4. */
+/* Whether the definition has `timeouts`, `forget`, amounts, an indexed list, a loose index, or an
+ * expression that needs format 5 (code.h). */
+bool definition_uses_format_5(const struct definition *definition);
+
+/* Whether the definition has `keep` or `personal` attributes, which need format 4 or 5. */
 bool definition_has_additions(const struct definition *definition);
+/* Whether an attribute is `personal`. */
+bool definition_has_personal(const struct definition *definition);
 /* Append and read the additions, and the 0 after them. */
 void definition_put_additions(struct buf *out, const struct definition *definition);
 bool definition_get_additions(struct cursor *cursor, struct definition *definition);

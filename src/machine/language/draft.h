@@ -73,9 +73,19 @@ struct draft_attribute {
     struct pair min, max;
 };
 struct draft_state {
-    const struct node *timeout_key, *timeout_event, *has, *holds;
+    const struct node *timeout_key, *has, *holds;
+    const struct node *timeout_events[MACHINE_TIMEOUTS_MAX];
 };
 
+/* A comparison of an attribute with nil. */
+struct draft_nil_test {
+    const struct draft_nil_test *next;
+    struct node place;
+    uint16_t attribute;
+    bool missing; /* `= nil` instead of `!= nil`. */
+};
+
+struct code_needs;
 struct machine_others;
 
 struct draft {
@@ -93,11 +103,12 @@ struct draft {
     struct definition_rule *rules;
     struct draft_entry *entries;
     uint32_t edges_count, creations_count, rules_count;
+    const struct draft_nil_test *nil_tests;
     /* held_prepare() (checks/held.h) fills these fields. set_needs[i] has the attributes that must
      * be present for the expression in the definition's sets[i] to have a value. `edges_by_state`
      * has all edges, sorted by the state that they leave: those of state s begin at first_edge[s]
      * and end before first_edge[s + 1]. */
-    struct attribute_set *set_needs;
+    struct code_needs *set_needs;
     uint32_t *first_edge;
     const struct draft_edge **edges_by_state;
     /* Set if an error prevented reading an edge, or the attribute of an effect or of a kind of

@@ -152,20 +152,33 @@ put_kinds(struct buf *out, const struct definition *definition)
 }
 
 static void
+put_timeout(struct buf *out, const struct definition_timeout *timeout)
+{
+    buf_put_le64(out, (uint64_t)timeout->us);
+    buf_put_le16(out, timeout->event);
+    if (timeout->at) {
+        buf_put_u8(out, (uint8_t)timeout->attribute);
+    }
+}
+
+static void
 put_state(struct buf *out, const struct definition *definition,
           const struct definition_state *state)
 {
-    bool timeout = state_has_timeout(state);
+    bool single = state->timeouts_count > 0 && !state->lists_timeouts;
     buf_put_bytes8(out, state->name);
-    buf_put_u8(out,
-               (uint8_t)((state->final ? 1 : 0) | (timeout ? 2 : 0) | (state->timeout_at ? 4 : 0)));
+    buf_put_u8(out, (uint8_t)((state->final ? 1 : 0) | (single ? 2 : 0) |
+                              (single && state->timeouts[0].at ? 4 : 0) |
+                              (state->lists_timeouts ? 8 : 0)));
     encode_set(out, &state->has, definition->attributes_count);
-    if (timeout) {
-        buf_put_le64(out, (uint64_t)state->timeout_us);
-        buf_put_le16(out, state->timeout_event);
+    if (state->lists_timeouts) {
+        buf_put_u8(out, state->timeouts_count);
     }
-    if (state->timeout_at) {
-        buf_put_u8(out, (uint8_t)state->timeout_attribute);
+    for (uint8_t i = 0; i < state->timeouts_count; i++) {
+        if (state->lists_timeouts) {
+            buf_put_u8(out, state->timeouts[i].at ? 1 : 0);
+        }
+        put_timeout(out, &state->timeouts[i]);
     }
     if (definition->rules_used) {
         buf_put_le32(out, state->holds);
@@ -202,18 +215,33 @@ put_edges(struct buf *out, const struct definition *definition)
     QO_POST(next == definition->edges_count); /* The edges are sorted. */
 }
 
+/* Returns the format of the tables, which formats 4 and 5 wrap. */
+static uint8_t
+inner_format(const struct definition *definition)
+{
+    return definition_uses_format_3(definition) ? COMPILED_FORMAT_EARLIER
+           : definition->rules_used             ? COMPILED_FORMAT_RULES
+                                                : COMPILED_FORMAT;
+}
+
+uint8_t
+encode_format(const struct definition *definition)
+{
+    return definition_uses_format_5(definition)   ? COMPILED_FORMAT_5
+           : definition_has_additions(definition) ? COMPILED_FORMAT_MORE
+                                                  : inner_format(definition);
+}
+
 void
 definition_encode(struct buf *out, const struct definition *definition)
 {
-    uint8_t format = definition_uses_format_3(definition) ? COMPILED_FORMAT_EARLIER
-                     : definition->rules_used             ? COMPILED_FORMAT_RULES
-                                                          : COMPILED_FORMAT;
-    bool more = definition_has_additions(definition);
-    buf_put_u8(out, more ? COMPILED_FORMAT_MORE : format);
+    uint8_t format = encode_format(definition);
+    bool more = format >= COMPILED_FORMAT_MORE;
+    buf_put_u8(out, format);
     buf_put_le32(out, definition->line);
     buf_put_le32(out, definition->column);
     if (more) {
-        buf_put_u8(out, format);
+        buf_put_u8(out, inner_format(definition));
     }
     buf_put_bytes8(out, definition->name);
     buf_put_le32(out, definition->version);

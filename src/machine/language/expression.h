@@ -13,11 +13,12 @@
  *                 EXPRESSION_TEXT                bytes16: a le16 length, then the bytes
  *                 EXPRESSION_ATTRIBUTE           the index of the attribute, as u8
  *                 EXPRESSION_THERE, _MISSING     the index of the attribute, as u8
+ *                 EXPRESSION_ONE_OF              bytes16: the code of one or more constants
  *
  * _THERE and _MISSING test whether an attribute is present. For all other operations, an absent
- * integer is 0, and an absent attribute of the type `counts` (a map from names to integers) is an
- * empty map. A comparison with any other absent value is false, and a sum with an absent timestamp
- * is absent.
+ * integer is 0, and an absent attribute of the type `counts` or `amounts` (a map from names to
+ * integers) is an empty map. A comparison with any other absent value is false, and arithmetic on
+ * an absent timestamp has an absent result.
  *
  * Thread: any; pure.
  */
@@ -57,6 +58,24 @@ enum expression_operation {
     EXPRESSION_NOT = 21,
     EXPRESSION_AND = 22,
     EXPRESSION_OR = 23,
+    /* The rest needs compiled format 5 (definition.h). */
+    EXPRESSION_MULTIPLY = 24,
+    EXPRESSION_DIVIDE = 25,
+    EXPRESSION_MIN = 26,
+    EXPRESSION_MAX = 27,
+    EXPRESSION_IN = 28,     /* `x in list` */
+    EXPRESSION_ONE_OF = 29, /* `x in [A, B]`; its only operand is `x`. */
+    EXPRESSION_SUM = 30,
+    EXPRESSION_SIZE = 31,
 };
+
+/* Returns the number of operands that the operation pops from the stack. */
+static inline uint32_t
+expression_operands(enum expression_operation operation)
+{
+    return operation < EXPRESSION_ADD                                      ? 0
+           : operation == EXPRESSION_NOT || operation >= EXPRESSION_ONE_OF ? 1
+                                                                           : 2;
+}
 
 #endif

@@ -29,7 +29,8 @@ type_name(enum code_type type)
                                         [CODE_TEXT] = "a string",
                                         [CODE_COUNTS] = "counts",
                                         [CODE_LIST] = "a list",
-                                        [CODE_MAP] = "a map"};
+                                        [CODE_MAP] = "a map",
+                                        [CODE_AMOUNTS] = "amounts"};
     return names[type];
 }
 
@@ -169,6 +170,14 @@ write_name(struct writer *writer, const struct term *term,
     return CODE_TEXT;
 }
 
+static void
+note_nil_test(struct draft *draft, const struct term *tested, uint16_t attribute, bool missing)
+{
+    struct draft_nil_test *test = arena_zalloc(draft->arena, sizeof *test);
+    *test = (struct draft_nil_test){draft->nil_tests, tested->place, attribute, missing};
+    draft->nil_tests = test;
+}
+
 /* Writes the code for `x = nil`, `x != nil`, `nil = x` or `nil != x`. */
 static enum code_type
 write_presence(struct writer *writer, const struct term *term)
@@ -177,6 +186,7 @@ write_presence(struct writer *writer, const struct term *term)
     int32_t attribute = attribute_of_term(writer->draft, tested);
     bool missing = term->operation == EXPRESSION_EQUAL;
     if (attribute >= 0) {
+        note_nil_test(writer->draft, tested, (uint16_t)attribute, missing);
         buf_put_u8(&writer->code, missing ? EXPRESSION_MISSING : EXPRESSION_THERE);
         buf_put_u8(&writer->code, (uint8_t)attribute);
     } else if (tested->operation == EXPRESSION_ACTOR) {
@@ -193,12 +203,51 @@ write_presence(struct writer *writer, const struct term *term)
     return CODE_BOOLEAN;
 }
 
+/* Returns the types that a function, `in`, `*` or `/` accepts, or the remedy for a wrong operation
+ * on counts, amounts or lists. Returns NULL for all other mistakes. */
+static const char *
+remedy_for_types(enum expression_operation operation, enum code_type left, enum code_type right)
+{
+    static const char *const accepted[] = {
+        [EXPRESSION_MULTIPLY] = "multiply two integers, or counts by amounts",
+        [EXPRESSION_DIVIDE] = "divide two integers",
+        [EXPRESSION_MIN] = "use two integers or two times",
+        [EXPRESSION_MAX] = "use two integers or two times",
+        [EXPRESSION_IN] = "test a string against a list, or write constants, as in [DE, AT]",
+        [EXPRESSION_SUM] = "use counts or amounts",
+        [EXPRESSION_SIZE] = "use a list, counts or amounts"};
+    bool is_sum = operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT;
+    if (operation > EXPRESSION_OR) {
+        return left == CODE_NUMBER || right == CODE_NUMBER
+                   ? "use integers of a smaller unit, as in `cents * 19 / 100`"
+                   : accepted[operation];
+    }
+    if (operation >= EXPRESSION_NOT) {
+        return NULL;
+    }
+    if (left == CODE_AMOUNTS || right == CODE_AMOUNTS) {
+        return "multiply counts by amounts, or use their total, as in `sum(prices)`";
+    }
+    if (is_sum && (left == CODE_LIST || right == CODE_LIST)) {
+        return "write a list first and one string after it, as in `payments + payment`";
+    }
+    if (!is_sum && left == CODE_COUNTS && right == CODE_COUNTS) {
+        return "use `<=` or `>=`, or compare their totals, as in `sum(a) < sum(b)`";
+    }
+    return NULL;
+}
+
 static void
 report_wrong_types(struct writer *writer, const struct term *term, enum code_type left,
                    enum code_type right)
 {
     enum expression_operation operation = term->operation;
-    if (operation >= EXPRESSION_NOT) {
+    const char *remedy = remedy_for_types(operation, left, right);
+    if (remedy != NULL) {
+        bool two = term->right != NULL && left != right;
+        (void)TERM_ERROR(writer, term, "`%s` does not work on %s%s%s: %s", QUOTE(term->text),
+                         type_name(left), two ? " and " : "", two ? type_name(right) : "", remedy);
+    } else if (operation >= EXPRESSION_NOT) {
         bool first = left != CODE_BOOLEAN;
         (void)TERM_ERROR(writer, first ? term->left : term->right,
                          "`%s` needs conditions, but this is %s", QUOTE(term->text),
@@ -233,6 +282,55 @@ warn_of_unit(struct writer *writer, const struct term *attribute, const struct t
     }
 }
 
+/* Writes one of the constants in `x in [A, B]`. `type` is the type of x. */
+static void
+write_constant(struct writer *writer, const struct term *constant, enum code_type type,
+               const struct definition_attribute *values)
+{
+    struct term literal = *constant;
+    bool is_name = constant->operation == EXPRESSION_ATTRIBUTE;
+    if (is_name && values != NULL) {
+        literal.operation = EXPRESSION_TEXT;
+    }
+    if (literal.operation == (type == CODE_TEXT ? EXPRESSION_TEXT : EXPRESSION_INTEGER)) {
+        (void)write_term(writer, &literal, values);
+    } else if (attribute_of_term(writer->draft, constant) >= 0) {
+        (void)TERM_ERROR(writer, constant,
+                         "`%s` is an attribute, but this list needs constants: compare it with `=`",
+                         QUOTE(constant->text));
+    } else if (type == CODE_TEXT) {
+        (void)TERM_ERROR(writer, constant, "this list needs strings: write \"%s\"",
+                         QUOTE(constant->text));
+    } else {
+        (void)TERM_ERROR(writer, constant, "this list needs whole numbers: replace `%s` by one",
+                         QUOTE(constant->text));
+    }
+}
+
+/* Writes the code for `x in [A, B]`. */
+static enum code_type
+write_one_of(struct writer *writer, const struct term *term)
+{
+    enum code_type type = write_term(writer, term->left, NULL);
+    if (type != CODE_TEXT && type != CODE_INTEGER) {
+        if (type != CODE_WRONG) {
+            (void)TERM_ERROR(writer, term,
+                             "`in` does not work on %s: test a string, an enum or an "
+                             "integer",
+                             type_name(type));
+        }
+        return CODE_BOOLEAN;
+    }
+    buf_put_u8(&writer->code, EXPRESSION_ONE_OF);
+    buf_put_le16(&writer->code, 0);
+    size_t start = writer->code.size;
+    for (const struct term *constant = term->next; constant != NULL; constant = constant->next) {
+        write_constant(writer, constant, type, enum_of_term(writer->draft, term->left));
+    }
+    put_le16(writer->code.data + start - 2, (uint16_t)(writer->code.size - start));
+    return CODE_BOOLEAN;
+}
+
 static enum code_type
 write_operation(struct writer *writer, const struct term *term)
 {
@@ -240,6 +338,10 @@ write_operation(struct writer *writer, const struct term *term)
     bool equality = term->operation == EXPRESSION_EQUAL || term->operation == EXPRESSION_UNEQUAL;
     if (equality && (left->operation == EXPRESSION_NIL || right->operation == EXPRESSION_NIL)) {
         return write_presence(writer, term);
+    }
+    if (term->operation == EXPRESSION_DIVIDE && right->operation == EXPRESSION_INTEGER &&
+        right->integer == 0) {
+        (void)TERM_ERROR(writer, right, "division by zero: divide by another number");
     }
     enum code_type left_type =
         write_term(writer, left, equality ? enum_of_term(writer->draft, right) : NULL);
@@ -261,7 +363,7 @@ write_operation(struct writer *writer, const struct term *term)
     }
     /* After an error, a comparison still counts as a condition, so that the terms around it cause
      * no further errors. */
-    return term->operation >= EXPRESSION_EQUAL ? CODE_BOOLEAN : CODE_WRONG;
+    return code_is_test(term->operation) ? CODE_BOOLEAN : CODE_WRONG;
 }
 
 /* Writes the code of a term and returns its type. */
@@ -270,7 +372,8 @@ write_term(struct writer *writer, const struct term *term,
            const struct definition_attribute *values)
 {
     if (term->left != NULL) {
-        return write_operation(writer, term);
+        return term->operation == EXPRESSION_ONE_OF ? write_one_of(writer, term)
+                                                    : write_operation(writer, term);
     }
     if (term->operation == EXPRESSION_ATTRIBUTE || term->operation == EXPRESSION_TEXT) {
         return write_name(writer, term, values);

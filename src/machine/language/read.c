@@ -8,11 +8,18 @@
 #include "quantity.h"
 
 enum { TOP_MACHINE, TOP_VERSION, TOP_DESCRIPTION, TOP_INITIAL, TOP_ACYCLIC, TOP_ATTRIBUTES };
-enum { TOP_RESOURCES = TOP_ATTRIBUTES + 1, TOP_STATES, TOP_EVENTS, TOP_KEEP, TOP_WORDS };
+enum {
+    TOP_RESOURCES = TOP_ATTRIBUTES + 1,
+    TOP_STATES,
+    TOP_EVENTS,
+    TOP_KEEP,
+    TOP_FORGET,
+    TOP_WORDS
+};
 static const struct vocabulary top_vocabulary = {"a definition",
                                                  {"machine", "version", "description", "initial",
                                                   "acyclic", "attributes", "resources", "states",
-                                                  "events", "keep"}};
+                                                  "events", "keep", "forget"}};
 
 static void
 read_version(struct draft *draft, struct pair pair)
@@ -34,23 +41,47 @@ read_version(struct draft *draft, struct pair pair)
     source_locate(draft->source, value->at, &draft->definition.line, &draft->definition.column);
 }
 
+/* Reads `keep` or `forget`. */
 static void
-read_keep(struct draft *draft, struct pair keep)
+read_period(struct draft *draft, struct pair pair, const char *example, struct bytes *text_out,
+            int64_t *us_out)
 {
-    struct definition *definition = &draft->definition;
-    if (keep.key == NULL) {
+    if (pair.key == NULL) {
         return;
     }
-    if (keep.value->kind != NODE_TEXT || !quantity_keep(keep.value->text, &definition->keep_us)) {
-        (void)DRAFT_ERROR(draft, read_blame(keep),
-                          "`keep` must be a duration from 1s to 36500d, such as 400d: a whole "
-                          "number without leading zeros, and ms, s, m, h or d");
+    if (pair.value->kind != NODE_TEXT || !quantity_keep(pair.value->text, us_out)) {
+        *us_out = 0;
+        (void)DRAFT_ERROR(draft, read_blame(pair),
+                          "`%s` must be a duration from 1s to 36500d, such as %s: a whole "
+                          "number without leading zeros, and ms, s, m, h or d",
+                          QUOTE(pair.key->text), example);
         return;
     }
-    definition->keep = keep.value->text;
+    *text_out = pair.value->text;
 }
 
-/* Reads `machine`, `version`, `description`, `acyclic` and `keep`. */
+/* Checks `forget` against `keep` and the attributes, which must have been read. */
+static void
+check_forget(struct draft *draft, struct pair forget)
+{
+    const struct definition *definition = &draft->definition;
+    if (definition->forget_us == 0) {
+        return;
+    }
+    if (definition->keep_us != 0 && definition->forget_us >= definition->keep_us) {
+        (void)DRAFT_ERROR(draft, forget.value,
+                          "`forget` must be shorter than `keep`, which removes the whole order "
+                          "after %s: shorten `forget`, or remove it",
+                          QUOTE(definition->keep));
+    }
+    if (!definition_has_personal(definition)) {
+        (void)DRAFT_ERROR(draft, forget.key,
+                          "`forget` erases personal attributes, but there are none: add `personal: "
+                          "true` to an attribute");
+    }
+}
+
+/* Reads `machine`, `version`, `description`, `acyclic`, `keep` and `forget`. */
 static void
 read_heading(struct draft *draft, const struct pair *pairs)
 {
@@ -59,7 +90,8 @@ read_heading(struct draft *draft, const struct pair *pairs)
     (void)read_name(draft, machine.value, read_blame(machine), "`machine`");
     read_version(draft, pairs[TOP_VERSION]);
     read_boolean(draft, pairs[TOP_ACYCLIC], &definition->acyclic);
-    read_keep(draft, pairs[TOP_KEEP]);
+    read_period(draft, pairs[TOP_KEEP], "400d", &definition->keep, &definition->keep_us);
+    read_period(draft, pairs[TOP_FORGET], "90d", &definition->forget, &definition->forget_us);
     definition->name = machine.value->text;
     definition->description = bytes_make("", 0);
     if (description.key != NULL) {
@@ -209,6 +241,7 @@ draft_read(struct draft *draft, const struct node *root)
     for (uint16_t i = 0; i < draft->attributes.count; i++) {
         read_attribute(draft, draft->attributes.in_source[i]);
     }
+    check_forget(draft, pairs[TOP_FORGET]);
     definition_compare_enums(&draft->definition);
     read_bounds(draft);
     read_resources(draft, pairs[TOP_RESOURCES]);

@@ -12,7 +12,7 @@ static const struct vocabulary attribute_vocabulary = {
 
 /* In the order of enum machine_type, which starts at 1. */
 static const char *const type_names[] = {"string", "integer", "number", "boolean", "timestamp",
-                                         "enum",   "list",    "map",    "counts"};
+                                         "enum",   "list",    "map",    "counts",  "amounts"};
 
 static bool
 read_type(struct draft *draft, struct pair pair, enum machine_type *type_out)
@@ -26,7 +26,7 @@ read_type(struct draft *draft, struct pair pair, enum machine_type *type_out)
     }
     return DRAFT_ERROR(draft, read_blame(pair),
                        "`type` must be string, integer, number, boolean, timestamp, enum, list, "
-                       "map or counts");
+                       "map, counts or amounts");
 }
 
 /* Adds an error if orders cannot be found by values of this type. `word` is the keyword that needs
@@ -36,12 +36,30 @@ check_searchable(struct draft *draft, struct pair word, enum machine_type type)
 {
     bool unique = bytes_equal(word.key->text, bytes_text("unique"));
     bool searchable = type == MACHINE_STRING || type == MACHINE_INTEGER || type == MACHINE_ENUM ||
-                      type == MACHINE_TIMESTAMP || (type == MACHINE_BOOLEAN && !unique);
+                      type == MACHINE_TIMESTAMP ||
+                      ((type == MACHINE_BOOLEAN || type == MACHINE_LIST) && !unique);
     if (!searchable) {
         (void)DRAFT_ERROR(draft, word.key,
                           unique ? "`unique` needs a string, an integer, an enum or a timestamp"
-                                 : "`indexed` needs a string, an integer, an enum, a timestamp or "
-                                   "a boolean");
+                                 : "`indexed` needs a string, an integer, an enum, a timestamp, "
+                                   "a boolean or a list");
+    }
+}
+
+static void
+read_indexed(struct draft *draft, struct pair pair, struct definition_attribute *attribute)
+{
+    struct bytes text = pair.key == NULL ? bytes_text("false") : pair.value->text;
+    if (bytes_equal(text, bytes_text("true")) || bytes_equal(text, bytes_text("false"))) {
+        read_boolean(draft, pair, &attribute->indexed);
+    } else if (!bytes_equal(text, bytes_text("loose"))) {
+        (void)DRAFT_ERROR(draft, read_blame(pair), "`indexed` must be true, false or loose");
+    } else if (attribute->type == MACHINE_STRING) {
+        attribute->indexed = attribute->loose = true;
+    } else if (attribute->type != 0) {
+        (void)DRAFT_ERROR(draft, pair.value,
+                          "`indexed: loose` needs a string: write `type: string`, or `indexed: "
+                          "true`");
     }
 }
 
@@ -83,7 +101,7 @@ read_attribute(struct draft *draft, uint16_t index)
     read_boolean(draft, pairs[ATTRIBUTE_REQUIRED], &attribute->required);
     read_boolean(draft, pairs[ATTRIBUTE_IMMUTABLE], &attribute->immutable);
     read_boolean(draft, pairs[ATTRIBUTE_UNIQUE], &attribute->unique);
-    read_boolean(draft, pairs[ATTRIBUTE_INDEXED], &attribute->indexed);
+    read_indexed(draft, pairs[ATTRIBUTE_INDEXED], attribute);
     read_boolean(draft, pairs[ATTRIBUTE_PERSONAL], &attribute->personal);
     if (typed) {
         read_values(draft, name->value, pairs, attribute);
@@ -131,8 +149,9 @@ read_bound(struct draft *draft, struct pair pair, uint16_t index, struct definit
         return;
     }
     if (type != MACHINE_INTEGER && type != MACHINE_NUMBER && type != MACHINE_TIMESTAMP &&
-        type != MACHINE_COUNTS) {
-        (void)DRAFT_ERROR(draft, pair.key, "`%s` needs an integer, a number, a timestamp or counts",
+        type != MACHINE_COUNTS && type != MACHINE_AMOUNTS) {
+        (void)DRAFT_ERROR(draft, pair.key,
+                          "`%s` needs an integer, a number, a timestamp, counts or amounts",
                           QUOTE(pair.key->text));
     } else if (pair.value->kind != NODE_TEXT || !pair.value->plain ||
                !quantity_looks_like_number(text)) {
@@ -158,6 +177,10 @@ check_bounds_allow_values(struct draft *draft, uint16_t index)
     const struct node *at = draft->attribute_nodes[index].max.value;
     if (attribute->type == MACHINE_COUNTS && max->kind == BOUND_INTEGER && max->integer < 1) {
         (void)DRAFT_ERROR(draft, at, "`max` of `%s` must be at least 1, as each count is",
+                          QUOTE(attribute->name));
+    } else if (attribute->type == MACHINE_AMOUNTS && max->kind == BOUND_INTEGER &&
+               max->integer < 0) {
+        (void)DRAFT_ERROR(draft, at, "`max` of `%s` must be at least 0, as each amount is",
                           QUOTE(attribute->name));
     } else if ((min->kind == BOUND_INTEGER && max->kind == BOUND_INTEGER &&
                 min->integer > max->integer) ||

@@ -3,8 +3,9 @@
 #include "read.h"
 #include "term.h"
 
-enum { STATE_TIMEOUT, STATE_FINAL, STATE_HAS, STATE_HOLDS, STATE_WORDS };
-static const struct vocabulary state_vocabulary = {"a state", {"timeout", "final", "has", "holds"}};
+enum { STATE_TIMEOUT, STATE_FINAL, STATE_HAS, STATE_HOLDS, STATE_TIMEOUTS, STATE_WORDS };
+static const struct vocabulary state_vocabulary = {
+    "a state", {"timeout", "final", "has", "holds", "timeouts"}};
 
 enum { TIMEOUT_AFTER, TIMEOUT_AT, TIMEOUT_EVENT, TIMEOUT_WORDS };
 static const struct vocabulary timeout_vocabulary = {"a timeout", {"after", "at", "event"}};
@@ -32,7 +33,7 @@ read_after(struct draft *draft, struct pair after, int64_t *after_us_out)
 
 /* Reads `attribute`, `attribute + duration` or `attribute - duration`. */
 static bool
-read_at(struct draft *draft, struct pair at, struct definition_state *state)
+read_at(struct draft *draft, struct pair at, struct definition_timeout *timeout)
 {
     const struct term *term =
         at.value->kind == NODE_TEXT && !tree_missing(at.value) ? term_read(draft, at.value) : NULL;
@@ -40,20 +41,20 @@ read_at(struct draft *draft, struct pair at, struct definition_state *state)
     bool moved = earlier || (term != NULL && term->operation == EXPRESSION_ADD);
     const struct term *time = moved ? term->left : term;
     if (time == NULL || time->operation != EXPRESSION_ATTRIBUTE ||
-        (moved && !quantity_duration(term->right->text, &state->timeout_us))) {
+        (moved && !quantity_duration(term->right->text, &timeout->us))) {
         return DRAFT_ERROR(
             draft, read_blame(at),
             "`at` must be an attribute of type timestamp, optionally with a duration "
             "added or subtracted: `due_at + 4h`");
     }
-    state->timeout_us = earlier ? -state->timeout_us : state->timeout_us;
+    timeout->us = earlier ? -timeout->us : timeout->us;
     int32_t attribute = draft_find(&draft->attributes, time->text);
     if (attribute < 0) {
         return read_report_undeclared(draft, &draft->attributes, &time->place, time->text);
     }
     enum machine_type type = draft->definition.attributes[attribute].type;
-    state->timeout_at = true;
-    state->timeout_attribute = (uint16_t)attribute;
+    timeout->at = true;
+    timeout->attribute = (uint16_t)attribute;
     return type == MACHINE_TIMESTAMP || type == 0 ||
            DRAFT_ERROR(draft, &time->place, "`at` needs a time: declare `%s` as a timestamp",
                        QUOTE(time->text));
@@ -61,41 +62,71 @@ read_at(struct draft *draft, struct pair at, struct definition_state *state)
 
 static bool
 read_time(struct draft *draft, const struct node *map, const struct pair *pairs,
-          struct definition_state *state)
+          struct definition_timeout *timeout)
 {
     struct pair after = pairs[TIMEOUT_AFTER], at = pairs[TIMEOUT_AT];
     if (at.key == NULL) {
         return words_need(draft, map, &timeout_vocabulary, pairs, TIMEOUT_AFTER) &&
-               read_after(draft, after, &state->timeout_us);
+               read_after(draft, after, &timeout->us);
     }
-    return read_at(draft, at, state) &&
+    return read_at(draft, at, timeout) &&
            (after.key == NULL ||
             DRAFT_ERROR(draft, after.key,
                         "a timeout has `after` or `at`, not both: add the duration to the time, "
                         "such as `at: due_at + 4h`"));
 }
 
+/* Reads the map of one timeout, and adds the timeout to the state if it is valid. */
+static void
+add_timeout(struct draft *draft, const struct node *map, uint16_t index)
+{
+    struct definition_state *state = &draft->definition.states[index];
+    struct definition_timeout timeout = {.at = false};
+    struct pair pairs[TIMEOUT_WORDS];
+    words_read(draft, map, &timeout_vocabulary, TIMEOUT_WORDS, pairs);
+    struct pair event = pairs[TIMEOUT_EVENT];
+    bool timed = read_time(draft, map, pairs, &timeout);
+    if (words_need(draft, map, &timeout_vocabulary, pairs, TIMEOUT_EVENT) &&
+        read_index(draft, &draft->events, event.value, read_blame(event), &timeout.event) &&
+        timed) {
+        draft->state_nodes[index].timeout_events[state->timeouts_count] = event.value;
+        state->timeouts[state->timeouts_count++] = timeout;
+    }
+}
+
 static void
 read_timeout(struct draft *draft, struct pair timeout, uint16_t index)
 {
-    struct definition_state *state = &draft->definition.states[index];
-    struct pair pairs[TIMEOUT_WORDS];
-    if (timeout.value->kind != NODE_MAP) {
+    draft->state_nodes[index].timeout_key = timeout.key;
+    if (timeout.value->kind == NODE_MAP) {
+        add_timeout(draft, timeout.value, index);
+    } else {
         (void)DRAFT_ERROR(draft, read_blame(timeout),
-                          "`timeout` must be a map, such as {after: 30m, event: expire}");
+                          "`timeout` must be a map, such as {after: 30m, event: expire}%s",
+                          timeout.value->kind == NODE_LIST ? ": for a list write `timeouts`" : "");
+    }
+}
+
+static void
+read_timeouts(struct draft *draft, struct pair timeouts, uint16_t index)
+{
+    const struct node *list = timeouts.value;
+    draft->state_nodes[index].timeout_key = timeouts.key;
+    draft->definition.states[index].lists_timeouts = true;
+    if (list->kind != NODE_LIST || list->count < 1 || list->count > MACHINE_TIMEOUTS_MAX) {
+        (void)DRAFT_ERROR(draft, read_blame(timeouts),
+                          "`timeouts` must be a list of 1 to %u timeouts, such as [{after: 20m, "
+                          "event: remind}, {after: 30m, event: cancel}]",
+                          (unsigned)MACHINE_TIMEOUTS_MAX);
         return;
     }
-    words_read(draft, timeout.value, &timeout_vocabulary, TIMEOUT_WORDS, pairs);
-    struct pair event = pairs[TIMEOUT_EVENT];
-    struct definition_state with_timeout = *state;
-    bool timed = read_time(draft, timeout.value, pairs, &with_timeout);
-    if (words_need(draft, timeout.value, &timeout_vocabulary, pairs, TIMEOUT_EVENT) &&
-        read_index(draft, &draft->events, event.value, read_blame(event),
-                   &with_timeout.timeout_event) &&
-        timed) {
-        draft->state_nodes[index].timeout_key = timeout.key;
-        draft->state_nodes[index].timeout_event = event.value;
-        *state = with_timeout;
+    for (const struct node *item = list->first; item != NULL; item = item->next) {
+        if (item->kind == NODE_MAP) {
+            add_timeout(draft, item, index);
+        } else {
+            (void)DRAFT_ERROR(draft, item,
+                              "a timeout must be a map, such as {after: 30m, event: expire}");
+        }
     }
 }
 
@@ -122,7 +153,14 @@ read_state(struct draft *draft, uint16_t index)
                           "`holds`",
                           QUOTE(name->name));
     }
-    if (pairs[STATE_TIMEOUT].key != NULL) {
+    if (pairs[STATE_TIMEOUT].key != NULL && pairs[STATE_TIMEOUTS].key != NULL) {
+        (void)DRAFT_ERROR(draft, pairs[STATE_TIMEOUT].key,
+                          "a state has `timeout` or `timeouts`, not both: move this timeout into "
+                          "the list");
+    }
+    if (pairs[STATE_TIMEOUTS].key != NULL) {
+        read_timeouts(draft, pairs[STATE_TIMEOUTS], index);
+    } else if (pairs[STATE_TIMEOUT].key != NULL) {
         read_timeout(draft, pairs[STATE_TIMEOUT], index);
     }
 }

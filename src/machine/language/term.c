@@ -73,10 +73,17 @@ read_quoted(struct parser *parser, uint8_t quote)
  * `<`. */
 static const struct {
     const char *sign, *instead;
-} signs[] = {{"!=", NULL},   {"<=", NULL},   {">=", NULL},   {"==", "`=`"},
-             {"<>", "`!=`"}, {"=", NULL},    {"<", NULL},    {">", NULL},
-             {"+", NULL},    {"(", NULL},    {")", NULL},    {"&&", "`and`"},
-             {"||", "`or`"}, {"!", "`not`"}, {"~", "`nil`"}, {"'", "double quotes"}};
+} signs[] = {{"!=", NULL},   {"<=", NULL},
+             {">=", NULL},   {"==", "`=`"},
+             {"<>", "`!=`"}, {"=", NULL},
+             {"<", NULL},    {">", NULL},
+             {"+", NULL},    {"(", NULL},
+             {")", NULL},    {"&&", "`and`"},
+             {"||", "`or`"}, {"!", "`not`"},
+             {"~", "`nil`"}, {"'", "double quotes"},
+             {"*", NULL},    {"/", NULL},
+             {",", NULL},    {"[", NULL},
+             {"]", NULL},    {"%", "`a - a / b * b` for the remainder"}};
 
 /* Adds an error about a character that no expression can contain. */
 static void
@@ -94,7 +101,7 @@ report_unexpected_character(struct parser *parser, struct bytes rest)
     }
     LEXEME_ERROR(parser,
                  "unexpected `%s`: an expression has names, numbers, strings in double quotes, and "
-                 "+ - = != < <= > >= and or not ( )",
+                 "+ - * / = != < <= > >= in and or not ( )",
                  QUOTE(bytes_make(rest.data, size)));
 }
 
@@ -121,17 +128,22 @@ read_sign(struct parser *parser)
     return false;
 }
 
+static size_t
+skip_spaces(struct bytes text, size_t at)
+{
+    while (at < text.size &&
+           (text.data[at] == ' ' || text.data[at] == '\n' || text.data[at] == '\t')) {
+        at++;
+    }
+    return at;
+}
+
 /* Reads the next lexeme. Returns false if it is invalid. */
 static bool
 next_lexeme(struct parser *parser)
 {
     struct bytes text = parser->node->text;
-    parser->at = parser->next;
-    while (parser->at < text.size &&
-           (text.data[parser->at] == ' ' || text.data[parser->at] == '\n' ||
-            text.data[parser->at] == '\t')) {
-        parser->at++;
-    }
+    parser->at = skip_spaces(text, parser->next);
     parser->next = parser->at;
     parser->kind = LEXEME_END;
     parser->lexeme = bytes_make(text.data + parser->at, 0);
@@ -217,6 +229,11 @@ read_brackets(struct parser *parser)
     if (inner == NULL) {
         return NULL;
     }
+    if (is_at(parser, ",")) {
+        LEXEME_ERROR(parser, "unexpected `,`: write a list in square brackets, as in `country in "
+                             "[DE, AT]`");
+        return NULL;
+    }
     if (!is_at(parser, ")")) {
         (void)DRAFT_ERROR(parser->draft, &open, "this bracket has no end: close it");
         return NULL;
@@ -224,13 +241,77 @@ read_brackets(struct parser *parser)
     return next_lexeme(parser) ? inner : NULL;
 }
 
+/* Whether the current lexeme is a word that is followed by an opening bracket. */
+static bool
+is_at_call(const struct parser *parser)
+{
+    struct bytes text = parser->node->text;
+    size_t at = skip_spaces(text, parser->next);
+    return parser->kind == LEXEME_WORD && at < text.size && text.data[at] == '(' &&
+           !is_at(parser, "and") && !is_at(parser, "or") && !is_at(parser, "not") &&
+           !quantity_looks_like_number(parser->lexeme);
+}
+
+/* Reads the comma or the closing bracket that must follow an argument of `call`. */
+static bool
+read_after_argument(struct parser *parser, const struct term *call, const char *sign,
+                    const char *example)
+{
+    if (is_at(parser, sign)) {
+        return next_lexeme(parser);
+    }
+    if (parser->kind == LEXEME_END) {
+        LEXEME_ERROR(parser, "`%s` is incomplete: write it like `%s`", QUOTE(call->text), example);
+    } else {
+        LEXEME_ERROR(parser, "unexpected `%s`: `%s` takes %s, as in `%s`", QUOTE(parser->lexeme),
+                     QUOTE(call->text),
+                     expression_operands(call->operation) == 1 ? "one value" : "two values",
+                     example);
+    }
+    return false;
+}
+
 static const struct term *
-read_operand(struct parser *parser)
+read_call(struct parser *parser)
+{
+    static const struct {
+        const char *name, *example;
+        enum expression_operation operation;
+    } functions[] = {{"sum", "sum(goods)", EXPRESSION_SUM},
+                     {"size", "size(payments)", EXPRESSION_SIZE},
+                     {"min", "min(fee, 500)", EXPRESSION_MIN},
+                     {"max", "max(fee, 0)", EXPRESSION_MAX}};
+    size_t found = 0, count = sizeof functions / sizeof functions[0];
+    while (found < count && !is_at(parser, functions[found].name)) {
+        found++;
+    }
+    if (found == count) {
+        LEXEME_ERROR(parser,
+                     "unknown function `%s`: use sum, size, min or max, or write a sign "
+                     "before the bracket",
+                     QUOTE(parser->lexeme));
+        return NULL;
+    }
+    struct term *call = make_term(parser, functions[found].operation);
+    const char *example = functions[found].example;
+    bool two = expression_operands(call->operation) == 2;
+    (void)next_lexeme(parser); /* The opening bracket. */
+    call->left = next_lexeme(parser) ? read_expression(parser) : NULL;
+    if (call->left == NULL || !read_after_argument(parser, call, two ? "," : ")", example)) {
+        return NULL;
+    }
+    if (!two) {
+        return call;
+    }
+    call->right = read_expression(parser);
+    return call->right != NULL && read_after_argument(parser, call, ")", example) ? call : NULL;
+}
+
+/* Reads a name, a number, a string or a keyword. */
+static struct term *
+read_single(struct parser *parser)
 {
     struct term *term = NULL;
-    if (is_at(parser, "(")) {
-        return read_brackets(parser);
-    }
     if (parser->kind == LEXEME_TEXT) {
         term = make_term(parser, EXPRESSION_TEXT);
     } else if (parser->kind == LEXEME_NAME) {
@@ -243,15 +324,61 @@ read_operand(struct parser *parser)
     } else {
         LEXEME_ERROR(parser, "unexpected `%s`: %s", QUOTE(parser->lexeme),
                      is_at(parser, "not") ? "put brackets around `not` and its condition"
-                                          : "write a name, a number or a string before it");
+                     : is_at(parser, "[")
+                         ? "square brackets can only follow `in`, as in `country in [DE, AT]`"
+                         : "write a name, a number or a string before it");
     }
     return term != NULL && next_lexeme(parser) ? term : NULL;
+}
+
+static const struct term *
+read_operand(struct parser *parser)
+{
+    return is_at(parser, "(")   ? read_brackets(parser)
+           : is_at_call(parser) ? read_call(parser)
+                                : read_single(parser);
+}
+
+/* Reads `[A, B]` after `in`. Returns false after an error. */
+static bool
+read_constants(struct parser *parser, struct term *test)
+{
+    struct node open = lexeme_place(parser, parser->at);
+    struct term *last = test;
+    test->operation = EXPRESSION_ONE_OF;
+    do {
+        struct term *constant = next_lexeme(parser) ? read_single(parser) : NULL;
+        if (constant == NULL) {
+            return false;
+        }
+        last->next = constant;
+        last = constant;
+    } while (is_at(parser, ","));
+    if (parser->kind == LEXEME_END) {
+        return DRAFT_ERROR(parser->draft, &open, "this bracket has no end: close it");
+    }
+    if (!is_at(parser, "]")) {
+        LEXEME_ERROR(parser,
+                     "unexpected `%s`: write constants with commas between them, as in "
+                     "[DE, AT]",
+                     QUOTE(parser->lexeme));
+        return false;
+    }
+    return next_lexeme(parser);
 }
 
 /* -- Operations ------------------------------------------------------------------------------ */
 
 /* Lowest precedence first. */
-enum level { LEVEL_OR, LEVEL_AND, LEVEL_NOT, LEVEL_COMPARISON, LEVEL_SUM, LEVEL_OPERAND };
+enum level {
+    LEVEL_OR,
+    LEVEL_AND,
+    LEVEL_NOT,
+    LEVEL_COMPARISON,
+    LEVEL_SUM,
+    LEVEL_PRODUCT,
+    LEVEL_OPERAND
+};
 
 /* Returns the binary operation of this level at the current lexeme, or EXPRESSION_NIL. */
 static enum expression_operation
@@ -269,6 +396,9 @@ operation_at(const struct parser *parser, enum level level)
                       {"<=", LEVEL_COMPARISON, EXPRESSION_LESS_OR_EQUAL},
                       {">", LEVEL_COMPARISON, EXPRESSION_GREATER},
                       {">=", LEVEL_COMPARISON, EXPRESSION_GREATER_OR_EQUAL},
+                      {"in", LEVEL_COMPARISON, EXPRESSION_IN},
+                      {"*", LEVEL_PRODUCT, EXPRESSION_MULTIPLY},
+                      {"/", LEVEL_PRODUCT, EXPRESSION_DIVIDE},
                       {"+", LEVEL_SUM, EXPRESSION_ADD},
                       {"-", LEVEL_SUM, EXPRESSION_SUBTRACT}};
     for (size_t i = 0; i < sizeof operations / sizeof operations[0]; i++) {
@@ -307,6 +437,20 @@ read_not(struct parser *parser)
     return term->left == NULL ? NULL : term;
 }
 
+/* Reads the operator at the current lexeme, and the operand after it. */
+static bool
+read_right(struct parser *parser, struct term *term, enum level level)
+{
+    if (!next_lexeme(parser)) {
+        return false;
+    }
+    if (term->operation == EXPRESSION_IN && is_at(parser, "[")) {
+        return read_constants(parser, term);
+    }
+    term->right = read_level(parser, level + 1);
+    return term->right != NULL;
+}
+
 /* Reads operations of this level and of higher precedence. */
 static const struct term *
 read_level(struct parser *parser, enum level level)
@@ -321,8 +465,7 @@ read_level(struct parser *parser, enum level level)
     while (left != NULL && operation_at(parser, level) != EXPRESSION_NIL) {
         struct term *term = make_term(parser, operation_at(parser, level));
         term->left = left;
-        term->right = next_lexeme(parser) ? read_level(parser, level + 1) : NULL;
-        left = term->right == NULL ? NULL : term;
+        left = read_right(parser, term, level) ? term : NULL;
         if (level == LEVEL_COMPARISON && left != NULL &&
             operation_at(parser, level) != EXPRESSION_NIL) {
             LEXEME_ERROR(parser, "comparisons do not chain: write `a < b and b < c`");
@@ -340,6 +483,11 @@ read_expression(struct parser *parser)
     }
     const struct term *term = read_level(parser, LEVEL_OR);
     parser->depth--;
+    if (term != NULL && is_at(parser, "not")) {
+        LEXEME_ERROR(parser, "unexpected `not`: write it before the condition, as in `not x in "
+                             "list`, and `and` or `or` between conditions");
+        return NULL;
+    }
     return term;
 }
 
@@ -362,7 +510,9 @@ term_read(struct draft *draft, const struct node *node)
         bool minus = parser.kind == LEXEME_WORD && parser.lexeme.data[0] == '-';
         LEXEME_ERROR(&parser, "unexpected `%s`: %s", QUOTE(parser.lexeme),
                      minus ? "write a space after the minus"
-                           : "write `and`, `or` or a sign before it");
+                     : parser.kind == LEXEME_SIGN && !is_at(&parser, "(") && !is_at(&parser, ")")
+                         ? "remove it, or write `in [A, B]` to test for several values"
+                         : "write `and`, `or` or a sign before it");
         return NULL;
     }
     return term;

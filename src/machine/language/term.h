@@ -1,7 +1,7 @@
 /*
  * term: parses an expression into a tree, by precedence and brackets. Types are checked later.
  *
- * Precedence, highest first: + -   = != < <= > >= (these do not chain)   not   and   or
+ * Precedence, highest first: * /   + -   = != < <= > >= in (these do not chain)   not   and   or
  *
  * Thread: any. Memory: the draft's arena.
  */
@@ -19,8 +19,10 @@ struct term {
     struct bytes text;               /* The name, the string or the operator. */
     int64_t integer;                 /* For EXPRESSION_INTEGER. */
     double number;                   /* For EXPRESSION_NUMBER. */
-    const struct term *left, *right; /* The operands. EXPRESSION_NOT has only `left`. */
-    struct node place;               /* The position for errors. Only `at` is set. */
+    const struct term *left, *right; /* The operands. With only one, `right` is NULL. */
+    /* For EXPRESSION_ONE_OF, the first constant. For one of its constants, the next one. */
+    const struct term *next;
+    struct node place; /* The position for errors. Only `at` is set. */
 };
 
 /* Parses the string at `node`. Returns NULL after an error. */

@@ -94,6 +94,38 @@ attach_node(struct builder *b, struct node *node)
     b->last[top] = node;
 }
 
+/* Whether the string has an opening bracket that is not closed, outside of double quotes. */
+static bool
+has_open_bracket(struct bytes text)
+{
+    int32_t depth = 0;
+    bool quoted = false;
+    for (size_t i = 0; i < text.size; i++) {
+        quoted = quoted != (text.data[i] == '"');
+        depth += quoted ? 0 : (text.data[i] == '(') - (text.data[i] == ')');
+    }
+    return depth > 0;
+}
+
+/* Inside `{}` or `[]`, a comma ends an unquoted value, so YAML cuts `min(fee, 500)` in two. Adds an
+ * error if this has happened to `node`, which ends at offset `end`. */
+static void
+check_cut_expression(struct builder *b, const struct node *node, size_t end)
+{
+    const struct node *key = b->depth == 0 ? NULL : b->last[b->depth - 1];
+    while (end < b->source.size && b->source.data[end] == ' ') {
+        end++;
+    }
+    if (node->plain && key != NULL && b->wants_value[b->depth - 1] && end < b->source.size &&
+        b->source.data[end] == ',' && has_open_bracket(node->text) &&
+        !(b->depth == 1 && bytes_equal(key->text, bytes_text("description")))) {
+        b->incomplete = true;
+        (void)TREE_ERROR(b, node->at,
+                         "YAML ends this expression at the comma: put single quotes around it, as "
+                         "in 'min(fee, 500)', and close every bracket");
+    }
+}
+
 static bool
 add_node(struct builder *b, const yaml_event_t *event, enum node_kind kind, bool anchor, bool tag)
 {
@@ -110,6 +142,7 @@ add_node(struct builder *b, const yaml_event_t *event, enum node_kind kind, bool
         node->plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
         node->text =
             arena_copy(b->arena, bytes_make(event->data.scalar.value, event->data.scalar.length));
+        check_cut_expression(b, node, mark_offset(b, &event->end_mark));
     }
     attach_node(b, node);
     if (kind != NODE_TEXT) {
@@ -200,7 +233,22 @@ splits_expression(struct bytes source, size_t at)
     }
     return before > 0 && before < at && at < source.size &&
            (source.data[before - 1] == '"' || source.data[before - 1] == '\'') &&
-           memchr("=!<>+-", source.data[at], 6) != NULL;
+           (memchr("=!<>+-", source.data[at], 6) != NULL ||
+            (source.size - at > 2 && memcmp(source.data + at, "in ", 3) == 0));
+}
+
+/* Returns whether offset `at` is the square bracket of `x in [A, B]`. Inside `{}` or `[]`, YAML
+ * reads it as the start of a list. */
+static bool
+follows_in(struct bytes source, size_t at)
+{
+    size_t before = at;
+    while (before > 0 && (source.data[before - 1] == ' ' || source.data[before - 1] == '\n')) {
+        before--;
+    }
+    return at < source.size && source.data[at] == '[' && before >= 3 &&
+           memcmp(source.data + before - 2, "in", 2) == 0 &&
+           memchr(" )\"`", source.data[before - 3], 4) != NULL;
 }
 
 /* Returns the remedy for a problem of the parser at `at`; empty if none is known. */
@@ -230,6 +278,10 @@ remedy_for(const struct builder *b, const yaml_parser_t *parser, const char *pro
     };
     if (at < b->source.size && b->source.data[at] == '\t') {
         return ": indent with spaces, not with tabs";
+    }
+    if (follows_in(b->source, at)) {
+        return ": put single quotes around an expression with a square bracket, as in 'country in "
+               "[DE, AT]'";
     }
     if (splits_expression(b->source, at)) {
         return ": put single quotes around an expression that begins with a quote";

@@ -3,6 +3,7 @@
 
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "machine/match.h"
 
 /* A candidate is an order that has the requested value of one attribute. The search uses the
  * attribute with the fewest candidates. To find it, at most this many candidates are counted in
@@ -11,23 +12,27 @@ enum { CANDIDATES_MAX = 256 };
 
 /* -- The attribute that selects the candidates ------------------------------------------------- */
 
-/* Returns the index of an attribute, or NULL if this read's snapshot of the store (`reading->view`)
- * has no such index. */
+/* Returns the newest index of an attribute that can find the wanted value, or NULL if this read's
+ * snapshot of the store (`reading->view`) has none. Sets `has_items_out` if it skips an index
+ * because that has the items of lists, and a whole list is wanted. */
 static const struct machine_index *
-find_index(const struct reading *reading, uint16_t machine, struct bytes name)
+find_index(const struct matching *matching, const struct attribute *wanted, bool *has_items_out)
 {
-    const struct machine_indexes *indexes =
-        registry_indexes(reading->registry, REGISTRY_PUBLISHED, machine);
-    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct machine_index *index = &indexes->items[i];
-        if (bytes_equal(index->name, name)) {
-            /* The definition that added this index may be newer than the snapshot. In that case,
-             * the snapshot has no rows of the index. */
-            const struct definition *since =
-                registry_get(reading->registry, REGISTRY_PUBLISHED, index->since);
-            bool there = since != NULL && since->at <= store_view_applied(reading->view)->time;
-            return there ? index : NULL;
+    const struct reading *reading = matching->reading;
+    const struct machine_indexes *indexes = matching->indexes;
+    for (uint32_t i = atomic_load_explicit(&indexes->count, memory_order_acquire); i > 0; i--) {
+        const struct machine_index *index = &indexes->items[i - 1];
+        if (!bytes_equal(index->name, wanted->name)) {
+            continue;
+        }
+        /* The definition that added this index may be newer than the snapshot. In that case, the
+         * snapshot has no rows of the index. */
+        const struct definition *since =
+            registry_get(reading->registry, REGISTRY_PUBLISHED, index->since);
+        if (wanted->type == VALUE_LIST && (index->form & MATCH_ITEMS) != 0) {
+            *has_items_out = true;
+        } else if (since != NULL && since->at <= store_view_applied(reading->view)->time) {
+            return index;
         }
     }
     return NULL;
@@ -47,6 +52,29 @@ count_candidates(const struct reading *reading, const struct store_indexed *lead
     return CANDIDATES_MAX - looks;
 }
 
+/* Returns the number of the index, or of the unique attribute if `index` is NULL. If the attribute
+ * is not unique either, makes the response an error and returns -1. */
+static int32_t
+number_of_lead(struct reading *reading, uint16_t machine, const struct machine_index *index,
+               struct bytes name, bool has_items)
+{
+    int32_t number = index != NULL ? index->number
+                                   : registry_attribute_number(reading->registry,
+                                                               REGISTRY_PUBLISHED, machine, name);
+    if (number < 0 && has_items) {
+        reading_fail_field(reading, "match",
+                           "An indexed list is found by one of its items: write a string in "
+                           "`match`, not a list.");
+    } else if (number < 0) {
+        const struct wire_failure failure = {.error = QO_NOT_FOUND,
+                                             .what = bytes_text("attribute")};
+        reading_fail_attribute(reading, &failure, machine, name,
+                               "is not indexed; `match` needs attributes that the machine "
+                               "declares as `indexed` or `unique`");
+    }
+    return number;
+}
+
 /* Chooses the attribute with the fewest candidates. If the request contains an attribute that is
  * neither unique nor indexed, makes the response an error and returns false. */
 static bool
@@ -59,26 +87,27 @@ choose_lead(struct matching *matching, uint16_t machine)
     struct attribute wanted;
     uint32_t least = UINT32_MAX;
     while (attributes_next(&iterator, &wanted)) {
-        const struct machine_index *index = find_index(reading, machine, wanted.name);
-        int32_t number = index != NULL
-                             ? index->number
-                             : registry_attribute_number(reading->registry, REGISTRY_PUBLISHED,
-                                                         machine, wanted.name);
+        bool has_items = false;
+        const struct machine_index *index = find_index(matching, &wanted, &has_items);
+        int32_t number = number_of_lead(reading, machine, index, wanted.name, has_items);
         if (number < 0) {
-            const struct wire_failure failure = {.error = QO_NOT_FOUND,
-                                                 .what = bytes_text("attribute")};
-            reading_fail_attribute(reading, &failure, machine, wanted.name,
-                                   "is not indexed; `match` needs attributes that the machine "
-                                   "declares as `indexed` or `unique`");
+            buf_free(&matching->lead_key);
             return false;
         }
+        struct buf key = {0};
         const struct store_indexed lead = {
-            .machine = machine, .attribute = (uint16_t)number, .value = wanted.value};
+            .machine = machine,
+            .attribute = (uint16_t)number,
+            .value = match_key(index == NULL ? 0 : index->form, &wanted, &key)};
         uint32_t candidates = index == NULL || alone ? 0 : count_candidates(reading, &lead) + 1;
         if (candidates < least) {
             least = candidates;
             matching->lead = lead;
             matching->unique = index == NULL;
+            buf_free(&matching->lead_key);
+            matching->lead_key = key;
+        } else {
+            buf_free(&key);
         }
     }
     return true;
@@ -91,6 +120,7 @@ matching_begin(struct matching *matching, struct reading *reading, uint16_t mach
                const struct matching_place *from)
 {
     *matching = (struct matching){.reading = reading, .looks = QO_LIST_LOOK_MAX, .complete = true};
+    matching->indexes = registry_indexes(reading->registry, REGISTRY_PUBLISHED, machine);
     if (!choose_lead(matching, machine)) {
         return false;
     }
@@ -138,7 +168,9 @@ matching_next(struct matching *matching, struct bytes *id_out, struct order_reco
 {
     while (matching->unique ? next_unique(matching, id_out, record_out)
                             : next_indexed(matching, id_out, record_out)) {
-        if (attributes_have(record_out->attributes, matching->reading->wire->match)) {
+        if (indexes_match(matching->indexes,
+                          registry_count(matching->reading->registry, REGISTRY_PUBLISHED),
+                          record_out->attributes, matching->reading->wire->match)) {
             return true;
         }
     }
@@ -164,4 +196,5 @@ matching_end(struct matching *matching)
         store_matches_end(matching->rows);
     }
     buf_free(&matching->id);
+    buf_free(&matching->lead_key);
 }

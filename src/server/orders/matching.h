@@ -24,7 +24,9 @@ struct matching_place {
 struct matching {
     struct reading *reading;
     struct store_indexed lead; /* The attribute that selects the candidates, and its value. */
-    bool unique;               /* That attribute is unique and has no index. */
+    struct buf lead_key;       /* Holds that value if the index is loose. */
+    const struct machine_indexes *indexes;
+    bool unique; /* That attribute is unique and has no index. */
     struct store_matches *rows;
     struct buf id;  /* The id of the order that has the unique value. */
     uint32_t looks; /* Candidates that may still be read; QO_LIST_LOOK_MAX at the start. */

@@ -20,6 +20,7 @@
 #include "common/attributes.h"
 #include "late.h"
 #include "machine/machine.h"
+#include "machine/match.h"
 #include "rows.h"
 #include "store_state.h"
 
@@ -32,7 +33,7 @@ struct store_matches {
     /* The wanted value, and the creation time and id of the last row that was read. */
     struct store_indexed of;
     uint8_t id[QO_ID_MAX];
-    struct bytes name; /* Name of the attribute. */
+    const struct machine_index *index;
     struct buf record;
     bool descending, at_row;
     struct late_places late; /* Rows that are not written yet. */
@@ -40,18 +41,36 @@ struct store_matches {
     struct arena arena; /* Memory of `late`. */
 };
 
-struct bytes
-index_name(const struct store *store, uint16_t machine, uint16_t attribute)
+const struct machine_index *
+index_of(const struct store *store, uint16_t machine, uint16_t number)
 {
     const struct machine_indexes *indexes =
         registry_indexes(store->registry, REGISTRY_PUBLISHED, machine);
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     for (uint32_t i = 0; i < count; i++) {
-        if (indexes->items[i].number == attribute) {
-            return indexes->items[i].name;
+        if (indexes->items[i].number == number) {
+            return &indexes->items[i];
         }
     }
     assert_failed("precondition", "the attribute is indexed", __FILE__, __LINE__);
+}
+
+bool
+index_has_key(const struct store *store, struct store_indexed row,
+              const struct order_record *record, struct bytes key)
+{
+    const struct machine_index *index = index_of(store, row.machine, row.attribute);
+    struct match_values values;
+    bool found = false;
+    match_values_read(index->form, record->attributes, index->name, &values);
+    row.created_at = record->created_at;
+    for (uint32_t i = 0; !found && i < values.count; i++) {
+        row.value = values.of[i];
+        struct key own = key_indexed(&row);
+        found = bytes_equal(key, bytes_make(own.bytes, own.size));
+    }
+    match_values_free(&values);
+    return found;
 }
 
 /* Returns a negative number if `a` comes before `b`. */
@@ -94,7 +113,7 @@ store_matches_begin(struct store_view *view, const struct store_indexed *from, b
     first.id = BYTES_NONE;
     matches->view = view;
     matches->of = *from;
-    matches->name = index_name(view->store, from->machine, from->attribute);
+    matches->index = index_of(view->store, from->machine, from->attribute);
     matches->descending = descending;
     matches->first = key_indexed(&first);
     matches->end = key_behind_prefix(&matches->first, matches->first.size - 8);
@@ -114,7 +133,7 @@ store_matches_begin(struct store_view *view, const struct store_indexed *from, b
             matches->at_row = rocks_next(matches->rows);
         }
     }
-    matches->late = late_find(view, &first, matches->name, &matches->arena);
+    matches->late = late_find(view, &first, matches->index, &matches->arena);
     skip_late_rows(matches, from);
     return matches;
 }
@@ -177,15 +196,14 @@ store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes 
                    struct bytes *record_out)
 {
     struct order_record record;
-    struct attribute attribute;
     while (*looks > 0 && next_match_row(matches)) {
         --*looks;
         /* Compares the creation time too, because a new order may reuse the id of a removed one. */
         if (view_find_order(matches->view, matches->of.id, "is in an index", &matches->record,
                             &record) &&
             record.created_at == matches->of.created_at &&
-            attributes_find(record.attributes, matches->name, &attribute) &&
-            bytes_equal(attribute.value, matches->of.value)) {
+            match_finds(matches->index->form, record.attributes, matches->index->name,
+                        matches->of.value)) {
             *id_out = matches->of.id;
             *record_out = buf_bytes(&matches->record);
             return true;
@@ -236,11 +254,15 @@ index_defined(struct store *store, const struct definition *definition)
 {
     const struct machine_indexes *indexes = definition->indexes;
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
+    /* Earlier commands of the same log entry may have created orders, too. */
+    uint64_t last_seq = store->event_run_count > 0
+                            ? store->event_run_seq + store->event_run_count - 1
+                            : store->applied.seq;
     for (uint32_t i = 0; i < count; i++) {
         /* The first definition of a machine has no orders yet. */
         if (indexes->items[i].since == definition->number && indexes->first != definition->number) {
             struct key key = key_filling(definition->machine_number, indexes->items[i].number);
-            put_filling(&store->batch, &key, 1, store->applied.seq);
+            put_filling(&store->batch, &key, 1, last_seq);
         }
     }
 }
@@ -252,13 +274,15 @@ struct filled {
 };
 
 static void
-put_index_row(struct batch *batch, struct buf *filled, struct store_indexed *row, struct bytes name,
-              struct bytes id, const struct order_record *record)
+put_index_rows(struct batch *batch, struct buf *filled, struct store_indexed *row,
+               const struct machine_index *index, struct bytes id,
+               const struct order_record *record)
 {
     static const uint8_t format = KEY_FORMAT;
-    struct attribute attribute;
-    if (attributes_find(record->attributes, name, &attribute)) {
-        row->value = attribute.value;
+    struct match_values values;
+    match_values_read(index->form, record->attributes, index->name, &values);
+    for (uint32_t i = 0; i < values.count; i++) {
+        row->value = values.of[i];
         row->created_at = record->created_at;
         row->id = id;
         struct key key = key_indexed(row);
@@ -267,6 +291,7 @@ put_index_row(struct batch *batch, struct buf *filled, struct store_indexed *row
         memcpy(one.id, id.data, id.size);
         buf_append(filled, &one, sizeof one);
     }
+    match_values_free(&values);
 }
 
 /* Adds the rows of the orders that were created by the events from `next` to `last`. Reads at most
@@ -276,7 +301,7 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
                  struct store_indexed *row, uint64_t next, uint64_t last, uint32_t *budget)
 {
     struct store_events *events = store_events_begin(view, next, true);
-    struct bytes name = index_name(view->store, row->machine, row->attribute);
+    const struct machine_index *index = index_of(view->store, row->machine, row->attribute);
     struct buf encoded = {0};
     struct event_record event;
     for (; *budget > 0 && next <= last && view_next_event(events, &event);
@@ -288,7 +313,7 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
             continue;
         }
         if (view_find_order(view, event.id, "has an event", &encoded, &record)) {
-            put_index_row(batch, filled, row, name, event.id, &record);
+            put_index_rows(batch, filled, row, index, event.id, &record);
         }
     }
     store_events_end(events);
@@ -306,13 +331,14 @@ fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled
                 struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t *budget)
 {
     struct store_list *list = store_list_begin(view, row->machine, RECORD_NONE, next - 1);
-    struct bytes name = index_name(view->store, row->machine, row->attribute), id, encoded;
+    const struct machine_index *index = index_of(view->store, row->machine, row->attribute);
+    struct bytes id, encoded;
     struct order_record record;
     bool end;
     for (; *budget > 0 && store_list_next(list, &id, &encoded); --*budget) {
         bool decoded = order_record_decode(encoded, &record);
         QO_ASSERT(decoded);
-        put_index_row(batch, filled, row, name, id, &record);
+        put_index_rows(batch, filled, row, index, id, &record);
     }
     next = store_list_position(list, &end) + 1;
     *last = end ? next - 1 : view->applied.seq;
@@ -326,20 +352,12 @@ is_current(struct store_view *view, struct store_indexed row, const struct fille
            struct buf *encoded)
 {
     struct order_record record;
-    struct attribute attribute;
     row.id = bytes_make(filled->id, filled->id_size);
     buf_clear(encoded);
-    if (!store_view_get_order(view, row.id, encoded) ||
-        !order_record_decode(buf_bytes(encoded), &record) ||
-        !attributes_find(record.attributes, index_name(view->store, row.machine, row.attribute),
-                         &attribute)) {
-        return false;
-    }
-    row.value = attribute.value;
-    row.created_at = record.created_at;
-    struct key key = key_indexed(&row);
-    return bytes_equal(bytes_make(key.bytes, key.size),
-                       bytes_make(filled->key.bytes, filled->key.size));
+    return store_view_get_order(view, row.id, encoded) &&
+           order_record_decode(buf_bytes(encoded), &record) &&
+           index_has_key(view->store, row, &record,
+                         bytes_make(filled->key.bytes, filled->key.size));
 }
 
 /* Compares the rows in `filled` with the current records. If the rows were just put (`present`),

@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "machine/machine.h"
+#include "machine/match.h"
 #include "rows.h"
 #include "store_state.h"
 
@@ -30,7 +31,7 @@ store_delete_indexed(struct store *store, const struct store_indexed *row)
     batch_delete(&store->late, FAMILY_INDEX, &key); /* Only cancels a delayed put. */
 }
 
-/* Calls `change` with the row of each indexed attribute that the order has. */
+/* Calls `change` with each index row of the order. */
 static void
 change_rows(struct store *store, const struct definition *definition, struct bytes id,
             const struct order_record *record,
@@ -39,15 +40,18 @@ change_rows(struct store *store, const struct definition *definition, struct byt
     const struct machine_indexes *indexes = definition->indexes;
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     for (uint32_t i = 0; i < count; i++) {
-        struct attribute attribute;
-        if (attributes_find(record->attributes, indexes->items[i].name, &attribute)) {
+        struct match_values values;
+        match_values_read(indexes->items[i].form, record->attributes, indexes->items[i].name,
+                          &values);
+        for (uint32_t v = 0; v < values.count; v++) {
             const struct store_indexed row = {.machine = definition->machine_number,
                                               .attribute = indexes->items[i].number,
-                                              .value = attribute.value,
+                                              .value = values.of[v],
                                               .created_at = record->created_at,
                                               .id = id};
             change(store, &row);
         }
+        match_values_free(&values);
     }
 }
 
@@ -164,18 +168,9 @@ compare_late_places(const void *a, const void *b)
     return late_compare(a, b);
 }
 
-/* Reports whether the event set the attribute to this value. */
-static bool
-event_sets_value(const struct event_record *event, struct bytes name, struct bytes value)
-{
-    struct attribute attribute;
-    return attributes_find(event->attributes, name, &attribute) &&
-           bytes_equal(attribute.value, value);
-}
-
 struct late_places
-late_find(struct store_view *view, const struct store_indexed *of, struct bytes name,
-          struct arena *arena)
+late_find(struct store_view *view, const struct store_indexed *of,
+          const struct machine_index *index, struct arena *arena)
 {
     struct late_places places = {NULL, 0};
     struct store_events *events = events_since_census(view);
@@ -184,7 +179,7 @@ late_find(struct store_view *view, const struct store_indexed *of, struct bytes 
     struct buf found = {0}, encoded = {0};
     while (view_next_event(events, &event)) {
         if (definition_of(view, &event)->machine_number == of->machine &&
-            event_sets_value(&event, name, of->value)) {
+            match_finds(index->form, event.attributes, index->name, of->value)) {
             view_read_order(view, event.id, "has an event", &encoded, &record);
             const struct late_place place = {record.created_at, arena_copy(arena, event.id)};
             buf_append(&found, &place, sizeof place);

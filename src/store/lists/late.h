@@ -29,6 +29,12 @@ bool late_due(const struct store *store);
  * does this function add the collected rows to the batch. Thread: state. */
 void late_commit(struct store *store, bool counted);
 
+/* Returns an index by its number, which must exist. */
+const struct machine_index *index_of(const struct store *store, uint16_t machine, uint16_t number);
+/* Reports whether the order has the row with this key. Ignores the value and the time in `row`. */
+bool index_has_key(const struct store *store, struct store_indexed row,
+                   const struct order_record *record, struct bytes key);
+
 /* The position of an order in an index, among all orders that have the same value of the
  * attribute. */
 struct late_place {
@@ -41,10 +47,10 @@ struct late_places {
     struct late_place *list; /* Sorted. In the arena. */
     uint32_t count;
 };
-/* Finds the orders whose attribute `name` was set to `of->value` since the last census. Some of
+/* Finds the orders that have got the value `of->value` in this index since the last census. Some of
  * them may have lost the value again, or may already have an index row. Thread: the one that began
  * the view. */
 struct late_places late_find(struct store_view *view, const struct store_indexed *of,
-                             struct bytes name, struct arena *arena);
+                             const struct machine_index *index, struct arena *arena);
 
 #endif

@@ -477,31 +477,32 @@ set_restart_on_an_edge_to_another_state(struct definition *d)
 static void
 give_a_final_state_a_timeout(struct definition *d)
 {
-    d->states[2].timeout_us = 1000000;
+    d->states[2].timeouts_count = 1;
+    d->states[2].timeouts[0].us = 1000000;
 }
 
 static void
 make_a_timeout_too_short(struct definition *d)
 {
-    d->states[0].timeout_us = DURATION_US_MIN - 1;
+    d->states[0].timeouts[0].us = DURATION_US_MIN - 1;
 }
 
 static void
 make_a_timeout_too_long(struct definition *d)
 {
-    d->states[0].timeout_us = DURATION_US_MAX + 1000;
+    d->states[0].timeouts[0].us = DURATION_US_MAX + 1000;
 }
 
 static void
 use_a_timeout_event_that_does_not_leave_the_state(struct definition *d)
 {
-    d->states[0].timeout_event = 2;
+    d->states[0].timeouts[0].event = 2;
 }
 
 static void
 use_a_timeout_event_that_requires_an_attribute(struct definition *d)
 {
-    d->states[0].timeout_event = 1;
+    d->states[0].timeouts[0].event = 1;
 }
 
 static void

@@ -65,7 +65,7 @@ reports_every_mistake_once(void **state)
                     "3:10 unknown state `CREATD`: did you mean `CREATED`?\n"
                     "5:7 unknown key `typ`: did you mean `type`?\n"
                     "6:13 `type` must be string, integer, number, boolean, timestamp, enum, list, "
-                    "map or counts\n"
+                    "map, counts or amounts\n"
                     "6:21 unknown key `requird`: did you mean `required`?\n"
                     "7:3 YAML may not read `on` as a string: put quotes around it\n"
                     "9:30 `after` must be a duration from 1ms to 3650d, such as 90m: a whole "

@@ -75,7 +75,7 @@ attributes_may_have_bounds_and_be_searchable(void **state)
         {"a time", ONE("type: timestamp, min: 1700000000000000")},
     };
     static const struct refusal bad[] = {
-        {"indexed list", ONE("type: list, ^indexed: true"), "an enum, a timestamp or a boolean"},
+        {"indexed map", ONE("type: map, ^indexed: true"), "a timestamp, a boolean or a list"},
         {"unique boolean", ONE("type: boolean, ^unique: true"), "an enum or a timestamp"},
         {"unique counts", ONE("type: counts, ^unique: true"), "`unique` needs a string"},
         {"bounded text", ONE("type: string, ^min: 3"), "`min` needs an integer"},
@@ -376,7 +376,7 @@ a_timeout_may_expire_at_a_time_in_an_attribute(void **state)
         put_list(&held, times[i].due);
         assert_int_equal(machine_deadline(machine, 0, buf_bytes(&held), 7), times[i].deadline);
         assert_int_equal(machine_level(machine_compiled(machine)), times[i].level);
-        assert_string_equal(machine_timeout_text(machine, 0).text, times[i].text);
+        assert_string_equal(machine_timeout_text(machine, 0, 0).text, times[i].text);
         buf_free(&held);
         machine_close(machine);
     }

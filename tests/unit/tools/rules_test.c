@@ -37,7 +37,7 @@ counts_are_read_in_both_forms(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char why[VALUE_WHY_SIZE] = "";
-        json_t *counts = counts_read(bytes_text(cases[i].text), why);
+        json_t *counts = counts_read(MACHINE_COUNTS, bytes_text(cases[i].text), why);
         char *json = counts != NULL ? json_dumps(counts, JSON_COMPACT) : NULL;
         if ((json == NULL) != (cases[i].json == NULL) ||
             (json != NULL && strcmp(json, cases[i].json) != 0)) {

@@ -21,12 +21,28 @@ add_counts(json_t *counts, json_t *more)
     }
 }
 
+/* Adds the amounts of another row. Returns false if a name has a different amount there. */
 static bool
-has_counts(const struct records *records, const char *name)
+join_amounts(json_t *amounts, json_t *more)
+{
+    const char *name = NULL;
+    json_t *amount = NULL;
+    json_object_foreach(more, name, amount)
+    {
+        json_t *first = json_object_get(amounts, name);
+        if (first != NULL && json_equal(first, amount) == 0) {
+            return false;
+        }
+        (void)json_object_set(amounts, name, amount);
+    }
+    return true;
+}
+
+static bool
+has_type(const struct records *records, const char *name, enum machine_type type)
 {
     int32_t attribute = machine_attribute_find(records->machine, bytes_text(name));
-    return attribute >= 0 &&
-           machine_attribute_type(records->machine, (uint16_t)attribute) == MACHINE_COUNTS;
+    return attribute >= 0 && machine_attribute_type(records->machine, (uint16_t)attribute) == type;
 }
 
 /* Merges the values of one field from two rows into `*value`; 0 means that a row has no value.
@@ -92,9 +108,10 @@ records_join(const struct records *records, struct record *record, struct record
         json_t *first = json_object_get(record->attributes, name);
         if (first == NULL) {
             (void)json_object_set(record->attributes, name, value);
-        } else if (has_counts(records, name)) {
+        } else if (has_type(records, name, MACHINE_COUNTS)) {
             add_counts(first, value);
-        } else if (json_equal(first, value) == 0) {
+        } else if (has_type(records, name, MACHINE_AMOUNTS) ? !join_amounts(first, value)
+                                                            : json_equal(first, value) == 0) {
             (void)record_reject(record,
                                 "lines %llu and %llu of the same order have different values of "
                                 "`%s`",

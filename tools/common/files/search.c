@@ -73,6 +73,7 @@ make_value(const struct search *search, uint16_t attribute)
         return json_array();
     case MACHINE_MAP:
     case MACHINE_COUNTS:
+    case MACHINE_AMOUNTS:
         return json_object();
     case MACHINE_STRING:
         break;

@@ -51,6 +51,8 @@ typed_name(enum machine_type type)
         return "a map";
     case MACHINE_COUNTS:
         return "a map of counts, such as {\"mug\": 2}";
+    case MACHINE_AMOUNTS:
+        return "a map of whole amounts, such as {\"mug\": 950}";
     }
     return "of another type";
 }
@@ -73,6 +75,7 @@ has_type(json_t *value, enum machine_type type)
         return json_is_array(value);
     case MACHINE_MAP:
     case MACHINE_COUNTS:
+    case MACHINE_AMOUNTS:
         return json_is_object(value);
     }
     return false;
@@ -188,9 +191,9 @@ convert_quoted_number(json_t **value, enum machine_type type)
 }
 
 static bool
-convert_counts(json_t **value, char why[VALUE_WHY_SIZE])
+convert_counts(enum machine_type type, json_t **value, char why[VALUE_WHY_SIZE])
 {
-    json_t *counts = counts_read(bytes_text(json_string_value(*value)), why);
+    json_t *counts = counts_read(type, bytes_text(json_string_value(*value)), why);
     if (counts != NULL) {
         json_decref(*value);
         *value = counts;
@@ -240,10 +243,10 @@ typed_convert(const struct machine *machine, const char *name, json_t **value,
     if (json_is_string(*value)) {
         convert_quoted_number(value, type);
     }
-    if (type == MACHINE_COUNTS && json_is_string(*value)) {
-        return convert_counts(value, why);
+    if (counts_is_type(type) && json_is_string(*value)) {
+        return convert_counts(type, value, why);
     }
-    if (!has_type(*value, type) || (type == MACHINE_COUNTS && !convert_whole_counts(*value))) {
+    if (!has_type(*value, type) || (counts_is_type(type) && !convert_whole_counts(*value))) {
         explain_type(*value, machine, (uint16_t)attribute, why);
         return false;
     }
@@ -312,7 +315,8 @@ typed_read_cell(const struct machine *machine, uint16_t attribute, struct bytes 
     case MACHINE_MAP:
         return read_json_cell(cell, type, why);
     case MACHINE_COUNTS:
-        return value_is_multiline_text(cell, why) ? counts_read(cell, why) : NULL;
+    case MACHINE_AMOUNTS:
+        return value_is_multiline_text(cell, why) ? counts_read(type, cell, why) : NULL;
     }
     return NULL;
 }

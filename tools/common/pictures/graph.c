@@ -65,9 +65,9 @@ put_timeout(struct buf *out, put_character_fn put_character, const struct machin
 {
     const struct machine_way shown = machine_way(machine, way);
     const struct machine_note note = machine_way_note(machine, way);
-    const struct machine_time time = machine_timeout_text(machine, shown.from);
+    const struct machine_times times = machine_way_times(machine, way);
     put_words(out, put_character, "", machine_event_name(machine, shown.event));
-    put_words(out, put_character, time.at ? " at " : " after ", bytes_text(time.text));
+    put_words(out, put_character, " ", bytes_text(times.text));
     put_words(out, put_character, " ", bytes_text(note.when));
 }
 

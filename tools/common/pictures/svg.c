@@ -51,7 +51,7 @@ struct drawing {
  * after 30m [tries < 5]`. The condition in brackets is omitted unless `drawing->conditions` is
  * set. */
 struct way_text {
-    char text[320];
+    char text[QO_NAME_MAX + sizeof(struct machine_times) + sizeof(struct machine_note)];
     uint32_t size;
 };
 
@@ -62,15 +62,12 @@ way_text(const struct drawing *drawing, uint32_t way)
     const struct machine_way shown = machine_way(machine, way);
     const struct machine_note note =
         drawing->conditions ? machine_way_note(machine, way) : (struct machine_note){0};
-    const struct machine_time time = machine_timeout_text(machine, shown.from);
+    const struct machine_times times = machine_way_times(machine, way);
     struct way_text text;
     int size =
         snprintf(text.text, sizeof text.text, "%.*s%s%s%s%s",
-                 BYTES_FORMAT(machine_event_name(machine, shown.event)),
-                 !shown.by_itself ? ""
-                 : time.at        ? " at "
-                                  : " after ",
-                 shown.by_itself ? time.text : "", note.when[0] != '\0' ? " " : "", note.when);
+                 BYTES_FORMAT(machine_event_name(machine, shown.event)), shown.by_itself ? " " : "",
+                 times.text, note.when[0] != '\0' ? " " : "", note.when);
     QO_ASSERT(size > 0 && (size_t)size < sizeof text.text);
     text.size = (uint32_t)size;
     return text;

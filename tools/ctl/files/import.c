@@ -432,18 +432,30 @@ compare_existing(struct import *import)
 
 /* -- Results --------------------------------------------------------------------------------- */
 
+/* Returns the state's timeout with the shortest `after`. If it has none, `after_us` is 0. */
+static struct machine_timeout
+shortest_timeout(const struct machine *machine, uint16_t state)
+{
+    struct machine_timeout shortest = {.after_us = 0};
+    for (uint32_t i = 0; i < machine_timeouts_count(machine, state); i++) {
+        struct machine_timeout timeout = machine_timeout(machine, state, i);
+        if (timeout.after_us != 0 &&
+            (shortest.after_us == 0 || timeout.after_us < shortest.after_us)) {
+            shortest = timeout;
+        }
+    }
+    return shortest;
+}
+
 static void
 count_imported(struct import *import, const struct transfer *transfer)
 {
     const struct machine *machine = import->plans.machine;
     uint16_t state = (uint16_t)transfer->record.state;
-    uint16_t event = 0;
-    int64_t after_us = 0;
     import->imported++;
     import->replaced_created += transfer->replaces_created ? 1 : 0;
-    /* `after_us` is 0 if the time of the timeout is in an attribute. */
-    if (!import->places_orders && transfer->since_us != 0 &&
-        machine_state_timeout(machine, state, &after_us, &event) && after_us != 0 &&
+    int64_t after_us = shortest_timeout(machine, state).after_us;
+    if (!import->places_orders && transfer->since_us != 0 && after_us != 0 &&
         transfer->since_us + after_us <= clock_wall_us()) {
         import->overdue[state]++;
     }
@@ -599,9 +611,8 @@ report_overdue(const struct import *import)
     const struct machine *machine = import->plans.machine;
     for (uint16_t state = 0; state < machine_state_count(machine); state++) {
         uint64_t count = import->overdue[state];
-        uint16_t event = 0;
-        int64_t after_us = 0;
-        if (count > 0 && machine_state_timeout(machine, state, &after_us, &event)) {
+        uint16_t event = shortest_timeout(machine, state).event;
+        if (count > 0) {
             fprintf(stderr,
                     "The timeout of %.*s has expired for %llu order%s: `%.*s` follows at "
                     "once.\n",

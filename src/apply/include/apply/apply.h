@@ -97,11 +97,12 @@ struct outcome {
     /* For invalid_attribute and not_unique, the attribute in question. For invalid_transition, the
      * missing attribute that the condition needs. */
     struct bytes attribute;
-    enum machine_why why;  /* invalid_attribute */
-    struct bytes when;     /* invalid_transition: the condition that did not hold */
-    struct bytes held_by;  /* not_unique, resource_taken: the holder's id (data NULL if unknown) */
-    struct bytes resource; /* resource_taken, insufficient: kind/name */
-    int64_t available;     /* insufficient */
+    enum machine_why why; /* invalid_attribute */
+    struct bytes when;    /* invalid_transition: the condition that did not hold */
+    struct bytes held_by; /* not_unique, resource_taken: the holder's id (data NULL if unknown) */
+    /* resource_taken, insufficient: kind/name. invalid_attribute: a name that has no amount. */
+    struct bytes resource;
+    int64_t available; /* insufficient */
     /* An event can have effects, which create other orders or send events to them. If the command
      * failed because such an order refused an effect, this is the id of that order. Otherwise
      * `data` is NULL. */

@@ -89,6 +89,8 @@ uint32_t machine_version_column(const struct machine *machine);
  * `text_out` to this period as the source writes it, such as `30d`. If they are kept forever,
  * returns 0, and `text_out` has no data. */
 int64_t machine_keep(const struct machine *machine, struct bytes *text_out);
+/* Like machine_keep(), for the period after which ended orders lose their personal data. */
+int64_t machine_forget(const struct machine *machine, struct bytes *text_out);
 /* Parses a retention period as it is written under `keep` in a definition, such as `30d`. Returns
  * false if it is not from 1s to 36500d. */
 bool machine_read_keep(struct bytes text, int64_t *us_out);
@@ -110,17 +112,36 @@ struct bytes machine_attribute_name(const struct machine *machine, uint16_t attr
 
 uint16_t machine_initial(const struct machine *machine);
 bool machine_state_final(const struct machine *machine, uint16_t state);
-/* Returns whether the state has a timeout. If so, sets `*event_out` to the event that the timeout
- * sends, and `*after_us_out` to its duration in microseconds: at least 1,000, or 0 if an attribute
- * holds the time. The event leaves the state and requires no attributes. It can still be refused,
- * for example with MACHINE_HAS if the order has lost an attribute that the next state must have.
- * Then apply/timer.c removes the timeout, or moves it to a later time. */
+
+/* A timeout of a state. Its event requires no attributes. It can still be refused, for example with
+ * MACHINE_HAS if the order has lost an attribute that the next state must have. Then apply/timer.c
+ * removes the timeout, or moves it to a later time. */
+struct machine_timeout {
+    uint16_t event;
+    int64_t after_us;       /* At least 1,000, or 0 if an attribute holds the time. */
+    struct bytes attribute; /* The name of this attribute. */
+};
+/* Returns the number of the state's timeouts, at most MACHINE_TIMEOUTS_MAX. */
+uint32_t machine_timeouts_count(const struct machine *machine, uint16_t state);
+/* Whether the state has `timeouts` instead of `timeout`. Only then can their events stay in the
+ * state. */
+bool machine_lists_timeouts(const struct machine *machine, uint16_t state);
+struct machine_timeout machine_timeout(const struct machine *machine, uint16_t state,
+                                       uint32_t timeout);
+/* Returns the time at which a timeout expires for an order with the attributes `held`, if the
+ * timeout started at `since`. Returns 0 if it never expires. */
+int64_t machine_timeout_due(const struct machine *machine, uint16_t state, uint32_t timeout,
+                            struct bytes held, int64_t since);
+/* Whether the event has an entry that stays in the state. */
+bool machine_may_stay(const struct machine *machine, uint16_t state, uint16_t event);
+
+/* These two functions are short forms for the first timeout of a state, which may have none. Then
+ * they return false and 0. */
 bool machine_state_timeout(const struct machine *machine, uint16_t state, int64_t *after_us_out,
                            uint16_t *event_out);
-/* Returns the time at which the state's timeout expires for an order with the attributes `held`, if
- * the timeout started at `since`. Returns 0 if it never expires. */
 int64_t machine_deadline(const struct machine *machine, uint16_t state, struct bytes held,
                          int64_t since);
+
 /* Writes the events that the state accepts to `events_out`, sorted by name, and returns their
  * number. The array must have room for QO_EVENTS_MAX events. */
 uint32_t machine_allowed(const struct machine *machine, uint16_t state, uint16_t *events_out);
@@ -182,6 +203,9 @@ struct machine_refusal {
      * absent. Otherwise it has no data. The name points into the machine or the command. */
     struct bytes attribute;
     enum machine_why why;
+    /* With MACHINE_MISSING: the name for which `counts * amounts` has found no amount, or no data.
+     * It points into the command or its arena. */
+    struct bytes item;
     /* With QO_FORBIDDEN: the sender needs one of these roles. The machine owns them. */
     const struct bytes *roles;
     uint32_t roles_count;

@@ -17,7 +17,7 @@
 struct machine_way {
     uint16_t from, event, to;
     bool restart;   /* The state's timeout starts again. Set only if `to` equals `from`. */
-    bool by_itself; /* The timeout of `from` sends this event. */
+    bool by_itself; /* A timeout of `from` sends this event. */
 };
 
 uint32_t machine_ways_count(const struct machine *machine);
@@ -61,13 +61,19 @@ bool machine_creation_requires(const struct machine *machine, uint16_t attribute
 bool machine_state_holds(const struct machine *machine, uint16_t state, uint16_t kind);
 
 /* The time of a state's timeout as a string. It is either a duration such as "30m", which starts
- * when the order enters the state, or a time such as "due_at + 4h". The string is empty if the
- * state has no timeout. */
+ * when the order enters the state, or a time such as "due_at + 4h". */
 struct machine_time {
     bool at; /* The time is relative to an attribute. */
     char text[112];
 };
-struct machine_time machine_timeout_text(const struct machine *machine, uint16_t state);
+struct machine_time machine_timeout_text(const struct machine *machine, uint16_t state,
+                                         uint32_t timeout);
+/* The times of all timeouts that send the event of a way, such as "after 20m, at due_at - 1h". The
+ * string is empty if there are none. */
+struct machine_times {
+    char text[MACHINE_TIMEOUTS_MAX * (sizeof(struct machine_time) + sizeof ", after ")];
+};
+struct machine_times machine_way_times(const struct machine *machine, uint32_t way);
 
 /* `description` of the definition; may be empty. */
 struct bytes machine_description(const struct machine *machine);

@@ -42,12 +42,12 @@ struct machine_effect {
     struct bytes event;      /* `create` for a creation. */
     struct bytes machine;    /* The machine of the order to create; BYTES_NONE for an event. */
     struct bytes attributes; /* Sent to the other order; encoded as in common/attributes.h. */
-    /* Set if an addition or subtraction went out of range while `attributes` was computed. The
-     * effect is then refused as if the other order had refused it. `why` is the reason, and `at`
-     * names the attribute. */
+    /* Set if an expression failed while `attributes` was computed. The effect is then refused as if
+     * the other order had refused it. `why` is the reason, and `at` names the attribute. `item` is
+     * as in struct machine_refusal. */
     bool fails;
     enum machine_why why;
-    struct bytes at;
+    struct bytes at, item;
 };
 
 #endif

@@ -22,8 +22,12 @@ enum machine_type {
     MACHINE_ENUM = 6,
     MACHINE_LIST = 7,
     MACHINE_MAP = 8,
-    MACHINE_COUNTS = 9, /* A map from names of things to whole numbers from 1 to 2^53. */
+    MACHINE_COUNTS = 9,   /* A map from names of things to whole numbers from 1 to 2^53. */
+    MACHINE_AMOUNTS = 10, /* Like counts, but the numbers start at 0, and cannot be added. */
 };
+
+/* The limits of a state's `timeouts`, and of the items of an indexed list. */
+enum { MACHINE_TIMEOUTS_MAX = 4, MACHINE_INDEXED_ITEMS_MAX = 64 };
 
 /* One error or warning, and its position in the source. */
 struct machine_error {

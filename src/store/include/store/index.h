@@ -1,9 +1,9 @@
 /*
  * index: finds the orders of a machine by the value of an indexed attribute, in order of creation.
  *
- * An order has an index row for each of its indexed attributes, regardless of its state and of the
- * machine version that it uses. A row may be stale: the order no longer has the value
- * (src/store/lists/index.c). So readers also check the order's record.
+ * An order has an index row for each value of its indexed attributes (machine/match.h), regardless
+ * of its state and of the machine version that it uses. A row may be stale: the order no longer has
+ * the value (src/store/lists/index.c). So readers also check the order's record.
  *
  * Thread: see each function.
  */
@@ -29,7 +29,7 @@ struct store_indexed {
  * written later (src/store/lists/late.h). Thread: state. */
 void store_put_indexed(struct store *store, const struct store_indexed *row);
 void store_delete_indexed(struct store *store, const struct store_indexed *row);
-/* Deletes the order's row for each indexed attribute that it has. */
+/* Deletes all index rows of the order. */
 void store_delete_indexes(struct store *store, const struct definition *definition, struct bytes id,
                           const struct order_record *record);
 

@@ -27,9 +27,16 @@
 /* `event` of an import, which creates an order directly in a given state. */
 #define RECORD_IMPORT 0xfffcu
 #define RECORD_PREFIXES_MAX 64u
+#define RECORD_TIMEOUTS_MAX 4u
 
 struct content_digest {
     uint8_t bytes[16]; /* The first 16 bytes of SHA-256 over a command's canonical content. */
+};
+
+/* One timeout of an order whose state has `timeouts`. */
+struct order_timeout {
+    int64_t due;        /* Its own time, which may be in the past. 0 if it has fired or has none. */
+    int64_t not_before; /* It waits until this time, even if it is due earlier. May be 0. */
 };
 
 struct order_record {
@@ -42,7 +49,11 @@ struct order_record {
      * order in its state do not change them. */
     uint64_t entered_seq, entered_version;
     int64_t entered_at;
-    int64_t deadline;    /* When the state's timeout expires, in microseconds, or 0. */
+    int64_t deadline; /* When the state's timeout expires, in microseconds, or 0. */
+    /* LEVEL_6. If the state has `timeouts` and `deadline` is not 0, `timeouts_count` is their
+     * number, and `next_timeout` is the one that fires at `deadline`. Otherwise both are 0. */
+    uint8_t timeouts_count, next_timeout;
+    struct order_timeout timeouts[RECORD_TIMEOUTS_MAX];
     struct sha256 chain; /* Chain hash of the last event. */
     /* Shortcuts into the order's history (see struct version_place): the seqs of popcount(version)
      * of its events, oldest first. Their versions are `version` and the numbers that result from
@@ -87,6 +98,7 @@ struct event_record {
      * time. */
     uint64_t entered_seq;
     int64_t entered_at, deadline;
+    uint8_t next_timeout;
     struct content_digest content;
     struct sha256 chain;
     /* `data` is NULL if the event has no request id or no trace. */

@@ -27,16 +27,26 @@
 struct machine; /* machine/machine.h */
 struct registry;
 
-/* The attributes that are indexed in at least one version of a machine. */
+/* The attributes that are indexed in at least one version of a machine. An index never changes. If
+ * a later version makes it loose, or indexes the items of a list, the attribute gets another index,
+ * which also has the form of the earlier one. */
 struct machine_indexes {
     uint16_t first; /* The number of the machine's first definition. */
     _Atomic uint32_t count;
     struct machine_index {
         struct bytes name;
-        uint16_t number; /* The attribute's number, as in definition.attribute_numbers. */
-        uint16_t since;  /* The number of the first definition that indexes it. */
+        /* An attribute's first index has its number in definition.attribute_numbers. */
+        uint16_t number;
+        uint16_t since; /* The number of the definition that has added the index. */
+        uint8_t form;   /* See machine/match.h. */
     } items[QO_DECLARED_ATTRIBUTES_MAX];
 };
+
+/* Reports whether an order with the canonical list `attributes` has all values of `wanted`, the
+ * parameter `match` of a request. A value is compared byte by byte, and in the form of each index
+ * that one of the first `definitions` in the registry has added. */
+bool indexes_match(const struct machine_indexes *indexes, uint32_t definitions,
+                   struct bytes attributes, struct bytes wanted);
 
 struct definition {
     uint16_t number;

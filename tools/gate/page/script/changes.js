@@ -10,7 +10,7 @@ function formField({ attribute, needed, text }) {
       ...(attribute.type === 'enum' ? attribute.values : ['true', 'false']).map((value) => element('option', { value }, value)))
     : element(text?.includes('\n') ? 'textarea' : 'input', { ...common, autocomplete: 'off', ...(attribute.type === 'timestamp' && { type: 'datetime-local', step: text ? '0.001' : '60' }),
       inputMode: attribute.type === 'integer' ? 'numeric' : attribute.type === 'number' ? 'decimal' : 'text',
-      placeholder: { list: '[…]', map: '{…}', counts: '{"mug": 2}' }[attribute.type] || '' });
+      placeholder: { list: '[…]', map: '{…}', counts: '{"mug": 2}', amounts: '{"mug": 950}' }[attribute.type] || '' });
   if (text !== undefined) control.value = text;
   return element('label', {}, element('span', {}, `${attribute.name}${needed || text !== undefined ? '' : ' (optional)'}`), control);
 }
@@ -24,7 +24,7 @@ function valueToField({ type }, value) {
 /* Converts the text of a field to JSON of the attribute's type. A number keeps all its digits. */
 function fieldToJson(attribute, text) {
   switch (attribute.type) {
-    case 'integer': case 'number': case 'boolean': case 'list': case 'map': case 'counts':
+    case 'integer': case 'number': case 'boolean': case 'list': case 'map': case 'counts': case 'amounts':
       try { JSON.parse(text); return text; } catch { return JSON.stringify(text); }
     case 'timestamp': return String(new Date(text).getTime() * 1000);
     default: return JSON.stringify(text);
@@ -33,7 +33,8 @@ function fieldToJson(attribute, text) {
 
 const TYPES = { string: 'text', integer: 'a whole number', number: 'a number', boolean: 'true or false',
   timestamp: 'a time', list: 'a list such as [1, "two"]', map: 'a map such as {"key": "value"}',
-  counts: 'a map of names to numbers such as {"mug": 2}' };
+  counts: 'a map of names to numbers such as {"mug": 2}',
+  amounts: 'a map of names to whole numbers of 0 or more such as {"mug": 950}' };
 
 /* Describes an error. If a value has the wrong type, the error does not name the expected type, so this function looks
  * it up in `fields`. */

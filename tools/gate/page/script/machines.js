@@ -97,7 +97,8 @@ async function drawMachine() {
   replaceItems($('#picture'), svg);
   const about = machine.outline?.description;
   const kept = machine.outline?.keep;
-  $('#about').textContent = `${about ? `${about}. ` : ''}${kept ? `Ended orders are kept for ${kept}. ` : ''}Boxes are states with their number of orders; arrows are events. Select a state to list its orders.`;
+  const forgets = machine.outline?.forget;
+  $('#about').textContent = `${about ? `${about}. ` : ''}${kept ? `Ended orders are kept for ${kept}. ` : ''}${forgets ? `Personal data is erased ${forgets} after an order has ended. ` : ''}Boxes are states with their number of orders; arrows are events. Select a state to list its orders.`;
   markPicture();
   scrollToOrder();
 }

@@ -58,7 +58,7 @@ async function findMentioned({ id, attributes }) {
  * `name`. */
 async function findReferring({ id }) {
   const places = [...await findOutlines()].filter(([machine]) => total(machine) > 0).flatMap(([machine, outline]) =>
-    searchable(outline).filter(({ type }) => type === 'string').map(({ name }) => ({ machine, name })));
+    searchable(outline).filter(({ type }) => type === 'string' || type === 'list').map(({ name }) => ({ machine, name })));
   const pages = await Promise.all(places.slice(0, REFERRING_MAX).map(async ({ machine, name }) => {
     const query = new URLSearchParams({ machine, match: `${name}=${id}`, descending: true, limit: 5, consistency: 'local' });
     return (await callGateway(`/orders?${query}`)).orders.map((one) => ({ ...one, name }));

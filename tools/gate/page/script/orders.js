@@ -62,7 +62,7 @@ function fitsType({ type, values }, text) {
     case 'number': return text.trim() !== '' && Number.isFinite(Number(text));
     case 'boolean': return text === 'true' || text === 'false';
     case 'enum': return values.includes(text);
-    default: return type === 'string';
+    default: return type === 'string' || type === 'list';
   }
 }
 

@@ -1,0 +1,123 @@
+/* See machine/match.h. Thread: any; pure. */
+#include "machine/match.h"
+
+#include "lists.h"
+#include "opened.h"
+#include "wire/writer.h"
+
+uint8_t
+match_form(const struct machine *machine, uint16_t attribute)
+{
+    QO_PRE(attribute < machine->definition.attributes_count);
+    const struct definition_attribute *declared = &machine->definition.attributes[attribute];
+    return declared->loose                                       ? MATCH_LOOSE
+           : declared->indexed && declared->type == MACHINE_LIST ? MATCH_ITEMS
+                                                                 : 0;
+}
+
+/* Returns the size of the character at the start of `text` if a loose index ignores it, or 0. */
+static size_t
+ignored_size(const uint8_t *text, size_t size)
+{
+    if (text[0] == ' ' || text[0] == '-' || text[0] == '/' || text[0] == '(' || text[0] == ')') {
+        return 1;
+    }
+    if (size >= 2 && text[0] == 0xc2 && text[1] == 0xa0) { /* U+00A0 */
+        return 2;
+    }
+    return size >= 3 && text[0] == 0xe2 && text[1] == 0x80 && text[2] == 0xaf ? 3 : 0; /* U+202F */
+}
+
+/* Appends the loose form of a string as MessagePack, and returns it. It is never longer than the
+ * encoded string. */
+static struct bytes
+put_loose(struct buf *out, struct bytes text)
+{
+    struct buf loose = {0};
+    size_t start = out->size;
+    for (size_t at = 0; at < text.size;) {
+        size_t ignored = ignored_size(text.data + at, text.size - at);
+        uint8_t c = text.data[at];
+        if (ignored == 0) {
+            buf_put_u8(&loose, c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c);
+        }
+        at += ignored == 0 ? 1 : ignored;
+    }
+    wire_put_text(out, loose.size == 0 ? bytes_text("") : buf_bytes(&loose));
+    buf_free(&loose);
+    return bytes_make(out->data + start, out->size - start);
+}
+
+struct bytes
+match_key(uint8_t form, const struct attribute *wanted, struct buf *memory)
+{
+    buf_clear(memory);
+    return (form & MATCH_LOOSE) != 0 && wanted->type == VALUE_TEXT
+               ? put_loose(memory, value_text(wanted->value))
+               : wanted->value;
+}
+
+static void
+add_items(uint8_t form, struct bytes list, struct match_values *values)
+{
+    enum { HEADER_MAX = 16 }; /* The writer may reserve more than it writes. */
+    struct list_items items = list_items_begin(list);
+    if ((form & MATCH_LOOSE) != 0) {
+        (void)buf_reserve(&values->memory, list.size + HEADER_MAX); /* So that it never moves. */
+    }
+    for (uint32_t strings = 0; strings < MACHINE_INDEXED_ITEMS_MAX && list_items_next(&items);) {
+        if (items.text.data == NULL) {
+            continue;
+        }
+        strings++;
+        struct bytes value =
+            (form & MATCH_LOOSE) != 0 ? put_loose(&values->memory, items.text) : items.encoded;
+        if (!match_values_have(values, value)) {
+            values->of[values->count++] = value;
+        }
+    }
+}
+
+void
+match_values_read(uint8_t form, struct bytes attributes, struct bytes name,
+                  struct match_values *values_out)
+{
+    struct attribute attribute;
+    values_out->count = 0;
+    values_out->memory = (struct buf){0};
+    if (!attributes_find(attributes, name, &attribute) || attribute.type == VALUE_NIL) {
+        return;
+    }
+    if ((form & MATCH_ITEMS) != 0 && attribute.type == VALUE_LIST) {
+        add_items(form, attribute.value, values_out);
+    } else {
+        values_out->of[values_out->count++] = match_key(form, &attribute, &values_out->memory);
+    }
+}
+
+bool
+match_values_have(const struct match_values *values, struct bytes value)
+{
+    for (uint32_t i = 0; i < values->count; i++) {
+        if (bytes_equal(values->of[i], value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+match_values_free(struct match_values *values)
+{
+    buf_free(&values->memory);
+}
+
+bool
+match_finds(uint8_t form, struct bytes attributes, struct bytes name, struct bytes key)
+{
+    struct match_values values;
+    match_values_read(form, attributes, name, &values);
+    bool found = match_values_have(&values, key);
+    match_values_free(&values);
+    return found;
+}

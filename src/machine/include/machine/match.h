@@ -1,0 +1,46 @@
+/*
+ * match: the values by which an index finds an order, and the comparison of `match`.
+ *
+ * Thread: any; pure.
+ */
+#ifndef MACHINE_MATCH_H
+#define MACHINE_MATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/attributes.h"
+#include "common/bytes.h"
+#include "machine/machine.h"
+
+/* The *form* of an index is a set of these bits. With the form 0, it has each value as it is. */
+enum {
+    MATCH_ITEMS = 1, /* A list is found by each of its first MACHINE_INDEXED_ITEMS_MAX strings. */
+    MATCH_LOOSE = 2, /* Strings have no upper-case ASCII letters, spaces, `-`, `/` or brackets. */
+};
+
+/* Returns the form that one version of a machine declares for an attribute. */
+uint8_t match_form(const struct machine *machine, uint16_t attribute);
+
+/* Distinct values in canonical MessagePack. They point into `memory`, or into the attribute. */
+struct match_values {
+    uint32_t count;
+    struct bytes of[MACHINE_INDEXED_ITEMS_MAX];
+    struct buf memory;
+};
+
+/* Finds the values that an index of this form has for the attribute `name` of a canonical list.
+ * There are none if the attribute is absent or nil. The caller frees them. */
+void match_values_read(uint8_t form, struct bytes attributes, struct bytes name,
+                       struct match_values *values_out);
+bool match_values_have(const struct match_values *values, struct bytes value);
+void match_values_free(struct match_values *values);
+
+/* Returns the value under which an index of this form has the value that a client looks for. The
+ * result is `wanted->value`, or is in `memory`, which is cleared first. */
+struct bytes match_key(uint8_t form, const struct attribute *wanted, struct buf *memory);
+
+/* Whether `key` is among the values that match_values_read() finds. */
+bool match_finds(uint8_t form, struct bytes attributes, struct bytes name, struct bytes key);
+
+#endif

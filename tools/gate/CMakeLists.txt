@@ -25,11 +25,13 @@ file(CONFIGURE OUTPUT builtin.h CONTENT "@builtin@" @ONLY)
 # All sources except main.c form a library, so that unit tests can link them.
 add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c orders.c resources.c routes.c
-    waiting.c
+    session.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
-    feed/stream.c feed/streams.c feed/window.c
+    feed/source.c feed/stream.c feed/streams.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/print.c http/problems.c http/rates.c
     http/https.c http/route.c http/server.c http/times.c http/url.c
+    oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/keys.c oidc/oidc.c oidc/provider.c
+    oidc/settings.c oidc/user.c
     page/page.c
     webhooks/post.c webhooks/targets.c webhooks/webhooks.c)
 target_include_directories(qo_gate
@@ -38,7 +40,7 @@ target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(qo_gate
     PUBLIC qo_tools_results qo_tools qo_machine qo_wire qo_common
            PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL
-    PRIVATE qo_tools_pictures qo_tls Threads::Threads qo_flags)
+    PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE Threads::Threads qo_flags)
 
 add_executable(quorder-gate main.c)
 target_link_libraries(quorder-gate PRIVATE qo_gate qo_flags)

@@ -1,39 +1,59 @@
 /*
- * callers: keeps a libquorder client for each access token that HTTP requests present. A `struct
- * caller` is a token with its client. The gateway has no rights of its own: it forwards each
- * request through the client of the request's token, and the nodes check that token's rights.
+ * callers: keeps one libquorder client for each valid access token that HTTP requests present.
  *
- * A token becomes *confirmed* when a node reports its principal (the service or person that owns
- * the token). It stays confirmed until a node rejects it. A successful call does not prove that a
- * token is valid, because the nodes ignore invalid tokens while access control is off.
+ * A `struct caller` is a token with its client. The gateway has no rights of its own: it forwards
+ * each request through the client of the request's token, and the nodes check that token's rights.
  *
- * Limits: GATE_CALLERS_MAX tokens at a time. An unused client is closed after GATE_CALLER_IDLE_MS,
- * or earlier to make room for a new token. Thread: any; callers_tick() and callers_end(): main.
+ * A node identifies a connection, so even the check of a new token needs a client. Tokens therefore
+ * have two separate limits, and invalid ones cannot displace valid ones:
+ * - GATE_CHECKS_MAX tokens are being checked. One more ends the oldest check. That is almost always
+ *   the check of an invalid token, because nodes accept at once but reject after a delay.
+ * - GATE_CALLERS_MAX tokens have been accepted. An unused client is closed after
+ *   GATE_CALLER_IDLE_MS, or earlier to make room for another accepted token.
+ *
+ * While access control is off, nodes accept any token. A token is *confirmed* only if a node has
+ * reported its principal (the service or person that owns the token).
+ *
+ * Thread: any; callers_tick(), callers_end() and callers_add_file(): main.
  */
 #ifndef GATE_CALLERS_H
 #define GATE_CALLERS_H
 
+#include "http/exchange.h"
 #include "quorder.h"
 
-struct gate;
 struct callers;
 struct caller;
+struct waiting;
 
 /* Creates an empty set of callers. Copies `options` for their clients, but ignores its token. */
 struct callers *callers_new(const struct qo_options *options);
-/* Returns the caller with this token. After the request, pass it to callers_release(). Returns NULL
- * if the token is too long, the gateway is stopping, or no client can be opened, for example
- * because GATE_CALLERS_MAX tokens are in use. */
-struct caller *callers_acquire(struct callers *callers, const char *token);
-void callers_release(struct callers *callers, struct caller *caller);
+
+/* Sets `exchange->caller` to the caller with this token, and continues with `then`. If a node
+ * rejects the token, `exchange->caller` stays NULL, as for a request without a token. Responds with
+ * status 503 if the token cannot be checked, or if there is no room for it. */
+enum MHD_Result callers_admit(struct exchange *exchange, const char *token, exchange_fn then);
+/* Returns a caller that reads its token from a file, for each connection to a node. It stays until
+ * callers_end(), and counts for no limit. Returns NULL and sets errno if no client can be opened.
+ */
+struct caller *callers_add_file(struct callers *callers, const char *path);
+
+/* Each use of a caller, such as `exchange->caller`, ends with caller_release(). Both accept NULL.
+ */
+struct caller *caller_retain(struct caller *caller);
+void caller_release(struct caller *caller);
+
 struct qo_client *caller_client(const struct caller *caller);
+/* Returns the further clients with the caller's token, for long polls. */
+struct waiting *caller_waiting(const struct caller *caller);
+
 /* Reports whether the token is confirmed. Opens no client. */
 bool callers_is_confirmed(struct callers *callers, const char *token);
-/* Takes note of the result of a call that used the caller's token. If the node rejected the token,
- * the token is no longer confirmed. Otherwise, if it is not confirmed yet, asks a node for its
- * principal in the background. */
-void caller_note_result(struct caller *caller, struct gate *gate, const struct qo_result *result);
-/* Closes one client that has been unused for GATE_CALLER_IDLE_MS, if there is one. */
+/* Takes note that a node has answered `unauthorized`. The next request has the token checked
+ * again. */
+void caller_note_rejection(struct caller *caller);
+
+/* Closes the clients that are no longer needed. */
 void callers_tick(struct callers *callers);
 /* Closes all clients, which ends their calls. Call callers_free() after the last request has ended.
  */

@@ -5,8 +5,8 @@
  * threads of libmicrohttpd serve connections. The gateway calls the cluster through several
  * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
  * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
- * long polling (waiting.h). One more thread polls the status of members, and another delivers
- * webhooks. src/decisions/0015-gate.md has the reasons.
+ * long polling (waiting.h). One more thread polls the status of members, one calls the identity
+ * provider, and another delivers webhooks. src/decisions/0015-gate.md has the reasons.
  */
 #ifndef GATE_GATE_H
 #define GATE_GATE_H
@@ -22,6 +22,7 @@
 struct callers;
 struct cluster;
 struct machines;
+struct oidc;
 struct rates;
 struct route;
 struct streams;
@@ -39,6 +40,7 @@ struct gate {
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */
     struct callers *callers; /* One client for each access token that HTTP callers use. */
+    struct oidc *oidc;       /* NULL without --oidc-issuer. */
     /* Held for reading while a call is passed to libquorder, and for writing while `open` is set to
      * false. This ensures that no call starts on a client that is being closed. */
     pthread_rwlock_t open_lock;

@@ -57,13 +57,16 @@
  * the latest events, which streams share (feed/window.h). */
 #define GATE_WINDOW_EVENTS 32768u /* A power of two. */
 #define GATE_WINDOW_BYTES_MAX QO_MIB(64ull)
+#define GATE_TOKEN_WINDOW_BYTES_MAX                                                                \
+    QO_MIB(8ull) /* For a token; there can be many such windows.                                   \
+                  */
 /* The number of past events that the gateway loads into a new window. They serve clients that
  * reconnect after the gateway has restarted. */
 #define GATE_WINDOW_BEHIND 8192u
 /* A filter selects the events of a stream. It can select single orders, by id (parameter `id`) or
- * by attribute (parameter `match`). This is the limit of distinct filters that do neither, because
- * each event must be compared with all of them. A stream that would exceed the limit gets status
- * 503. */
+ * by attribute (parameter `match`). This is the limit of distinct filters of one window that do
+ * neither, because each event must be compared with all of them. A stream that would exceed the
+ * limit gets status 503. */
 #define GATE_FILTERS_MAX 1024u
 /* The total number of orders that filters with `id` or `match` follow. An index finds the filters
  * of an event by the order's id. A stream that would exceed the limit gets status 503. */
@@ -72,8 +75,6 @@
 #define GATE_MATCH_ORDERS_MAX 4096u
 #define GATE_INDEX_BUCKETS (1u << 16) /* Hash buckets of the index of filters (feed/index.h). */
 #define GATE_FILTER_NAMES_MAX 256u    /* Values in one list of a filter, as in libquorder. */
-#define GATE_CALLERS_MAX 256u         /* Access tokens in use, one thread each. An estimate. */
-#define GATE_CALLER_IDLE_MS 60000     /* How long the client of an unused token stays open. */
 /* The number of pages in memory. A page is a batch of events that a stream reads from a node if it
  * needs events that are older than the window. */
 #define GATE_PAGES_MAX 64u
@@ -82,9 +83,30 @@
 #define GATE_PAGE_MS_MAX 60000
 /* If other streams are waiting for a page, a slow client may keep its page only for this time. */
 #define GATE_PAGE_TURN_MS 5000
-#define GATE_BEAT_MS 10000   /* Between two keep-alive messages on an idle stream. */
-#define GATE_GREET_MS 2000   /* Time for a node to check the filter of a new stream. */
-#define GATE_LINGER_MS 60000 /* How long the window is kept without streams. */
+#define GATE_BEAT_MS 10000        /* Between two keep-alive messages on an idle stream. */
+#define GATE_GREET_MS 2000        /* Time for a node to check the filter of a new stream. */
+#define GATE_LINGER_MS 60000      /* How long the window is kept without streams. */
+#define GATE_TOKEN_LINGER_MS 5000 /* The same for a token; browsers reconnect after 3 s. */
+
+/* -- Tokens and logins ----------------------------------------------------------------------- */
+#define GATE_CALLERS_MAX 256u     /* Accepted tokens in use, one thread each. An estimate. */
+#define GATE_CHECKS_MAX 256u      /* Tokens that wait for the verdict of a node, one thread each. */
+#define GATE_CHECK_MS 5000u       /* Time for that verdict. */
+#define GATE_CALLER_IDLE_MS 60000 /* How long the client of an unused token stays open. */
+#define GATE_JWT_BYTES_MAX 8192u
+#define GATE_JWT_TOLERANCE_S                                                                       \
+    60                          /* How far the clocks of the provider and the gateway may differ.  \
+                                 */
+#define GATE_JWTS_CACHED 16384u /* Verified JWTs, of 600 bytes each. Others are verified again. */
+#define GATE_OIDC_MAPS_MAX 64u  /* Values of --oidc-map. */
+#define GATE_OIDC_KEYS_MAX 64u  /* Keys of the provider. Further ones are ignored. */
+#define GATE_OIDC_ANSWER_MAX QO_MIB(1u) /* One answer of the provider. */
+#define GATE_OIDC_FETCH_MS 5000         /* Time for one request to the provider. */
+#define GATE_OIDC_POSTS_MAX 64u   /* Logins that wait for the provider. More get status 503. */
+#define GATE_OIDC_REFRESH_S 3600  /* Between two fetches of the keys. */
+#define GATE_OIDC_PAUSE_S 10      /* The same after a failure, or for unknown key ids. */
+#define GATE_LOGIN_S 900u         /* Time for a user to log in at the provider. */
+#define GATE_LOGIN_VIEW_MAX 2048u /* Bytes of the view to which a login returns. */
 
 /* -- Webhooks -------------------------------------------------------------------------------- */
 #define GATE_WEBHOOK_ORIGINS_MAX 64u        /* Values of --webhook-allow. */

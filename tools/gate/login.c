@@ -5,36 +5,83 @@
 #include <strings.h>
 
 #include "callers.h"
-#include "common/assert.h"
+#include "common/hash.h"
 #include "common/limits.h"
 #include "gate.h"
-#include "http/origins.h"
 #include "http/params.h"
+#include "http/route.h"
+#include "oidc/oidc.h"
+#include "session.h"
 #include "tools/json.h"
 #include "tools/results.h"
 
-#define COOKIE "quorder_token"
+/* -- Every request --------------------------------------------------------------------------- */
 
-const char *
-login_token(const struct exchange *exchange)
+static const char *
+read_token(struct exchange *exchange)
 {
     static const char scheme[] = "Bearer ";
     const char *header =
         MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Authorization");
-    return header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0
-               ? header + sizeof scheme - 1 + strspn(header + sizeof scheme - 1, " ")
-               : MHD_lookup_connection_value(exchange->connection, MHD_COOKIE_KIND, COOKIE);
+    const char *token = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0
+                            ? header + sizeof scheme - 1 + strspn(header + sizeof scheme - 1, " ")
+                            : session_read(exchange);
+    return token != NULL && token[0] != '\0' ? token : NULL;
+}
+
+static bool
+has_jwt(const struct exchange *exchange)
+{
+    return exchange->user != NULL || exchange->invalid_jwt != NULL;
+}
+
+static bool
+uses_token(const struct exchange *exchange)
+{
+    return exchange->token != NULL && exchange->route->calls != CALLS_NOTHING &&
+           !exchange->route->ignores_token;
+}
+
+static void
+verify_jwt(struct exchange *exchange)
+{
+    struct user user;
+    const char *why = NULL;
+    enum jwt_verdict verdict = oidc_verify(exchange->gate->oidc, exchange->token, &user, &why);
+    mem_free(exchange->user);
+    exchange->user =
+        verdict == JWT_VALID ? memcpy(mem_alloc(sizeof user), &user, sizeof user) : NULL;
+    exchange->invalid_jwt = verdict == JWT_VALID ? NULL : why;
+    exchange->needs_key = verdict == JWT_UNKNOWN_KEY;
+}
+
+void
+login_identify(struct exchange *exchange)
+{
+    exchange->token = read_token(exchange);
+    if (exchange->token != NULL && exchange->gate->oidc != NULL && oidc_is_jwt(exchange->token)) {
+        verify_jwt(exchange);
+    }
+}
+
+uint64_t
+login_hash(const struct exchange *exchange)
+{
+    if (has_jwt(exchange) || exchange->token == NULL) {
+        return exchange->user != NULL ? exchange->user->subject : 0;
+    }
+    bool confirmed = callers_is_confirmed(exchange->gate->callers, exchange->token);
+    return confirmed ? hash_xxh64(bytes_text(exchange->token)) : 0;
 }
 
 bool
-login_read(struct exchange *exchange)
+login_is_refused(const struct exchange *exchange)
 {
-    const char *token = login_token(exchange);
-    if (token == NULL || token[0] == '\0') {
-        return true;
+    if (!uses_token(exchange) || exchange->needs_key) {
+        return false;
     }
-    exchange->caller = callers_acquire(exchange->gate->callers, token);
-    return exchange->caller != NULL;
+    return has_jwt(exchange) ? exchange->user == NULL || exchange->user->map == USER_NO_MAP
+                             : strlen(exchange->token) > QO_TOKEN_MAX;
 }
 
 static enum MHD_Result
@@ -44,23 +91,77 @@ reject_token(struct exchange *exchange)
                             "The token is invalid or revoked.", 0);
 }
 
-static enum MHD_Result
-login_unavailable(struct exchange *exchange)
+enum MHD_Result
+login_refuse(struct exchange *exchange)
 {
-    if (atomic_load(&exchange->gate->stopping)) {
-        exchange->refused = QO_CODE_CLOSED;
-        return exchange_failed(exchange);
+    if (exchange->invalid_jwt != NULL) {
+        return exchange_problem(exchange, MHD_HTTP_UNAUTHORIZED, "unauthorized",
+                                exchange->invalid_jwt, 0);
     }
-    return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                            "Too many callers. Try again.", 1);
+    if (exchange->user == NULL) {
+        return reject_token(exchange);
+    }
+    char why[QO_ACTOR_MAX + 96];
+    (void)snprintf(why, sizeof why, "%s has no access: no --oidc-map applies to the JWT.",
+                   exchange->user->name);
+    return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden", why, 0);
+}
+
+static enum MHD_Result
+verify_with_new_keys(struct exchange *exchange)
+{
+    verify_jwt(exchange);
+    if (exchange->needs_key && !provider_has_keys(oidc_provider(exchange->gate->oidc))) {
+        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "unavailable",
+                                "The gateway cannot fetch the keys of the identity provider.",
+                                GATE_OIDC_PAUSE_S);
+    }
+    return exchange->user != NULL ? exchange->verified(exchange) : login_refuse(exchange);
 }
 
 enum MHD_Result
-login_reject(struct exchange *exchange)
+login_verify(struct exchange *exchange, exchange_fn then)
 {
-    const char *token = login_token(exchange);
-    return token != NULL && strlen(token) > QO_TOKEN_MAX ? reject_token(exchange)
-                                                         : login_unavailable(exchange);
+    verify_jwt(exchange);
+    if (exchange->needs_key) {
+        exchange->verified = then;
+        return provider_refresh(oidc_provider(exchange->gate->oidc), exchange,
+                                verify_with_new_keys);
+    }
+    return exchange->user != NULL ? then(exchange) : login_refuse(exchange);
+}
+
+static enum MHD_Result
+admit_user(struct exchange *exchange)
+{
+    exchange->caller = caller_retain(oidc_caller(exchange->gate->oidc, exchange->user));
+    return exchange->caller != NULL ? exchange->admitted(exchange) : login_refuse(exchange);
+}
+
+enum MHD_Result
+login_admit(struct exchange *exchange, exchange_fn then)
+{
+    if (!uses_token(exchange)) {
+        return then(exchange);
+    }
+    if (!has_jwt(exchange)) {
+        return callers_admit(exchange, exchange->token, then);
+    }
+    exchange->admitted = then;
+    return exchange->user != NULL ? admit_user(exchange) : login_verify(exchange, admit_user);
+}
+
+/* -- Routes ---------------------------------------------------------------------------------- */
+
+enum MHD_Result
+login_get(struct exchange *exchange)
+{
+    const struct oidc *oidc = exchange->gate->oidc;
+    json_t *answer = json_object();
+    json_set(answer, "provider",
+             json_boolean(oidc != NULL && oidc_settings(oidc)->client_id != NULL));
+    json_set(answer, "session", json_boolean(exchange->token != NULL));
+    return exchange_json(exchange, MHD_HTTP_OK, answer);
 }
 
 /* Returns whether the token has only characters that a cookie may contain. The tokens that
@@ -74,17 +175,10 @@ fits_cookie(const char *token)
 }
 
 static enum MHD_Result
-respond_cookie(struct exchange *exchange, const char *token, const char *more)
+respond_session(struct exchange *exchange, const char *token)
 {
-    char cookie[QO_TOKEN_MAX + 128];
-    struct MHD_Response *response =
-        MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
-    QO_ASSERT(response != NULL);
-    (void)snprintf(cookie, sizeof cookie, COOKIE "=%s; Path=/; HttpOnly; SameSite=Strict%s%s",
-                   token, origin_uses_https(exchange->gate, exchange->connection) ? "; Secure" : "",
-                   more);
-    (void)MHD_add_response_header(response, "Set-Cookie", cookie);
-    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    struct MHD_Response *response = session_make_response();
+    session_write(exchange, response, token);
     return exchange_respond(exchange, MHD_HTTP_NO_CONTENT, response);
 }
 
@@ -99,34 +193,31 @@ answer_login(struct exchange *exchange)
     }
     json_decref(rights);
     json_decref(principal);
-    return known ? respond_cookie(exchange, param_text(exchange, "token"), "")
+    return known ? respond_session(exchange, param_text(exchange, "token"))
                  : reject_token(exchange);
 }
 
-/* Checks the token by asking a node for its principal, the service or person that owns the
- * token. */
-enum MHD_Result
-login_begin(struct exchange *exchange)
+/* Asks a node for the token's principal, the service or person that owns the token. */
+static enum MHD_Result
+ask_principal(struct exchange *exchange)
 {
-    const char *token = param_text(exchange, "token");
-    if (token == NULL || !fits_cookie(token)) {
-        return reject_token(exchange);
-    }
-    if (exchange->caller != NULL) {
-        callers_release(exchange->gate->callers, exchange->caller);
-    }
-    exchange->caller = callers_acquire(exchange->gate->callers, token);
-    if (exchange->caller == NULL) {
-        return login_unavailable(exchange);
-    }
     struct qo_request request = {.method = QO_METHOD_HELLO};
     return exchange_call(exchange, &request, answer_login);
 }
 
 enum MHD_Result
+login_begin(struct exchange *exchange)
+{
+    const char *token = param_text(exchange, "token");
+    exchange->invalid_jwt = NULL; /* That of an earlier session. */
+    return token != NULL && fits_cookie(token) ? callers_admit(exchange, token, ask_principal)
+                                               : reject_token(exchange);
+}
+
+enum MHD_Result
 logout_begin(struct exchange *exchange)
 {
-    return respond_cookie(exchange, "", "; Max-Age=0");
+    return respond_session(exchange, "");
 }
 
 /* Responds with the caller's name and rights. `may`, `roles` and `machines` are null if access
@@ -138,6 +229,10 @@ answer_principal(struct exchange *exchange)
     json_t *answer = json_object();
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         json_set(answer, keys[i], json_of_key(exchange->result, keys[i]));
+    }
+    if (exchange->user != NULL) {
+        json_set(answer, "actor", json_text(exchange->user->actor));
+        json_set(answer, "name", json_text(exchange->user->name));
     }
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }

@@ -21,6 +21,7 @@
 #include "http/rates.h"
 #include "http/server.h"
 #include "machines.h"
+#include "oidc/oidc.h"
 #include "page/page.h"
 #include "routes.h"
 #include "tools/endpoints.h"
@@ -43,6 +44,13 @@ enum {
     KEY_SERVER_NAME,
     KEY_WEBHOOK_KEY,
     KEY_WEBHOOK_ALLOW,
+    KEY_OIDC_ISSUER,
+    KEY_OIDC_AUDIENCE,
+    KEY_OIDC_MAP,
+    KEY_OIDC_ACTOR,
+    KEY_OIDC_CA_FILE,
+    KEY_OIDC_CLIENT_ID,
+    KEY_OIDC_SCOPE,
     KEY_ROUTES,
     KEY_HELP,
     KEY_V
@@ -56,7 +64,7 @@ static const struct option_spec specs[] = {
     {KEY_ALLOW_ORIGIN, 0, "allow-origin", "ORIGIN",
      "allow requests from pages of this origin, such as\nhttps://shop.example; repeatable"},
     {KEY_RATE, 0, "requests-per-second", "N",
-     "limit for each valid token, or else each client address;\nmore requests get status 429 "
+     "limit for each valid token or user, or else each address;\nmore requests get status 429 "
      "(default: no limit)"},
     {KEY_STREAMS, 0, "streams-per-address", "N",
      "limit of open feeds for each client address; more get\nstatus 429 (default: no limit)"},
@@ -78,6 +86,18 @@ static const struct option_spec specs[] = {
      "deliver to this origin, such as https://shop.example, or\nto all public hosts with "
      "https://*; "
      "repeatable"},
+    {KEY_OIDC_ISSUER, 0, "oidc-issuer", "URL", "accept JWTs of this OpenID Connect provider"},
+    {KEY_OIDC_AUDIENCE, 0, "oidc-audience", "NAME", "the value that their claim `aud` must have"},
+    {KEY_OIDC_MAP, 0, "oidc-map", "CLAIM:VALUE=FILE",
+     "a JWT with this claim has the rights of the token in\nFILE; repeatable, and the first that "
+     "applies counts"},
+    {KEY_OIDC_ACTOR, 0, "oidc-actor", "CLAIM",
+     "the claim that is the actor of commands (default: sub)"},
+    {KEY_OIDC_CA_FILE, 0, "oidc-ca-file", "FILE", "the authority of the provider's certificate"},
+    {KEY_OIDC_CLIENT_ID, 0, "oidc-client-id", "ID",
+     "let the web page log in at the provider, as this client"},
+    {KEY_OIDC_SCOPE, 0, "oidc-scope", "SCOPES",
+     "what the page asks for (default: 'openid profile')"},
     {KEY_ROUTES, 0, "routes", NULL, "print the table of requests in Markdown"},
     {KEY_V, 'V', "version", NULL, "print the version"},
     {KEY_HELP, 'h', "help", NULL, "print this help"},
@@ -91,6 +111,7 @@ struct line {
     uint32_t requests_per_s; /* 0: no limit. */
     const char *webhook_key; /* A file, or NULL. */
     struct targets targets;
+    struct oidc_settings oidc;
 };
 
 static void
@@ -151,6 +172,21 @@ allow_webhooks(struct targets *targets, const char *value)
     return true;
 }
 
+/* Returns false if the option is invalid. Ignores options of other kinds. */
+static bool
+read_oidc_option(struct oidc_settings *settings, int key, const char *value)
+{
+    const char **const texts[] = {
+        [KEY_OIDC_ISSUER] = &settings->issuer,       [KEY_OIDC_AUDIENCE] = &settings->audience,
+        [KEY_OIDC_ACTOR] = &settings->actor,         [KEY_OIDC_CA_FILE] = &settings->ca_file,
+        [KEY_OIDC_CLIENT_ID] = &settings->client_id, [KEY_OIDC_SCOPE] = &settings->scope,
+    };
+    if ((size_t)key < sizeof texts / sizeof texts[0] && texts[key] != NULL) {
+        *texts[key] = value;
+    }
+    return key != KEY_OIDC_MAP || oidc_settings_add_map(settings, value);
+}
+
 /* Applies one option. Returns EXIT_OK to continue, EXIT_USAGE if the option is invalid, or -1 if
  * the program should exit with success, as after --help. */
 static int
@@ -208,6 +244,7 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
         valid = allow_webhooks(&line->targets, value);
         break;
     default:
+        valid = valid && read_oidc_option(&line->oidc, key, value);
         break;
     }
     return valid ? EXIT_OK : EXIT_USAGE;
@@ -255,7 +292,7 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
         fprintf(stderr, "quorder-gate: unexpected argument '%s'; see --help\n", argv[options.rest]);
         return EXIT_USAGE;
     }
-    if (!choose_certificate(gate)) {
+    if (!choose_certificate(gate) || !oidc_settings_complete(&line->oidc)) {
         return EXIT_USAGE;
     }
     bool given = line->endpoints.count > 0;
@@ -282,6 +319,7 @@ wait_for_signal(struct gate *gate, const sigset_t *signals)
         received = sigtimedwait(signals, NULL, &second);
         streams_tick(gate->streams);
         callers_tick(gate->callers);
+        oidc_tick(gate->oidc);
         if (gate->cert_file != NULL) {
             https_tick();
         }
@@ -311,6 +349,7 @@ stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
     cluster_end(gate->cluster);
     streams_end(gate->streams);
     finish_requests(gate, signals, GATE_DRAIN_MS);
+    oidc_end(gate->oidc);
     pthread_rwlock_wrlock(&gate->open_lock);
     gate->open = false;
     pthread_rwlock_unlock(&gate->open_lock);
@@ -369,6 +408,16 @@ open_webhooks(struct gate *gate, const struct line *line)
     return gate->webhooks != NULL;
 }
 
+static bool
+open_oidc(struct gate *gate, const struct oidc_settings *settings)
+{
+    if (settings->issuer != NULL && (gate->oidc = oidc_new(settings, gate->callers)) == NULL) {
+        fprintf(stderr, "quorder-gate: cannot accept JWTs: %s\n", strerror(errno));
+        return false;
+    }
+    return true;
+}
+
 static int
 serve_until_signal(struct gate *gate, const struct line *line)
 {
@@ -391,7 +440,8 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->schemas = openapi_load_schemas();
     gate->openapi = openapi_make(routes, gate->schemas);
     gate->page_policy = page_make_policy();
-    if (!open_clients(gate, &line->endpoints) || !open_webhooks(gate, line)) {
+    if (!open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
+        !open_oidc(gate, &line->oidc)) {
         return EXIT_ERROR;
     }
     struct MHD_Daemon *daemon = server_start(gate, line->threads);
@@ -405,8 +455,9 @@ serve_until_signal(struct gate *gate, const struct line *line)
     webhooks_free(gate->webhooks);
     cluster_free(gate->cluster);
     waiting_free(gate->waiting);
-    callers_free(gate->callers);
+    oidc_free(gate->oidc);
     streams_free(gate->streams);
+    callers_free(gate->callers);
     machines_free(gate->machines);
     rates_free(gate->rates);
     free(gate->openapi);

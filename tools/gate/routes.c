@@ -10,6 +10,7 @@
 #include "http/openapi.h"
 #include "login.h"
 #include "machines.h"
+#include "oidc/flow.h"
 #include "orders.h"
 #include "page/page.h"
 #include "resources.h"
@@ -54,6 +55,14 @@ static const struct wire_param login_params[] = {
      .required = true,
      .max = QO_TOKEN_MAX,
      .about = "The token."},
+    {.name = NULL},
+};
+
+static const struct wire_param view_params[] = {
+    {.name = "view",
+     .type = WIRE_TYPE_TEXT,
+     .max = GATE_LOGIN_VIEW_MAX,
+     .about = "The view to return to: the part of the page's address after `#`."},
     {.name = NULL},
 };
 
@@ -329,10 +338,36 @@ const struct route routes[] = {
      .calls = WIRE_HELLO,
      .only_own = true,
      .begin = login_begin,
+     .ignores_token = true,
      .status = MHD_HTTP_NO_CONTENT,
      .own = login_params,
      .type = "text/plain",
      .about = "Keep a token in a cookie, for the web page."},
+    {.method = "GET",
+     .path = "/login",
+     .name = "getLogin",
+     .calls = CALLS_NOTHING,
+     .begin = login_get,
+     .type = "Login",
+     .about = "Read how the web page can log in."},
+    {.method = "GET",
+     .path = "/login/start",
+     .name = "startLogin",
+     .calls = CALLS_NOTHING,
+     .begin = flow_start,
+     .status = MHD_HTTP_FOUND,
+     .own = view_params,
+     .type = "text/plain",
+     .about = "Send a browser to the identity provider."},
+    {.method = "GET",
+     .path = "/login/callback",
+     .name = "finishLogin",
+     .calls = CALLS_NOTHING,
+     .begin = flow_callback,
+     .status = MHD_HTTP_FOUND,
+     .any_query = true,
+     .type = "text/plain",
+     .about = "Receive a browser from the identity provider, and set its cookie."},
     {.method = "POST",
      .path = "/logout",
      .name = "logOut",

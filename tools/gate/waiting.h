@@ -1,7 +1,7 @@
 /*
  * waiting: a pool of libquorder clients for long polls. A long poll is a call with `wait_ms`: the
- * node answers it only when orders or events are available, or when the time is up. Only calls
- * without an access token use the pool, because each token has its own client (callers.h).
+ * node answers it only when orders or events are available, or when the time is up. Each token has
+ * its own pool (callers.h), and one more serves the calls without a token.
  *
  * A node limits the pending requests of a connection, so thousands of concurrent long polls need
  * several connections. Clients are opened when they are needed.

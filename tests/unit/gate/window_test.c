@@ -25,6 +25,7 @@ static void
 an_event_is_stored_as_a_server_sent_event(void **state)
 {
     struct window *window = mem_zalloc(sizeof *window);
+    window->bytes_max = GATE_WINDOW_BYTES_MAX;
     (void)state;
     window_reset(window, 7);
     add(window, "\"at\":1\n");
@@ -43,6 +44,7 @@ static void
 old_events_make_room(void **state)
 {
     struct window *window = mem_zalloc(sizeof *window);
+    window->bytes_max = GATE_WINDOW_BYTES_MAX;
     char *long_id = mem_alloc(QO_MIB(1u));
     (void)state;
     window_reset(window, 1);
@@ -68,6 +70,7 @@ static void
 erased_frames_are_missing(void **state)
 {
     struct window *window = mem_zalloc(sizeof *window);
+    window->bytes_max = GATE_WINDOW_BYTES_MAX;
     (void)state;
     window_reset(window, 1);
     add(window, "a");

@@ -101,9 +101,6 @@ add_filter(struct filters *filters, struct filter *filter)
     const char *id = NULL;
     json_t *value = NULL;
     list_prepend(list_of(filters, filter), &filter->link);
-    if (filter->is_private) {
-        return;
-    }
     index_add(&filters->by_key, filter->key, filter);
     filters->general_count += has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
@@ -125,10 +122,6 @@ remove_filter(struct filters *filters, struct filter *filter)
     json_t *value = NULL;
     QO_ASSERT(filter->found_seq == 0);
     list_remove(list_of(filters, filter), &filter->link);
-    if (filter->is_private) {
-        match_free(filter->match, &filters->by_id, filter);
-        return;
-    }
     index_remove(&filters->by_key, filter->key, filter);
     filters->general_count -= has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
@@ -169,14 +162,14 @@ make_key(json_t *wanted, uint64_t epoch)
     return key;
 }
 
-static struct filter *
-join_filter(struct filters *filters, const json_t *given, uint64_t epoch, bool is_private)
+struct filter *
+filter_join(struct filters *filters, const json_t *given, uint64_t epoch)
 {
     json_t *wanted = filter_read_query(given);
     const json_t *match = json_object_get(wanted, "match");
     epoch = match != NULL ? epoch : 0;
     char *key = make_key(wanted, epoch);
-    const struct index_entry *known = is_private ? NULL : index_find(&filters->by_key, key);
+    const struct index_entry *known = index_find(&filters->by_key, key);
     const json_t *ids = json_object_get(wanted, "ids");
     bool full = ids != NULL || match != NULL
                     ? filters->by_id.count + json_object_size(ids) > GATE_FILTER_IDS_ALL_MAX
@@ -187,8 +180,7 @@ join_filter(struct filters *filters, const json_t *given, uint64_t epoch, bool i
         json_decref(wanted);
     } else {
         filter = mem_zalloc(sizeof *filter);
-        *filter =
-            (struct filter){.key = key, .wanted = wanted, .epoch = epoch, .is_private = is_private};
+        *filter = (struct filter){.key = key, .wanted = wanted, .epoch = epoch};
         if (match != NULL) {
             filter->match = match_new(machine_of(wanted), match);
         }
@@ -198,19 +190,6 @@ join_filter(struct filters *filters, const json_t *given, uint64_t epoch, bool i
         filter->streams_count++;
     }
     return filter;
-}
-
-struct filter *
-filter_join(struct filters *filters, const json_t *given, uint64_t epoch)
-{
-    return join_filter(filters, given, epoch, false);
-}
-
-struct filter *
-filter_join_private(struct filters *filters, const json_t *given, uint64_t epoch)
-{
-    QO_PRE(json_object_get(given, "match") != NULL);
-    return join_filter(filters, given, epoch, true);
 }
 
 void
@@ -276,8 +255,7 @@ learn_event(struct filters *filters, const struct frame *frame)
     for (; entry != NULL; entry = index_next(entry)) {
         /* The filter was found through `by_id`, so it already tracks this order. Therefore
          * match_learn() does not change `by_id` while this loop iterates over it. */
-        if (entry->filter->match != NULL && !entry->filter->is_private &&
-            entry->filter->epoch == filters->epoch) {
+        if (entry->filter->match != NULL && entry->filter->epoch == filters->epoch) {
             match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
                         latest_seq);
         }

@@ -4,7 +4,7 @@
  * such as `customer_id=c-7`, which selects the orders that have this value in this attribute
  * (match.h).
  *
- * Streams with the same filter share one `struct filter`, except for private ones. For each event,
+ * Streams with the same filter share one `struct filter`. For each event,
  * an index finds the filters that name its order or a value of its attributes. Only filters without
  * `id` and `match` are compared with every event. So the cost of an event does not grow if
  * thousands of customers each have a stream for their own orders.
@@ -32,7 +32,6 @@ struct filter {
     /* With `match`, the epoch in which its orders were searched; otherwise 0. A restore begins a
      * new epoch, which has other orders and reuses sequence numbers, so it needs a new filter. */
     uint64_t epoch;
-    bool is_private; /* See filter_join_private(). */
     uint32_t streams_count;
     struct stream *waiting; /* Streams that have read all buffered events (window.h). */
     uint64_t found_seq;     /* The first matching event since these streams began to wait, or 0. */
@@ -63,9 +62,6 @@ struct qo_request *filter_make_request(const json_t *wanted, uint32_t limit);
  * Creates the filter if no other stream uses it. Returns NULL if there are too many filters, or too
  * many ids in all filters. `epoch` is the cluster's epoch; only a filter with `match` needs it. */
 struct filter *filter_join(struct filters *filters, const json_t *given, uint64_t epoch);
-/* Like filter_join(), for a query with `match` whose stream reads all events itself. A match must
- * learn events in sequence, so the filter is not shared, and filters_find() does not update it. */
-struct filter *filter_join_private(struct filters *filters, const json_t *given, uint64_t epoch);
 /* Removes a stream from its filter, and frees the filter if no other stream uses it. */
 void filter_leave(struct filters *filters, struct filter *filter);
 

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
+#include "common/clock.h"
 #include "http/rates.h"
+#include "oidc/user.h"
 #include "search.h"
 #include "streams_state.h"
 
@@ -81,23 +83,23 @@ respond_head(struct exchange *exchange)
 /* Initializes a new filter that selects orders by the value of an attribute (`match`). `found`
  * lists the orders in which search_orders() found that value. The events since that search are then
  * applied from the window, the gateway's buffer of recent events (window.h). Returns false if the
- * window no longer has all of them. A private filter does not use the window. */
+ * window no longer has all of them. */
 static bool
-begin_match(struct streams *streams, struct filter *filter, const json_t *found)
+begin_match(struct source *source, struct filter *filter, const json_t *found)
 {
-    const struct window *window = &streams->window;
+    const struct window *window = &source->window;
     uint64_t seq = (uint64_t)json_integer_value(json_object_get(found, "seq")) + 1;
-    filter_set_orders(&streams->filters, filter, json_object_get(found, "ids"), seq - 1);
+    filter_set_orders(&source->filters, filter, json_object_get(found, "ids"), seq - 1);
     /* The window is outdated if it has no subscription, or is from before a restore. */
-    if (filter->is_private || streams->feed == NULL || window->epoch != filter->epoch) {
+    if (source->feed == NULL || window->epoch != filter->epoch) {
         return true;
     }
     bool complete = seq >= window->first_seq;
     for (; complete && seq < window->next_seq; seq++) {
         const struct frame *frame = window_at(window, seq);
         complete = frame != NULL;
-        if (complete) {
-            filter_learn(&streams->filters, filter, frame, 0);
+        if (complete && frame != &frame_hidden) {
+            filter_learn(&source->filters, filter, frame, 0);
         }
     }
     return complete;
@@ -113,39 +115,35 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
     const struct qo_page *page =
         exchange_succeeded(exchange) ? qo_result_page(exchange->result) : NULL;
     uint64_t current_epoch = page != NULL ? page->epoch : 0;
-    bool is_private = exchange->caller != NULL && json_object_get(exchange->given, "match") != NULL;
-    struct filter *filter =
-        streams->ending ? NULL
-        : is_private    ? filter_join_private(&streams->filters, exchange->given, current_epoch)
-                        : filter_join(&streams->filters, exchange->given, current_epoch);
+    struct source *source = source_find(streams, exchange->caller);
+    struct filter *filter = filter_join(&source->filters, exchange->given, current_epoch);
     if (filter == NULL) {
         return NULL;
     }
     gate_note_event(gate, current_epoch, 0);
-    if (page != NULL && exchange->caller == NULL) {
-        streams_open_feed(streams, page->high_seq, page->epoch);
+    if (page != NULL) {
+        source_open_feed(source, page->high_seq, page->epoch);
     }
     if (filter->match != NULL && filter->streams_count == 1 &&
-        !begin_match(streams, filter, exchange->kept)) {
-        filter_leave(&streams->filters, filter);
+        !begin_match(source, filter, exchange->kept)) {
+        filter_leave(&source->filters, filter);
         return NULL;
     }
     uint64_t seen = atomic_load(&gate->seen_seq) + 1;
     uint64_t next = page != NULL && page->next_seq > seen ? page->next_seq : seen;
     struct stream *stream = mem_alloc(sizeof *stream);
-    *stream = (struct stream){.streams = streams,
-                              .connection = exchange->connection,
-                              .filter = filter,
-                              .iso = exchange->iso,
-                              .epoch = epoch != 0 ? epoch : current_epoch,
-                              .next_seq = seq != 0 ? seq : next,
-                              .send_alive = true};
-    if (is_private && stream->next_seq > filter->match->known_seq + 1) {
-        /* The filter must learn the events between the search and the start of the stream. */
-        stream->start_seq = stream->next_seq;
-        stream->next_seq = filter->match->known_seq + 1;
-    }
-    streams->count++;
+    *stream = (struct stream){
+        .streams = streams,
+        .connection = exchange->connection,
+        .filter = filter,
+        .source = source,
+        .window_seq = source->caller != NULL ? source->window.next_seq : 0,
+        .ends_us = exchange->user != NULL ? user_stream_end_us(exchange->user, clock_wall_us()) : 0,
+        .iso = exchange->iso,
+        .epoch = epoch != 0 ? epoch : current_epoch,
+        .next_seq = seq != 0 ? seq : next,
+        .send_alive = true};
+    source->streams_count++;
     return stream;
 }
 
@@ -178,10 +176,8 @@ begin_stream(struct exchange *exchange)
     }
     pthread_mutex_lock(&streams->mutex);
     bool allowed = addresses_add(&streams->addresses, address, exchange->gate->address_streams_max);
-    struct stream *stream = allowed ? make_stream(exchange, epoch, seq) : NULL;
+    struct stream *stream = allowed && !streams->ending ? make_stream(exchange, epoch, seq) : NULL;
     if (stream != NULL) {
-        stream->caller = exchange->caller; /* The stream releases it at its end. */
-        exchange->caller = NULL;
         stream->address = address;
     } else if (allowed) {
         addresses_remove(&streams->addresses, address);

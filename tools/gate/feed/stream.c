@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "streams_state.h"
@@ -25,12 +24,18 @@ suspend_in(struct stream **list, struct stream *stream)
 static bool
 is_in_window(const struct stream *stream)
 {
-    const struct window *window = &stream->streams->window;
-    return stream->caller == NULL && stream->streams->feed != NULL &&
+    const struct window *window = &stream->source->window;
+    return stream->source->feed != NULL && stream->next_seq >= stream->window_seq &&
            stream->next_seq >= window->first_seq &&
            (stream->next_seq >= window->next_seq || window_at(window, stream->next_seq) != NULL) &&
            (stream->epoch == 0 || stream->epoch == window->epoch) &&
            filter_fits_epoch(stream->filter, window->epoch);
+}
+
+bool
+stream_has_expired(const struct stream *stream)
+{
+    return stream->ends_us != 0 && clock_wall_us() >= stream->ends_us;
 }
 
 /* -- Writing --------------------------------------------------------------------------------- */
@@ -94,12 +99,12 @@ put_alive(struct stream *stream, struct room *room)
 {
     char text[96];
     int size = 0;
-    uint64_t next_seq = stream->next_seq > stream->start_seq ? stream->next_seq : stream->start_seq;
     if (stream->epoch == 0 || stream->next_seq == 0) {
         size = snprintf(text, sizeof text, ": here\n\n");
     } else {
-        size = snprintf(text, sizeof text, ": here\nid: %llu-%llu\n\n",
-                        (unsigned long long)stream->epoch, (unsigned long long)(next_seq - 1));
+        size =
+            snprintf(text, sizeof text, ": here\nid: %llu-%llu\n\n",
+                     (unsigned long long)stream->epoch, (unsigned long long)(stream->next_seq - 1));
     }
     put_text(stream, room, text, (size_t)size);
     stream->send_alive = false;
@@ -118,7 +123,7 @@ put_lost(struct stream *stream, struct room *room, const struct qo_failure *fail
     put_text(stream, room, data, strlen(data));
     put_text(stream, room, "\n\n", 2);
     stream->outdated = !filter_fits_epoch(stream->filter, failure->epoch);
-    stream->start_seq = 0;
+    stream->window_seq = failure->epoch != stream->epoch ? 0 : stream->window_seq;
     stream->epoch = failure->epoch;
     stream->next_seq = first;
     free(data);
@@ -158,10 +163,7 @@ request_page(struct stream *stream)
         (void)qo_request_set_integer(request, "epoch", (int64_t)stream->epoch);
     }
     MHD_suspend_connection(stream->connection);
-    enum qo_code code =
-        stream->caller != NULL
-            ? gate_call(streams->gate, caller_client(stream->caller), request, receive_page, stream)
-            : qo_call_async(streams->client, request, receive_page, stream);
+    enum qo_code code = qo_call_async(source_client(stream->source), request, receive_page, stream);
     qo_request_free(request);
     if (code != QO_CODE_OK) {
         stream->next = streams->postponed;
@@ -225,14 +227,12 @@ put_page(struct stream *stream, struct room *room)
     const struct qo_event *events = qo_result_events(stream->page, &count);
     while (room->left > 0 && stream->page_next < count) {
         struct frame *frame = frame_make(&events[stream->page_next++]);
-        struct filters *filters = &stream->streams->filters;
+        struct filters *filters = &stream->source->filters;
         if (stream->filter->match != NULL) { /* The cluster cannot filter events by `match`. */
-            bool is_updated =
-                !stream->filter->is_private && stream->filter->epoch == filters->epoch;
+            bool is_updated = stream->filter->epoch == filters->epoch;
             filter_learn(filters, stream->filter, frame, is_updated ? filters->latest_seq : 0);
         }
-        if (frame->seq >= stream->start_seq &&
-            (stream->filter->match == NULL || filter_matches(stream->filter, frame))) {
+        if (stream->filter->match == NULL || filter_matches(stream->filter, frame)) {
             put_frame(stream, room, frame);
         }
         stream->next_seq = frame->seq + 1;
@@ -243,9 +243,7 @@ put_page(struct stream *stream, struct room *room)
         stream->next_seq = page->next_seq > stream->next_seq ? page->next_seq : stream->next_seq;
         stream->epoch = page->epoch;
         stream->at_end = page->next_seq > page->high_seq;
-        if (stream->caller == NULL) {
-            streams_open_feed(stream->streams, page->high_seq, page->epoch);
-        }
+        source_open_feed(stream->source, page->high_seq, page->epoch);
         drop_page(stream);
     }
     return true;
@@ -254,10 +252,10 @@ put_page(struct stream *stream, struct room *room)
 static void
 put_window(struct stream *stream, struct room *room)
 {
-    const struct window *window = &stream->streams->window;
+    const struct window *window = &stream->source->window;
     while (room->left > 0 && stream->next_seq < window->next_seq && is_in_window(stream)) {
         const struct frame *frame = window_at(window, stream->next_seq++);
-        if (filter_matches(stream->filter, frame)) {
+        if (frame != &frame_hidden && filter_matches(stream->filter, frame)) {
             put_frame(stream, room, frame);
         }
     }
@@ -274,7 +272,7 @@ write_stream(struct stream *stream, char *buffer, size_t size)
     struct room room = {buffer, size};
     bool had_page = false;
     put_rest(stream, &room);
-    if (stream->outdated) {
+    if (stream->outdated || stream_has_expired(stream)) {
         return room.left < size ? (ssize_t)(size - room.left) : MHD_CONTENT_READER_END_OF_STREAM;
     }
     if (stream->page != NULL &&
@@ -307,8 +305,7 @@ write_stream(struct stream *stream, char *buffer, size_t size)
         return suspend_in(&stream->filter->waiting, stream);
     }
     /* If the last page reached the end of the feed, pause for up to 1 s. Afterwards the stream
-     * reads from the window, whose subscription put_page() has requested. A stream with an access
-     * token never uses the window, and requests another page instead. */
+     * reads from the window, whose subscription put_page() has requested. */
     return had_page && stream->at_end ? suspend_in(&streams->postponed, stream)
                                       : request_page(stream);
 }
@@ -320,7 +317,6 @@ stream_read(void *context, uint64_t position, char *buffer, size_t size)
     struct streams *streams = stream->streams;
     (void)position;
     pthread_mutex_lock(&streams->mutex);
-    streams->used_us = clock_monotonic_us();
     ssize_t written =
         streams->ending ? MHD_CONTENT_READER_END_OF_STREAM : write_stream(stream, buffer, size);
     pthread_mutex_unlock(&streams->mutex);
@@ -334,14 +330,11 @@ stream_free(void *context)
     struct streams *streams = stream->streams;
     pthread_mutex_lock(&streams->mutex);
     drop_page(stream);
-    filter_leave(&streams->filters, stream->filter);
+    filter_leave(&stream->source->filters, stream->filter);
     addresses_remove(&streams->addresses, stream->address);
-    QO_ASSERT(streams->count > 0);
-    streams->count--;
+    QO_ASSERT(stream->source->streams_count > 0);
+    stream->source->streams_count--;
     pthread_mutex_unlock(&streams->mutex);
-    if (stream->caller != NULL) {
-        callers_release(streams->gate->callers, stream->caller);
-    }
     buf_free(&stream->rest);
     mem_free(stream);
 }

@@ -3,15 +3,14 @@
  *
  * A stream is one open request for the feed, with a filter and a position. A stream that is near
  * the end of the feed reads from the window (window.h), a buffer of the newest events that one
- * subscription fills for all streams. A stream that is further back fetches pages of events from
- * the cluster with feed.read, until it reaches the window. Pages and the window use the same
- * sequence numbers, so a stream can switch between them without a gap. A slow client therefore
- * falls behind, but misses no events. A stream with an access token never uses the window, because
- * the nodes must check its rights.
+ * subscription fills for all streams with the same token (source.h). A stream that is further back
+ * fetches pages of events from the cluster with feed.read, until it reaches the window. Pages and
+ * the window use the same sequence numbers, so a stream can switch between them without a gap. A
+ * slow client therefore falls behind, but misses no events.
  *
  * Threads: feed_follow() and the callbacks of libmicrohttpd run on the thread of the HTTP request.
  * Events and pages arrive on the thread of a separate libquorder client, so that they do not delay
- * the gateway's other calls to the cluster. The pages of a stream with a token arrive on the thread
+ * the gateway's other calls to the cluster. For a stream with a token, they arrive on the thread
  * of the token's client (callers.h). All other functions run on the main thread. One mutex protects
  * all streams. It is taken before the locks of libmicrohttpd, and a thread never waits while
  * holding it.

@@ -1,6 +1,6 @@
 /*
- * streams_state: the state that the three files behind streams.h share. follow.c begins a stream,
- * stream.c writes its events, and streams.c fills the window and resumes waiting streams.
+ * streams_state: the state that the files behind streams.h share. follow.c begins a stream,
+ * stream.c writes its events, and source.c fills the windows and resumes waiting streams.
  *
  * Thread: any. The caller holds `streams->mutex`, unless a comment says otherwise.
  */
@@ -8,23 +8,21 @@
 #define GATE_FEED_STREAMS_STATE_H
 
 #include "addresses.h"
-#include "filters.h"
-#include "removal.h"
+#include "source.h"
 #include "streams.h"
-#include "window.h"
 
 struct stream {
     struct streams *streams;
     struct MHD_Connection *connection;
     struct filter *filter;
-    uint64_t address;      /* A hash of the client's address; see rates_hash_address(). */
-    struct caller *caller; /* NULL without a token. With one, the stream never uses the window, but
-                              reads pages with the rights of the token. */
+    uint64_t address; /* A hash of the client's address; see rates_hash_address(). */
+    struct source *source;
+    /* The stream may read the window from this event on. The earlier events of a caller's window
+     * were selected by the rights that its token had then. */
+    uint64_t window_seq;
+    int64_t ends_us; /* By the wall clock, because its JWT expires; or 0. */
     bool iso;
     uint64_t epoch, next_seq; /* `epoch` is 0 until a node has reported it. */
-    /* The client's start position, if the stream reads earlier events to update its private filter.
-     * These events are not sent. Otherwise 0. */
-    uint64_t start_seq;
 
     /* Text that did not fit into the buffer of libmicrohttpd. */
     struct buf rest;
@@ -47,30 +45,23 @@ struct stream {
 struct streams {
     struct gate *gate;
     pthread_mutex_t mutex;
-    struct qo_client *client;
-    struct qo_feed *feed; /* Fills the window; NULL while there are no streams. */
-    struct window window;
-    struct removal removal;
-    uint64_t kept_seq; /* The cluster's oldest event, as reported by the last error of `feed`. */
-    struct filters filters;
+    struct qo_client *client; /* For the streams without a token. */
+    struct list sources;
     struct addresses addresses;
     struct stream *postponed; /* Suspended until the next tick, or until a page is freed. */
     struct stream *with_page; /* Streams that have received a page and still read it. */
-    uint32_t count, pages_count;
-    int64_t used_us;
-    bool closing; /* `feed` is being closed, as there are no streams. */
+    uint32_t pages_count;
     bool ending;
 };
 
 /* Resumes one postponed stream, or all of them. */
 void streams_resume_postponed(struct streams *streams, bool all);
-/* Opens the subscription that fills the window, unless it is open. `high_seq` is the cluster's
- * latest event. `epoch` is 0 if unknown. */
-void streams_open_feed(struct streams *streams, uint64_t high_seq, uint64_t epoch);
 /* At most GATE_PAGES_MAX pages can be in use. If streams are waiting because of this limit, frees
  * the pages of slow clients. If such a client continues to read, its stream requests the rest of
  * the page again. */
 void streams_reclaim_pages(struct streams *streams, int64_t now_us);
+
+bool stream_has_expired(const struct stream *stream);
 
 /* The callbacks of libmicrohttpd. `context` is the stream. They take the mutex themselves. */
 ssize_t stream_read(void *context, uint64_t position, char *buffer, size_t size);

@@ -8,6 +8,8 @@
 #include "http/print.h"
 #include "tools/results.h"
 
+const struct frame frame_hidden = {.id = ""};
+
 /* Copies a string to `*at`, and moves `*at` past the copy. */
 static const char *
 copy_text(char **at, const char *text)
@@ -77,9 +79,11 @@ frame_read_attributes(const struct frame *frame)
 static void
 remove_frame(struct window *window, uint64_t seq)
 {
-    struct frame **place = &window->frames[seq % GATE_WINDOW_EVENTS];
+    const struct frame **place = &window->frames[seq % GATE_WINDOW_EVENTS];
     window->bytes -= *place == NULL ? 0 : (*place)->size;
-    mem_free(*place);
+    if (*place != &frame_hidden) {
+        mem_free((void *)(uintptr_t)*place);
+    }
     *place = NULL;
 }
 
@@ -101,24 +105,43 @@ window_reset(struct window *window, uint64_t seq)
     window->epoch = 0;
 }
 
-void
-window_add(struct window *window, struct frame *frame)
+static void
+append(struct window *window, const struct frame *frame)
 {
-    QO_PRE(frame->seq == window->next_seq);
     while (window->first_seq < window->next_seq &&
            (window->next_seq - window->first_seq == GATE_WINDOW_EVENTS ||
-            window->bytes + frame->size > GATE_WINDOW_BYTES_MAX)) {
+            window->bytes + frame->size > window->bytes_max)) {
         remove_first(window);
     }
-    window->frames[frame->seq % GATE_WINDOW_EVENTS] = frame;
+    window->frames[window->next_seq % GATE_WINDOW_EVENTS] = frame;
     window->bytes += frame->size;
     window->next_seq++;
 }
 
 void
+window_add(struct window *window, struct frame *frame)
+{
+    QO_PRE(frame->seq == window->next_seq);
+    append(window, frame);
+}
+
+void
+window_hide_until(struct window *window, uint64_t seq)
+{
+    while (window->next_seq < seq) {
+        append(window, &frame_hidden);
+    }
+}
+
+void
 window_remove_before(struct window *window, uint64_t seq)
 {
-    while (window->first_seq < window->next_seq && window->first_seq < seq) {
+    /* Hidden events at the end stay, so that streams at these positions remain in the window. */
+    seq = seq < window->next_seq ? seq : window->next_seq;
+    while (seq > window->first_seq && window_at(window, seq - 1) == &frame_hidden) {
+        seq--;
+    }
+    while (window->first_seq < seq) {
         remove_first(window);
     }
 }

@@ -1,10 +1,9 @@
 /*
  * window: a ring buffer with the latest events of the feed, formatted as server-sent events.
  *
- * A stream is a client's open request for the feed (streams.h). All streams without an access token
- * read the newest events from this window, so the cluster sends each event to the gateway only
- * once, however many of these streams there are. A stream with a token reads from the nodes, which
- * check its rights.
+ * A stream is a client's open request for the feed (streams.h). All streams with the same token
+ * read the newest events from one window, so the cluster sends each event to the gateway only once,
+ * however many of these streams there are.
  *
  * Sequence numbers have no gaps, so the index of an event is `seq` modulo the size of the ring.
  *
@@ -32,15 +31,18 @@ struct frame {
     const char *id, *machine, *to, *shard; /* Fields of the event that filters compare. */
 };
 
+/* Stands for an event that the token of the window may not see. */
+extern const struct frame frame_hidden;
+
 /* Returns a frame, which the caller releases with mem_free(). */
 struct frame *frame_make(const struct qo_event *event);
 /* Returns the attributes that the event changed. The caller releases them with json_decref(). */
 json_t *frame_read_attributes(const struct frame *frame);
 
 struct window {
-    struct frame *frames[GATE_WINDOW_EVENTS];
+    const struct frame *frames[GATE_WINDOW_EVENTS];
     uint64_t first_seq, next_seq; /* The first event, and the one after the last. */
-    uint64_t bytes;
+    uint64_t bytes, bytes_max;
     uint64_t epoch; /* The cluster's epoch (PROTOCOL.md), or 0 until it is known. */
 };
 
@@ -49,6 +51,8 @@ void window_reset(struct window *window, uint64_t seq);
 /* Adds the next event, which the window then owns. Evicts the oldest events if the window is
  * full. */
 void window_add(struct window *window, struct frame *frame);
+/* Fills the window up to `seq` with `frame_hidden`. */
+void window_hide_until(struct window *window, uint64_t seq);
 /* Removes the events before `seq`. */
 void window_remove_before(struct window *window, uint64_t seq);
 /* Deletes the frames of an order after the cluster has erased personal data from its events. */

@@ -52,6 +52,12 @@ exchange_count(struct exchange *exchange, bool counted)
     }
 }
 
+static struct waiting *
+waiting_of(const struct exchange *exchange)
+{
+    return exchange->caller != NULL ? caller_waiting(exchange->caller) : exchange->gate->waiting;
+}
+
 /* Called when a call has ended. A long poll (a call with `wait_ms`) may use a client from the pool
  * (waiting.h), which this function releases. A shutdown does not wait for long polls, but must now
  * wait for the response, so the request is counted in `gate->requests` again. */
@@ -59,7 +65,7 @@ static void
 end_waiting(struct exchange *exchange)
 {
     if (exchange->waits_with != NULL) {
-        waiting_release(exchange->gate->waiting, exchange->waits_with);
+        waiting_release(waiting_of(exchange), exchange->waits_with);
         exchange->waits_with = NULL;
     }
     exchange_count(exchange, true);
@@ -95,9 +101,8 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
     struct qo_client *client =
         exchange->caller != NULL ? caller_client(exchange->caller) : gate->client;
     if (wait_ms > 0) {
-        exchange->waits_with =
-            exchange->caller == NULL ? waiting_acquire(gate->waiting, &client) : NULL;
-        exchange_count(exchange, exchange->caller == NULL && exchange->waits_with == NULL);
+        exchange->waits_with = waiting_acquire(waiting_of(exchange), &client);
+        exchange_count(exchange, exchange->waits_with == NULL);
     }
     enum qo_code code = client != NULL ? gate_call(gate, client, request, receive_result, exchange)
                                        : QO_CODE_LOCAL_OVERLOADED;
@@ -245,7 +250,9 @@ exchange_respond_problem(struct exchange *exchange, unsigned status, json_t *pro
 {
     struct MHD_Response *response = make_response(exchange, problem, "application/problem+json");
     if (status == MHD_HTTP_UNAUTHORIZED) {
-        (void)MHD_add_response_header(response, "WWW-Authenticate", "Bearer");
+        (void)MHD_add_response_header(
+            response, "WWW-Authenticate",
+            exchange->invalid_jwt != NULL ? "Bearer error=\"invalid_token\"" : "Bearer");
     }
     if (retry_after_s > 0) {
         char seconds[16];
@@ -289,9 +296,9 @@ void
 exchange_free(struct exchange *exchange)
 {
     exchange_count(exchange, false);
-    if (exchange->caller != NULL) {
-        callers_release(exchange->gate->callers, exchange->caller);
-    }
+    caller_release(exchange->caller);
+    mem_free(exchange->user);
+    buf_free(&exchange->session);
     for (uint32_t i = 0; i < PATH_WORDS_MAX; i++) {
         mem_free(exchange->words[i]);
     }

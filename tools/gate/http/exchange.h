@@ -25,6 +25,7 @@
 struct caller;
 struct gate;
 struct route;
+struct user;
 struct exchange;
 
 /* A handler, which responds or makes another call. Its return value goes to libmicrohttpd, which
@@ -48,6 +49,14 @@ struct exchange {
     uint64_t discarded;
     struct buf body;
 
+    /* See login.h. */
+    const char *token;              /* NULL if the request has none. */
+    struct buf session;             /* The token, if it is in several cookies. */
+    struct user *user;              /* The user of a valid JWT, or NULL. */
+    const char *invalid_jwt;        /* Why the JWT is invalid, or NULL. */
+    bool needs_key;                 /* It may become valid with new keys. */
+    exchange_fn verified, admitted; /* Continue after login_verify() and login_admit(). */
+
     json_t *given;          /* All parameters of the request, by their names in the protocol. */
     bool iso;               /* Respond with times as strings. */
     bool if_match;          /* The order must have one of the versions in the header If-Match. */
@@ -63,7 +72,7 @@ struct exchange {
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
 
-    struct exchange *next; /* Links requests that wait for the cluster's status (cluster.c). */
+    struct exchange *next; /* Links requests that wait for the same thing. */
     exchange_fn searched;  /* Continues after search_orders(). */
     json_t *kept;          /* Data for the function that continues the exchange. */
 };

@@ -1,9 +1,9 @@
 /*
  * rates: limits the requests per second of each client.
  *
- * A client is a confirmed token (callers.h), or else an address. A client may send a whole
- * second's allowance in one burst. An IPv6 client usually has a whole network of addresses, so only
- * the first 64 bits of its address count.
+ * A client is a confirmed token (callers.h), the subject of a JWT, or else an address. It may send
+ * a whole second's allowance in one burst. An IPv6 client usually has a whole network of addresses,
+ * so only the first 64 bits of its address count.
  *
  * Thread: any; there is one mutex.
  */

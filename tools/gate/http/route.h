@@ -31,10 +31,11 @@ struct route {
     const char *generated; /* A required parameter that the gateway makes if it is missing. */
     /* Parameters that the gateway handles itself. The list ends with an entry without a name. */
     const struct wire_param *own;
-    bool only_own;  /* Only `own` is accepted, not the parameters of the protocol method. */
-    bool yaml;      /* The body is a definition in YAML. */
-    bool any_query; /* The query is ignored. */
-    bool unlimited; /* The limit of --requests-per-second does not apply to this route. */
+    bool only_own;      /* Only `own` is accepted, not the parameters of the protocol method. */
+    bool yaml;          /* The body is a definition in YAML. */
+    bool any_query;     /* The query is ignored. */
+    bool ignores_token; /* It also works with an invalid token, and never uses a valid one. */
+    bool unlimited;     /* The limit of --requests-per-second does not apply to this route. */
 };
 
 /* Returns the route for an HTTP method and a URL-encoded path, or NULL if there is none. HEAD uses

@@ -26,6 +26,7 @@
 #include "https.h"
 #include "login.h"
 #include "named.h"
+#include "oidc/actor.h"
 #include "origins.h"
 #include "params.h"
 #include "rates.h"
@@ -124,15 +125,15 @@ path_of(const char *target)
     return path != NULL ? path : "/";
 }
 
-/* Identifies the client for the rate limit: by its token if a node has confirmed that the token is
- * valid (callers.h), or else by its IP address. If unconfirmed tokens counted, a client could evade
- * the limit by inventing a new token for each request. */
+/* Identifies the client for the rate limit: by its token or its JWT's subject if these are known to
+ * be valid, or else by its IP address. If unconfirmed tokens counted, a client could evade the
+ * limit by inventing a new token for each request. */
 static uint64_t
 hash_client(const struct exchange *exchange)
 {
-    const char *token = login_token(exchange);
-    if (token != NULL && callers_is_confirmed(exchange->gate->callers, token)) {
-        return hash_xxh64(bytes_text(token));
+    uint64_t hash = login_hash(exchange);
+    if (hash != 0) {
+        return hash;
     }
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
@@ -174,6 +175,7 @@ read_head(struct exchange *exchange, const char *method, const char *path)
     }
     exchange->origin = origin != NULL && origin_is_listed(gate, origin) ? origin : NULL;
     exchange->route = route_find(gate->routes, method, path_of(path), words, methods);
+    login_identify(exchange);
     uint32_t retry_after_s = count_request(exchange);
     if (retry_after_s > 0) {
         return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
@@ -195,8 +197,8 @@ read_head(struct exchange *exchange, const char *method, const char *path)
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                                 "Too many request bodies are being read.", 1);
     }
-    if (exchange->route->calls != CALLS_NOTHING && !login_read(exchange)) {
-        return login_reject(exchange);
+    if (login_is_refused(exchange)) {
+        return login_refuse(exchange);
     }
     if (!decode_words(exchange, words)) {
         return exchange_reject(exchange, "path", "The path has an invalid percent-encoding.");
@@ -232,22 +234,30 @@ read_body(struct exchange *exchange, const char *data, size_t *size)
     return exchange->too_slow || exchange->discarded > GATE_DISCARD_BYTES_MAX ? MHD_NO : MHD_YES;
 }
 
-/* Handles a request whose body is complete. */
 static enum MHD_Result
-begin_route(struct exchange *exchange)
+call_route(struct exchange *exchange)
 {
     struct param_error error = {"", ""};
-    exchange->reading = false;
-    uint64_t bodies = atomic_fetch_sub(&exchange->gate->bodies_bytes, exchange->body.size);
-    QO_ASSERT(bodies >= exchange->body.size);
-    if (exchange->too_long) {
-        return reject_length(exchange);
-    }
     if (!params_read_rest(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
+    if (!actor_enforce(exchange)) {
+        return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden",
+                                "The actor of a request with a JWT is its user. Omit `actor`.", 0);
+    }
     exchange_fn begin = exchange->route->begin;
     return begin != NULL ? begin(exchange) : named_call(exchange);
+}
+
+/* Handles a request whose body is complete. Its token gets a client only now, so that a slow upload
+ * cannot hold one. */
+static enum MHD_Result
+begin_route(struct exchange *exchange)
+{
+    exchange->reading = false;
+    uint64_t bodies = atomic_fetch_sub(&exchange->gate->bodies_bytes, exchange->body.size);
+    QO_ASSERT(bodies >= exchange->body.size);
+    return exchange->too_long ? reject_length(exchange) : login_admit(exchange, call_route);
 }
 
 /* libmicrohttpd calls this function for the head, for each part of the body, for its end, and again
@@ -283,8 +293,9 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
     if (exchange->then != NULL) {
         exchange_fn then = exchange->then;
         exchange->then = NULL;
-        if (exchange->gate->rates != NULL && exchange->caller != NULL && exchange->result != NULL) {
-            caller_note_result(exchange->caller, exchange->gate, exchange->result);
+        if (exchange->caller != NULL && exchange->result != NULL &&
+            qo_result_code(exchange->result) == QO_CODE_UNAUTHORIZED) {
+            caller_note_rejection(exchange->caller);
         }
         return then(exchange);
     }

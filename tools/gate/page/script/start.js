@@ -18,6 +18,7 @@ const lastSeq = () => Math.max(0, ...[...machines.values()].map(({ counts }) => 
 /* Draws the whole page, and opens the stream that delivers the latest events of the feed. */
 async function start() {
   try {
+    await readLogin();
     await readRights();
     await findMachines();
     // During a rolling update, the cluster may not support the search for the newest order yet. In that case, no order
@@ -80,7 +81,7 @@ addEventListener('visibilitychange', () => {
 
 addEventListener('hashchange', readAddress);
 matchMedia('(max-width: 680px)').addEventListener('change', () => drawMachine().catch(showError));
-$('#leave').hidden = !loggedIn();
+$('#enter').onclick = goToProvider;
 $('#leave').onclick = () => logOut().catch(showError);
 $('#skip').onclick = (event) => {
   event.preventDefault(); // The link must not change the fragment of the URL, which stores the selection.
@@ -120,7 +121,7 @@ function repeat(action, pauseMs) {
   (document.hidden ? Promise.resolve() : action().catch(showError)).then(next);
 }
 
-repeat(drawCluster, 2000);
+readLogin().catch(showError).then(() => repeat(drawCluster, 2000)); // A 401 needs to know how to log in.
 setInterval(() => document.hidden || drawView(), 5000);
 setInterval(() => document.hidden || findViews().catch(showError), 30000);
 setInterval(drawFeed, 300);

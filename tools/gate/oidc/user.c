@@ -1,0 +1,91 @@
+/* See user.h. Thread: any. */
+#include "user.h"
+
+#include <stdio.h>
+
+#include "common/hash.h"
+
+#define TOLERANCE_US (GATE_JWT_TOLERANCE_S * INT64_C(1000000))
+
+/* Returns the text of a claim that can name somebody, or else NULL. */
+static const char *
+read_name(const json_t *claim)
+{
+    const char *text = json_string_value(claim);
+    size_t size = json_string_length(claim);
+    for (size_t i = 0; i < size; i++) {
+        if ((uint8_t)text[i] < ' ' || text[i] == 0x7f) {
+            return NULL;
+        }
+    }
+    return size > 0 && size <= QO_ACTOR_MAX ? text : NULL;
+}
+
+/* A time may have a fraction (RFC 7519, 2). Limits it, so that no sum overflows. */
+static int64_t
+read_time_us(const json_t *claim)
+{
+    const double last_s = 1e12;
+    double seconds = json_number_value(claim);
+    return (int64_t)((seconds < 0 ? 0 : seconds > last_s ? last_s : seconds) * 1e6);
+}
+
+static const char *
+check_claims(const struct oidc_settings *settings, const json_t *claims)
+{
+    const char *issuer = json_string_value(json_object_get(claims, "iss"));
+    const json_t *begins = json_object_get(claims, "nbf");
+    if (issuer == NULL || strcmp(issuer, settings->issuer) != 0) {
+        return "The JWT is from another issuer (`iss`).";
+    }
+    if (!claim_has(json_object_get(claims, "aud"), bytes_text(settings->audience))) {
+        return "The JWT is for another audience (`aud`).";
+    }
+    if (!json_is_number(json_object_get(claims, "exp"))) {
+        return "The JWT has no valid time of expiry (`exp`).";
+    }
+    return begins != NULL && !json_is_number(begins) ? "`nbf` of the JWT is not a time." : NULL;
+}
+
+const char *
+user_read(const struct oidc_settings *settings, const json_t *claims, struct user *user_out)
+{
+    static const char *const names[] = {"name", "preferred_username", "email"};
+    const char *why = check_claims(settings, claims);
+    const char *actor = read_name(claim_at(claims, bytes_text(settings->actor)));
+    if (why != NULL || actor == NULL) {
+        return why != NULL ? why
+                           : "The JWT has no valid actor: `sub`, or the claim of --oidc-actor, "
+                             "must have 1 to 256 bytes and no control character.";
+    }
+    const char *subject = json_string_value(json_object_get(claims, "sub"));
+    const char *name = NULL;
+    for (size_t i = 0; name == NULL && i < sizeof names / sizeof names[0]; i++) {
+        name = read_name(json_object_get(claims, names[i]));
+    }
+    /* The complement keeps a subject from sharing the count of a Quorder token with equal text. */
+    *user_out = (struct user){.subject = ~hash_xxh64(bytes_text(subject != NULL ? subject : actor)),
+                              .begins_us = read_time_us(json_object_get(claims, "nbf")),
+                              .expires_us = read_time_us(json_object_get(claims, "exp")),
+                              .map = USER_NO_MAP};
+    (void)snprintf(user_out->actor, sizeof user_out->actor, "%s", actor);
+    (void)snprintf(user_out->name, sizeof user_out->name, "%s", name != NULL ? name : actor);
+    for (uint32_t i = 0; user_out->map == USER_NO_MAP && i < settings->maps_count; i++) {
+        user_out->map = claim_map_applies(&settings->maps[i], claims) ? i : USER_NO_MAP;
+    }
+    return NULL;
+}
+
+const char *
+user_check_time(const struct user *user, int64_t now_us)
+{
+    return now_us >= user->expires_us + TOLERANCE_US ? "The JWT has expired (`exp`)."
+           : now_us < user->begins_us - TOLERANCE_US ? "The JWT is not valid yet (`nbf`)."
+                                                     : NULL;
+}
+
+int64_t
+user_stream_end_us(const struct user *user, int64_t now_us)
+{
+    return user->expires_us + (now_us < user->expires_us ? 0 : TOLERANCE_US);
+}

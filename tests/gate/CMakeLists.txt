@@ -5,8 +5,11 @@ set_target_properties(qo_gate_pace PROPERTIES OUTPUT_NAME pace)
 add_executable(qo_gate_repeat repeat.c keepalive.c)
 target_link_libraries(qo_gate_repeat PRIVATE qo_common qo_flags)
 set_target_properties(qo_gate_repeat PROPERTIES OUTPUT_NAME repeat)
+add_executable(qo_gate_bearers bearers.c keepalive.c)
+target_link_libraries(qo_gate_bearers PRIVATE qo_common qo_flags)
+set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)
 
-foreach(name access rest http feed browser support openapi many consumers customers tls webhooks)
+foreach(name jwt login access rest http feed browser support openapi many consumers customers tls webhooks)
     add_test(NAME gate/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
     set_tests_properties(gate/${name} PROPERTIES LABELS integration COST 50 TIMEOUT 7200
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")

@@ -282,10 +282,10 @@ class RideTest(gate.GateTest):
 
 class Tokens(RideTest):
     def test_streams_with_the_same_match_are_independent(self):
-        """The second stream reads a later event before the first stream reads an earlier one."""
+        """The second stream begins in the past, and shares its filter with the first one."""
         first = self.follow("ann")
         self.create("ann-0", "ann")
-        first.next()  # The stream now pauses for a second.
+        first.next()
         self.create("ann-1", "ann")
         seq = self.create("ann-2", "ann")
         self.assertEqual(self.follow("ann", f"&from_seq={seq}").next()[2]["id"], "ann-2")

@@ -5,6 +5,7 @@ The tests use Python's HTTP client, so they only depend on the documented interf
 
 import http.client
 import json
+import os
 import pathlib
 import queue
 import subprocess
@@ -39,11 +40,12 @@ class Gate:
     """One process of quorder-gate. `port` is an offset from the first port of the test's
     cluster."""
 
-    def __init__(self, cluster, *options, port=10):
+    def __init__(self, cluster, *options, port=10, environment=None):
         self.cluster = cluster
         self.port = cluster.base + port
         self.listen = f"127.0.0.1:{self.port}"
         self.options = options
+        self.environment = {**os.environ, **environment} if environment else None
         self.log = cluster.directory / f"gate-{port}.log"
         self.process = None
         self.start()
@@ -53,7 +55,7 @@ class Gate:
         line = [program, "--listen", self.listen, "--endpoints", ",".join(self.cluster.addresses()),
                 *self.options]
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(line, stdout=log, stderr=log)
+            self.process = subprocess.Popen(line, stdout=log, stderr=log, env=self.environment)
         quorder.eventually(self.is_up, what="the first response of the gateway")
 
     def is_up(self):

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-enum { KEEPALIVE_CONNECTIONS_MAX = 1024, KEEPALIVE_REQUEST_SIZE = 1024 };
+enum { KEEPALIVE_CONNECTIONS_MAX = 1024, KEEPALIVE_REQUEST_SIZE = 2048 };
 
 struct keepalive;
 

@@ -1,0 +1,86 @@
+#!/usr/bin/python3
+"""
+Goal: support staff log in with their company's account, and the history has their name.
+Method: Chromium opens the page, and logs in at a real provider (npm's oidc-provider), which is another
+site than the gateway.
+"""
+
+import shutil
+import subprocess
+import unittest
+
+import gate
+import page
+import quorder
+from browser import Browser
+from issuer import Company
+
+PLACE = gate.ROOT / "run" / "gate-provider"
+
+
+def install():
+    shutil.copytree(gate.ROOT / "tests" / "gate" / "provider", PLACE, dirs_exist_ok=True)
+    done = subprocess.run([gate.ROOT / "tests" / "support" / "npm-install", "--no-package-lock",
+                           "--prefer-offline"], cwd=PLACE, check=False)
+    if done.returncode == 77:
+        raise unittest.SkipTest("npm cannot download the provider")
+    done.check_returncode()
+
+
+class Login(page.PageTest):
+    @classmethod
+    def setUpClass(cls):
+        install()
+        cls.company = Company("login")
+        cls.cluster = cls.company.cluster
+        port, cls.url = cls.cluster.base + 11, f"http://127.0.0.1:{cls.cluster.base + 10}/"
+        log = cls.cluster.directory / "provider.txt"
+        with log.open("w") as output:
+            provider = subprocess.Popen(["node", "provider.js", str(port), cls.url], cwd=PLACE, stdout=output,
+                                        stderr=output)
+        cls.addClassCleanup(provider.wait)
+        cls.addClassCleanup(provider.kill)
+        quorder.eventually(lambda: "listening" in log.read_text() or provider.poll(), what="the provider")
+        assert provider.poll() is None, log.read_text()
+        cls.gate = cls.company.gate(f"http://localhost:{port}", "--oidc-client-id", "quorder-page")
+        cls.browser = Browser()
+
+    def tearDown(self):
+        """Requests without a login fail, and the browser reports that."""
+        self.assertEqual([one for one in self.browser.complaints() if one.get("source") != "network"], [])
+
+    def log_in(self, account, view):
+        self.browser.call("Network.clearBrowserCookies")
+        self.browser.look_at(f"{self.url}{view}")
+        self.see("account of your company", "#ask")
+        self.click("#ask button", "Log in")
+        self.see("Account", "form")
+        self.browser.run(f"document.forms[0].login.value = '{account}'; document.forms[0].submit()")
+
+    def test_a_user_logs_in_and_sends_an_event(self):
+        self.company.ctl("order", "create", "a/b 1", "bench")
+        self.log_in("eva", "#bench//a%2Fb%201")
+        self.see("Eva <b>Example</b>", "#user")
+        self.see("History", "#detail")
+        self.assertEqual(self.browser.run("location.href"), f"{self.url}#bench//a%2Fb%201")
+        self.assertEqual(self.browser.run("document.cookie + JSON.stringify(localStorage)"), "{}")
+        self.click("#events button", "go")
+        self.see("go", "#ask")
+        self.click("#ask button.main")
+        self.see("by eva", "#detail")
+        self.assertIn('"actor":"eva"', self.company.ctl("order", "history", "a/b 1", "-o", "jsonl"))
+        self.click("#leave")
+        self.see("account of your company", "#ask")
+        self.click("#ask button", "Use a token")
+        self.browser.type(self.company.token("till"))
+        self.browser.press("Enter")
+        self.see("till", "#user")
+
+    def test_a_user_without_a_map_is_told_so(self):
+        self.log_in("visitor", "")
+        self.see("visitor has no access", "#away")
+        self.see("Log out", "header")
+
+
+if __name__ == "__main__":
+    gate.main()

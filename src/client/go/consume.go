@@ -106,6 +106,8 @@ func (w *worker) take(ctx context.Context, wait time.Duration) (*lease, error) {
 		switch {
 		case err == nil && l.ID != "":
 			return &l, nil
+		case w.client.closed.Load():
+			return nil, failure(ErrClosed, nil, "%s", errClosed.Message)
 		case left() == 0 || err != nil && !isOutage(err):
 			return nil, err
 		case err == nil: // After an error, the same id returns the lease that may have been granted.

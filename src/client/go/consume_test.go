@@ -87,3 +87,14 @@ func TestCancellationReleasesUnfinishedEvents(t *testing.T) {
 	consumer := must(q.GetConsumer(ctx, "c"))
 	equal(t, []int{consumer.Lag, consumer.Parked, len(consumer.Leases)}, []int{1, 0, 0})
 }
+
+func TestCloseEndsAWaitingWorker(t *testing.T) {
+	_, q := start(t)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c"}))
+	ended := make(chan error)
+	go func() { ended <- q.Consume(ctx, "c", nil, quorder.WithActor("worker")) }()
+	for len(must(q.GetConsumer(ctx, "c")).Waiting) == 0 {
+	}
+	q.Close()
+	is(t, <-ended, quorder.ErrClosed)
+}

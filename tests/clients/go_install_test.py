@@ -36,12 +36,12 @@ class Install(unittest.TestCase):
         cls.addClassCleanup(directory.cleanup)
         cls.home = pathlib.Path(directory.name)
         cls.repository = cls.home / "quorder"
-        cls.environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORDER")}
+        cls.environment = {key: value for key, value in os.environ.items() if not key.startswith("QUORDER")}
         # The module cache is private, but the dependencies come from the one that with-go has filled.
         cache = subprocess.check_output(["go", "env", "GOMODCACHE"], text=True).strip()
         proxy = subprocess.check_output(["go", "env", "GOPROXY"], text=True).strip()
         cls.environment.update(
-            QUORDERD=str(SERVER), GIT_CONFIG_GLOBAL=str(cls.home / "gitconfig"), GIT_ALLOW_PROTOCOL="file",
+            QUORDERD=str(SERVER), GIT_CONFIG_GLOBAL=str(cls.home / "gitconfig"),
             GOMODCACHE=str(cls.home / "modules"), GOPROXY=f"file://{cache}/cache/download,{proxy}",
             GOENV=str(cls.home / "goenv"), GOFLAGS="-buildvcs=false -modcacherw")
         shutil.copytree(CLIENT, cls.repository / "src" / "client" / "go")
@@ -62,7 +62,8 @@ class Install(unittest.TestCase):
         shutil.copy(MACHINE, folder / "machines" / "order.yaml")
         shutil.copy(CLIENT / "examples" / "first" / "main.go", folder)
         (folder / "order_test.go").write_text(block("go", "quordertest.Start"))
-        self.shell(folder, f"go mod init {name}\n" + installation.replace("/path/to/quorder", str(self.repository)))
+        installation = installation.replace("/path/to/quorder", str(self.repository))
+        self.shell(folder, f"go mod init {name}\n{installation}")
         return folder
 
     def test_from_a_git_url(self):

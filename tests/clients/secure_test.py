@@ -7,18 +7,21 @@ Method: like scenarios_test.py, with access control on. The gates of the network
 """
 
 import hashlib
+import hmac
 import os
 import select
 import socket
 import ssl
 import sys
 import threading
+import time
 
 from bed import integration
 import network
 import pki
 import scenarios_test
 
+SECRET = "a secret of the cluster"
 TOKEN = "the token of the player"
 
 

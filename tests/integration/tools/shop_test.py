@@ -25,7 +25,8 @@ from quorder import ROOT, eventually
 
 SECRET = "secret"
 MACHINES = ROOT / "cluster" / "machines" / "shop"
-INTERPRETERS = {".py": sys.executable, ".js": "node", ".java": ROOT / "tests" / "clients" / "jvm.py"}
+INTERPRETERS = {"": "env",  # A compiled program.
+                ".py": sys.executable, ".js": "node", ".java": ROOT / "tests" / "clients" / "jvm.py"}
 MUGS = quorder.scale(20, 60, 300)
 CUSTOMERS = MUGS + 5
 

@@ -11,11 +11,22 @@ static const struct mechanism *const mechanisms[] = {&expiries_mechanism, &forge
 enum { MECHANISMS_COUNT = sizeof mechanisms / sizeof mechanisms[0] };
 
 struct manual_clock {
+    struct host host;
     int64_t target;
     bool has_run;           /* The mechanisms have run at the current stop. */
     uint64_t own_executed;  /* The value of engine->own_executed when they last started. */
-    uint64_t timers_before; /* count_timers() when the advance began. */
+    uint64_t timers_before; /* The value of engine->timers_fired when the advance began. */
 };
+
+/* An advance may have thousands of stops. Their searches are short, and would spend most of their
+ * time in switches between threads. */
+static void
+work_on_loop(void *context, struct host_work *work)
+{
+    (void)context;
+    work->run(work);
+    work->done(work);
+}
 
 void
 manual_clock_open(struct engine *engine, int64_t time)
@@ -23,30 +34,24 @@ manual_clock_open(struct engine *engine, int64_t time)
     QO_PRE(engine->manual_clock == NULL && time > 0 && time >= engine->view.time);
     engine->manual_clock = mem_zalloc(sizeof *engine->manual_clock);
     engine->manual_time = time;
-}
-
-static uint64_t
-count_timers(const struct engine *engine)
-{
-    uint64_t count = 0;
-    for (uint32_t i = 0; i <= HISTOGRAM_BOUNDS_MAX; i++) {
-        count += engine->counts.timers.counts[i];
-    }
-    return count;
+    engine->manual_clock->host = *engine->host;
+    engine->manual_clock->host.work = work_on_loop;
+    engine->host = &engine->manual_clock->host;
 }
 
 void
 manual_clock_begin(struct engine *engine, int64_t target)
 {
     QO_PRE(engine->manual_clock != NULL && target >= engine->manual_time);
-    *engine->manual_clock =
-        (struct manual_clock){.target = target, .timers_before = count_timers(engine)};
+    engine->manual_clock->target = target;
+    engine->manual_clock->has_run = false;
+    engine->manual_clock->timers_before = engine->timers_fired;
 }
 
 uint64_t
 manual_clock_fired(const struct engine *engine)
 {
-    return count_timers(engine) - engine->manual_clock->timers_before;
+    return engine->timers_fired - engine->manual_clock->timers_before;
 }
 
 /* An entry that is not executed yet may set a deadline, so the time must wait for it too. */
@@ -73,26 +78,32 @@ next_stop(struct engine *engine)
     return stop > now ? stop : now;
 }
 
-bool
-manual_clock_continue(struct engine *engine)
+static void
+run_mechanisms(struct engine *engine)
 {
     struct manual_clock *clock = engine->manual_clock;
-    if (!engine->view.ready || engine->disk_low || is_busy(engine)) {
-        return false;
-    }
-    if (clock->has_run && clock->own_executed == engine->own_executed) {
-        if (engine->view.time == clock->target) {
-            return true;
-        }
-        engine->manual_time = next_stop(engine);
-    }
     clock->has_run = true;
     clock->own_executed = engine->own_executed;
+    for (uint32_t i = 0; i < MECHANISMS_COUNT; i++) {
+        mechanisms[i]->run(engine);
+    }
     if (engine->manual_time == clock->target && engine->view.time < clock->target) {
         engine_write_nothing(engine); /* Reads take their time from the last entry. */
     }
-    for (uint32_t i = 0; i < MECHANISMS_COUNT; i++) {
-        mechanisms[i]->run(engine);
+}
+
+bool
+manual_clock_continue(struct engine *engine)
+{
+    const struct manual_clock *clock = engine->manual_clock;
+    while (engine->view.ready && !engine->disk_low && !is_busy(engine)) {
+        if (clock->has_run && clock->own_executed == engine->own_executed) {
+            if (engine->view.time == clock->target) {
+                return true;
+            }
+            engine->manual_time = next_stop(engine);
+        }
+        run_mechanisms(engine);
     }
     return false;
 }

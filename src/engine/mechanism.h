@@ -16,7 +16,8 @@ struct mechanism {
     /* Reports whether a search is in progress, or its commands have not been executed yet. May be
      * NULL if `run` searches without a background thread. */
     bool (*is_busy)(const struct engine *engine);
-    /* Starts a search for the work that is due now. Called only while no mechanism is busy. */
+    /* Starts a search for the work that is due now. Called only while this mechanism is not busy.
+     */
     void (*run)(struct engine *engine);
     /* Returns the earliest time at which `run` may find work, or `limit` if that is earlier. Called
      * after `run` has found nothing at `now`. A result that is too early costs only time. Reads the

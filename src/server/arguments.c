@@ -201,6 +201,16 @@ set_cluster(struct arguments *arguments, const char *id)
 }
 
 static void
+set_until(struct restore_until *until, const char *text)
+{
+    if (!restore_until_read(text, until)) {
+        arguments_reject("--until must be an event's number, a time like 2026-01-31T18:00:00Z, or "
+                         "@ and the number of a log entry",
+                         text);
+    }
+}
+
+static void
 set_clock(struct node_options *node, const char *text)
 {
     if (!moment_read(text, &node->clock) || node->clock <= 0 || node->clock > TEMPORARY_CLOCK_MAX) {
@@ -316,11 +326,7 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             arguments->drop_tokens = true;
             break;
         case 'u':
-            if (!restore_until_read(optarg, &arguments->until)) {
-                arguments_reject("--until must be an event's number, a time like "
-                                 "2026-01-31T18:00:00Z, or @ and the number of a log entry",
-                                 optarg);
-            }
+            set_until(&arguments->until, optarg);
             break;
         case 'l':
             arguments->look = true;

@@ -66,6 +66,7 @@ static uv_signal_t signals[3];
 static uint64_t sweep_free_bytes, sweep_margin_bytes;
 static char store_directory[QO_PATH_MAX];
 static const char *listens_later; /* The address to listen on; NULL once the port is open. */
+static bool clock_advances;       /* A clock.advance is in progress. */
 static const char *prints_later;  /* The address to print on standard output, or NULL. */
 
 /* -- Callbacks of the engine ------------------------------------------------------------------- */
@@ -199,8 +200,9 @@ end_iteration(void)
          * connections in the meantime, and their requests must not be proposed. */
         sessions_close_reset(&node);
     }
+    clock_advances = node.testing != NULL && testing_advance_clock(&node);
     /* Workers wait while the clock advances: it would outrun them and end their leases. */
-    if (node.testing == NULL || !testing_advance_clock(&node)) {
+    if (!clock_advances) {
         takes_progress(&node);
         leases_progress(&node);
     }
@@ -245,7 +247,6 @@ on_tick(uv_timer_t *timer)
     wait_tick(&node, now_us);
     readers_expire(&node);
     feeds_expire(&node, now_us);
-    takes_tick(&node);
     sessions_expire(&node, now_us);
     hello_tick(&node, now_us);
     old_leader_tick(&node, now_us);
@@ -255,7 +256,10 @@ on_tick(uv_timer_t *timer)
     reports_tick(&node, now_us);
     waiting_tick(&node, now_us);
     backups_tick(node.backups);
-    cleans_tick(&node, now_us);
+    if (!clock_advances) { /* An advance would otherwise rewrite the files for each day. */
+        takes_tick(&node);
+        cleans_tick(&node, now_us);
+    }
     health_tick(&node);
 }
 

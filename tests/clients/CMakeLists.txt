@@ -61,7 +61,7 @@ qo_client_test(consume_c "${CMAKE_CURRENT_SOURCE_DIR}/consume_test.py" --no-oper
 qo_client_test(consume_py "${CMAKE_CURRENT_SOURCE_DIR}/consume_test.py" "${player_py}")
 qo_client_test(notify_py "${CMAKE_CURRENT_SOURCE_DIR}/notify_test.py" "${QO_PYTHON}"
     "${PROJECT_SOURCE_DIR}/src/client/python/examples/notify.py")
-foreach(name package kills rules library managing)
+foreach(name package kills rules library managing testing)
     qo_client_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
 endforeach()
 

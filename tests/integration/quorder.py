@@ -698,13 +698,17 @@ class TemporaryNode(Cluster):
             self.process = subprocess.Popen(
                 [BUILD / "src" / "server" / "quorderd", "--dev", "--temporary", "--listen", "127.0.0.1:0",
                  "--clock", "2026-01-01T00:00:00Z", *flags],
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
+                env=dict(os.environ, TMPDIR=str(self.directory)))
         (self.directory / "node-1.pid").write_text(str(self.process.pid))
         with self.process.stdout as output:
             line = output.readline()
         assert line.startswith("listening "), self.logs()
         self.moved[1] = line.split()[1]
         self.base = 0
+
+    def data(self, n):
+        return next(self.directory.glob("quorder-*"))
 
     def advance(self, seconds):
         with self.connect(1, HANG) as connection:

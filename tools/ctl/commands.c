@@ -389,6 +389,12 @@ const struct command commands[] = {
      "Writes DIR/NAME.pem and DIR/NAME.key, for the hosts NAME and HOST. They are valid for a\n"
      "year, but never longer than the authority.\n",
      run_cert_make},
+    {"clock", "advance", "DURATION|TIME", 1, 1, 0, "Move the time of a node for tests forward.",
+     "  quorderctl clock advance 30m\n"
+     "  quorderctl clock advance 2026-02-01T00:00:00Z\n\n"
+     "The node must run with `quorderd --dev --temporary --clock TIME`. The command returns when\n"
+     "all that was due has happened.\n",
+     run_clock_advance},
     {"ping", "", "", 0, 0, 0, "Check that each endpoint answers.",
      "  quorderctl ping -e 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403\n", run_ping},
     {"completion", "", "bash|zsh", 1, 2, 0, "Print a shell completion script.",

@@ -99,6 +99,7 @@ int run_backup_verify(struct ctl *ctl);
 int run_backup_follow(struct ctl *ctl);
 int run_cert_ca(struct ctl *ctl);
 int run_cert_make(struct ctl *ctl);
+int run_clock_advance(struct ctl *ctl);
 int run_ping(struct ctl *ctl);
 int run_completion(struct ctl *ctl);
 

@@ -34,7 +34,7 @@ def source(machine, version=1, keep=f"keep: {PERIOD}s"):
     return NOTICE.format(version=version, keep=keep).replace("notice", machine)
 
 
-class Keep(quorder.Test):
+class Notices(quorder.Test):
     def setUp(self):
         self.leader = self.cluster.leader()
         with self.cluster.client() as client:
@@ -73,6 +73,8 @@ class Keep(quorder.Test):
         [kept] = self.call("keep.status", machine=machine)["machines"]
         return kept["first_seq"]
 
+
+class Keep(Notices):
     def test_removes_what_is_too_old(self):
         began = time.monotonic()
         self.serve("ended", who="max")
@@ -101,75 +103,6 @@ class Keep(quorder.Test):
         self.assertEqual(receipt["version"], 1)
         self.cluster.caught_up()
         self.cluster.digests()
-
-    def test_feeds_never_skip_a_removed_event(self):
-        leader = self.cluster.at(self.leader)
-        with self.nothing_removed():
-            self.serve("a")
-            self.serve("b", machine="paper")
-            first = self.call("order.get", id="a")["seq"]
-            overtaken = self.cluster.connect(self.leader)
-            subscribed = overtaken.call("feed.subscribe", from_seq=first, credit=1)["subscription"]
-        self.removed("a")
-        with self.nothing_removed():
-            self.serve("c", ends=False)
-            self.cluster.caught_up()
-            kept = self.first_seq()
-            self.assertGreater(kept, first)
-            lost = self.refused(210, leader.call, "feed.read", from_seq=2)
-            self.assertEqual(lost["first_seq"], kept)
-            self.refused(210, leader.call, "feed.subscribe", from_seq=2, credit=1)
-            self.assertGreaterEqual(leader.call("feed.read", from_seq=1)["events"][0]["seq"], kept)
-            papers = leader.call("feed.read", from_seq=2, machines=["paper"])["events"]
-            self.assertIn("b", [event["id"] for event in papers])
-        while True:
-            _, params = overtaken.wait_notification(HANG)
-            [page] = params
-            if "error" in page:
-                break
-        self.assertEqual((page["subscription"], page["error"][0]), (subscribed, 210))
-        self.assertEqual(page["error"][2]["first_seq"], self.first_seq())
-        self.refused(200, overtaken.call, "feed.credit", subscription=subscribed, credit=1)
-        overtaken.close()
-
-    def test_holds_and_periods(self):
-        # Without `seq`, the hold keeps all data. The test sets its position below.
-        self.call("keep.hold", name="archive")
-        self.serve("held")
-        seq = self.call("order.get", id="held")["seq"]
-        self.assertEqual(self.call("keep.hold", name="archive", seq=seq - 1)["seq"], seq - 1)
-        self.serve("later")
-        self.call("machine.put", source=source("recent", keep="keep: 1s"))
-        holds = json.loads(self.run_keep("status", "-o", "json"))["holds"]
-        self.assertEqual(holds, [{"name": "archive", "seq": seq - 1, "machine": None}])
-        eventually(lambda: self.call("keep.status", machine="notice")["machines"][0]["orders"] >= 2,
-                   what="two orders past their period")
-        eventually(lambda: self.first_seq() == seq, what="removal up to the hold")
-        self.assertFalse(self.gone("held"))
-        metric = 'quorder_keep_overdue_seconds{machine="notice"}'
-        eventually(lambda: self.cluster.metric(self.leader, metric) > 0, what="an overdue machine")
-        metric = 'quorder_keep_overdue_seconds{machine="recent"}'
-        self.assertEqual(self.cluster.metric(self.leader, metric), 0)  # This machine has no data.
-        began = time.monotonic()
-        self.serve("young", machine="recent")
-        overdue = eventually(lambda: self.cluster.metric(self.leader, metric), what="another one")
-        self.assertLess(overdue, time.monotonic() - began)  # Older events of other machines do not count.
-        [dry] = self.call("keep.status", machine="paper", keep="1s")["machines"]
-        self.assertEqual((dry["keep"], dry["complete"]), (None, True))
-        self.refused(210, self.call, "keep.hold", name="archive", seq=1)
-        self.refused(200, self.call, "keep.release", name="nothing")
-        self.run_keep("release", "archive")
-        self.removed("held")
-        eventually(lambda: self.cluster.metric(self.leader, metric) == 0, what="removal of all old data")
-
-    def test_warns_before_the_first_period(self):
-        self.call("machine.put", source=source("letter", keep=""))
-        self.serve("letter", machine="letter")
-        eventually(lambda: self.call("keep.status", machine="letter", keep="1s")["machines"][0]["orders"],
-                   what="an order that is old enough")
-        put = self.call("machine.put", source=source("letter", 2, "keep: 1s"))
-        self.assertIn("removes 1 ended orders", put["warnings"][0]["why"])
-        self.removed("letter")
 
     def test_no_file_has_a_removed_value(self):
         value = f"{self.rng.getrandbits(64):016x}"
@@ -227,6 +160,85 @@ class Keep(quorder.Test):
         return max([hold["seq"] for hold in holds if hold["name"] == name], default=-1)
 
 
+class Periods(Notices):
+    """The meaning of periods and holds, on a node whose clock the test moves."""
+    make_cluster = quorder.TemporaryNode
+    nodes = 1
+
+    def removed(self, order):
+        self.cluster.advance(PERIOD + 1)
+        self.assertTrue(self.gone(order))
+
+    def test_feeds_never_skip_a_removed_event(self):
+        leader = self.cluster.at(self.leader)
+        with self.nothing_removed():
+            self.serve("a")
+            self.serve("b", machine="paper")
+            first = self.call("order.get", id="a")["seq"]
+            overtaken = self.cluster.connect(self.leader)
+            subscribed = overtaken.call("feed.subscribe", from_seq=first, credit=1)["subscription"]
+        self.removed("a")
+        with self.nothing_removed():
+            self.serve("c", ends=False)
+            self.cluster.caught_up()
+            kept = self.first_seq()
+            self.assertGreater(kept, first)
+            lost = self.refused(210, leader.call, "feed.read", from_seq=2)
+            self.assertEqual(lost["first_seq"], kept)
+            self.refused(210, leader.call, "feed.subscribe", from_seq=2, credit=1)
+            self.assertGreaterEqual(leader.call("feed.read", from_seq=1)["events"][0]["seq"], kept)
+            papers = leader.call("feed.read", from_seq=2, machines=["paper"])["events"]
+            self.assertIn("b", [event["id"] for event in papers])
+        self.cluster.advance(PERIOD + 1)  # Removes the event of `c`, which the subscription has not read.
+        while True:
+            _, params = overtaken.wait_notification(HANG)
+            [page] = params
+            if "error" in page:
+                break
+        self.assertEqual((page["subscription"], page["error"][0]), (subscribed, 210))
+        self.assertEqual(page["error"][2]["first_seq"], self.first_seq())
+        self.refused(200, overtaken.call, "feed.credit", subscription=subscribed, credit=1)
+        overtaken.close()
+
+    def test_holds_and_periods(self):
+        # Without `seq`, the hold keeps all data. The test sets its position below.
+        self.call("keep.hold", name="archive")
+        self.serve("held")
+        seq = self.call("order.get", id="held")["seq"]
+        self.assertEqual(self.call("keep.hold", name="archive", seq=seq - 1)["seq"], seq - 1)
+        self.serve("later")
+        self.call("machine.put", source=source("recent", keep="keep: 1s"))
+        holds = json.loads(self.run_keep("status", "-o", "json"))["holds"]
+        self.assertEqual(holds, [{"name": "archive", "seq": seq - 1, "machine": None}])
+        self.cluster.advance(PERIOD + 1)
+        self.assertGreaterEqual(self.call("keep.status", machine="notice")["machines"][0]["orders"], 2)
+        self.assertEqual(self.first_seq(), seq)
+        self.assertFalse(self.gone("held"))
+        metric = 'quorder_keep_overdue_seconds{machine="notice"}'
+        self.assertGreater(self.cluster.metric(self.leader, metric), 0)
+        metric = 'quorder_keep_overdue_seconds{machine="recent"}'
+        self.assertEqual(self.cluster.metric(self.leader, metric), 0)  # This machine has no data.
+        self.serve("young", machine="recent")
+        self.cluster.advance(3)
+        self.assertEqual(self.cluster.metric(self.leader, metric), 2)  # Other machines' events do not count.
+        [dry] = self.call("keep.status", machine="paper", keep="1s")["machines"]
+        self.assertEqual((dry["keep"], dry["complete"]), (None, True))
+        self.refused(210, self.call, "keep.hold", name="archive", seq=1)
+        self.refused(200, self.call, "keep.release", name="nothing")
+        self.run_keep("release", "archive")
+        self.removed("held")
+        self.assertEqual(self.cluster.metric(self.leader, metric), 0)
+
+    def test_warns_before_the_first_period(self):
+        self.call("machine.put", source=source("letter", keep=""))
+        self.serve("letter", machine="letter")
+        self.cluster.advance(2)
+        self.assertEqual(self.call("keep.status", machine="letter", keep="1s")["machines"][0]["orders"], 1)
+        put = self.call("machine.put", source=source("letter", 2, "keep: 1s"))
+        self.assertIn("removes 1 ended orders", put["warnings"][0]["why"])
+        self.removed("letter")
+
+
 class Quiet(quorder.Test):
     """Positions of the feed stay valid unless an event that the reader needs is removed."""
     nodes = 1
@@ -282,6 +294,7 @@ class Quiet(quorder.Test):
 
 
 class Personal(quorder.Test):
+    make_cluster = quorder.TemporaryNode
     nodes = 1
     machines = (source("notice", keep="keep: 1s").replace("indexed: true", "indexed: true, personal: true"),)
 
@@ -293,7 +306,8 @@ class Personal(quorder.Test):
             seq = client.call("order.transition", id=order, event="see")["seq"]
             client.call("order.amend", id=order, attributes={"who": value}, reason="corrected")
             client.call("keep.hold", name="test", seq=seq)  # Only the end of the order is old enough.
-            eventually(lambda: client.call("order.get_many", ids=[order])["orders"] == [None], what="the removal")
+            self.cluster.advance(2)
+            self.assertEqual(client.call("order.get_many", ids=[order])["orders"], [None])
             events = client.call("feed.read", from_seq=seq + 1)["events"]
             self.assertEqual([(event["event"], event["attributes"], event["reason"]) for event in events],
                              [("@amend", {}, None), ("@forget", {"who": None}, "retention")])

@@ -51,7 +51,7 @@ AFTER = 4_000_000
 LATE = 60_000_000
 
 
-class Timers(quorder.Test):
+class Waiting(quorder.Test):
     machines = (WAITING, RESTLESS)
     sent = itertools.count(1)
 
@@ -75,6 +75,48 @@ class Timers(quorder.Test):
         return {r["id"]: r["at"] + AFTER for r in self.send("order.transition", [
             {"id": order, "event": event} for order in orders])}
 
+    def check_fired(self, history, deadline):
+        fired = [e for e in history if e["actor"] == "timer"]
+        self.assertEqual(len(fired), 1, history)
+        event = fired[0]
+        self.assertEqual((event["event"], event["to"]), ("expire", "EXPIRED"))
+        self.assertEqual((event["request_id"], event["reason"]), (None, None))
+        self.assertGreaterEqual(event["at"], deadline, "the timeout fired early")
+        self.assertLess(event["at"], deadline + LATE, "the timeout fired late")
+        self.assertEqual(history[-1], event)
+
+
+class Deadlines(Waiting):
+    make_cluster = quorder.TemporaryNode
+    nodes = 1
+
+    def test_does_not_fire_after_the_order_has_left_the_state(self):
+        moved = self.create("moved", 20)
+        back = self.create("back", 20)
+        deadlines = self.create("looked", 5)
+        self.step(moved, "take")
+        self.cluster.advance(1)  # So that the new deadline is a second after the old one.
+        self.step(back, "take")
+        deadlines.update(self.step(back, "give"))
+        # The event `look` keeps the order in its state, and does not change the deadline.
+        self.step([order for order in deadlines if order not in back], "look")
+        extended = self.create("extended", 1)
+        self.cluster.advance(1)
+        deadlines.update(self.step(extended, "extend"))
+        found = self.cluster.call(1, "order.get_many", ids=list(deadlines))["orders"]
+        self.assertEqual([order["deadline"] for order in found],
+                         [{"at": at, "event": "expire"} for at in deadlines.values()])
+        self.assertEqual(self.cluster.advance(3600)["fired"], len(deadlines))
+        for order, deadline in deadlines.items():
+            history = self.cluster.history(1, order)
+            self.check_fired(history, deadline)
+            self.assertEqual(history[-1]["at"], deadline)
+        for order in moved:
+            self.assertEqual([e["event"] for e in self.cluster.history(1, order)], ["create", "take"])
+            self.assertIsNone(self.cluster.call(1, "order.get", id=order)["deadline"])
+
+
+class Timers(Waiting):
     def final_histories(self, orders):
         """Waits until all orders are in a final state. Returns their histories, which must be
         equal on all nodes."""
@@ -91,16 +133,6 @@ class Timers(quorder.Test):
         self.assertEqual(found[0], found[1])
         self.assertEqual(found[0], found[2])
         return found[0]
-
-    def check_fired(self, history, deadline):
-        fired = [e for e in history if e["actor"] == "timer"]
-        self.assertEqual(len(fired), 1, history)
-        event = fired[0]
-        self.assertEqual((event["event"], event["to"]), ("expire", "EXPIRED"))
-        self.assertEqual((event["request_id"], event["reason"]), (None, None))
-        self.assertGreaterEqual(event["at"], deadline, "the timeout fired early")
-        self.assertLess(event["at"], deadline + LATE, "the timeout fired late")
-        self.assertEqual(history[-1], event)
 
     def test_fires_once_after_a_failover(self):
         orders = self.create("failover", 50)
@@ -132,46 +164,6 @@ class Timers(quorder.Test):
             events = [e["event"] for e in history]
             self.assertEqual(events, ["create", "expire"])
             self.assertTrue(orders[order] <= history[1]["at"] < orders[order] + LATE)
-
-    def move(self, attempt):
-        """Lets some orders leave OPEN, and others return to it or stay. Returns the orders that have left,
-        and the deadlines of the orders in OPEN. Returns None if the computer is too slow to do this before
-        the first deadline."""
-        moved = self.create(f"moved-{attempt}", 20)
-        back = self.create(f"back-{attempt}", 20)
-        deadlines = self.create(f"looked-{attempt}", 5)
-        earliest = min(moved.values())
-        try:
-            self.step(moved, "take")
-            quorder.pause(1.0)  # So that the new deadline is a second after the old one.
-            self.step(back, "take")
-            deadlines.update(self.step(back, "give"))
-            # The event `look` keeps the order in its state, and does not change the deadline.
-            self.step([order for order in deadlines if order not in back], "look")
-            extended = self.create(f"extended-{attempt}", 1)
-            quorder.pause(1.0)
-            deadlines.update(self.step(extended, "extend"))
-            with self.cluster.client(self.rng) as client:
-                found = client.call("order.get_many", ids=list(deadlines))["orders"]
-            self.assertEqual([order["deadline"] for order in found],
-                             [{"at": at, "event": "expire"} for at in deadlines.values()])
-        except (quorder.Refused, AssertionError):
-            if time.time() * 1e6 < earliest:
-                raise
-            return None
-        return list(moved), deadlines
-
-    def test_does_not_fire_after_the_order_has_left_the_state(self):
-        done = next(filter(None, map(self.move, range(5))), None)
-        self.assertIsNotNone(done, "the host is too slow")
-        moved, deadlines = done
-        for order, history in self.final_histories(deadlines).items():
-            self.check_fired(history, deadlines[order])
-        with self.cluster.client(self.rng) as client:
-            for order in moved:
-                events = [e["event"] for e in self.cluster.history(1, order)]
-                self.assertEqual(events, ["create", "take"])
-                self.assertIsNone(client.call("order.get", id=order)["deadline"])
 
     def test_short_timeouts_are_not_missed(self):
         """The entry that sets a deadline can be executed so late that later deadlines have already

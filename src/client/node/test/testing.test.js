@@ -1,0 +1,37 @@
+// `quorder/testing`, as the tests of a service use it.
+
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { test } from 'node:test';
+import { startNode } from 'quorder/testing';
+import { root } from './cluster.js';
+
+const ORDER = join(root, 'cluster/machines/order.yaml');
+const QUORDERD = resolve(root, process.env.QUORDER_BUILD ?? 'build/release', 'src/server/quorderd');
+
+test('a node for tests has a clock and faults, and leaves nothing behind', async (t) => {
+  const place = await mkdtemp(join(tmpdir(), 'quorder-testing-'));
+  t.after(() => rm(place, { recursive: true }));
+  Object.assign(process.env, { QUORDERD, TMPDIR: place, QUORDER_CA_FILE: 'production.pem' });
+  const node = await startNode({ clock: new Date('2026-01-01T00:00:00Z') }, ORDER);
+  t.after(() => node.stop());
+  const attributes = { customer_id: 'c', total_cents: 1, currency: 'EUR' };
+  await node.fault('lost_answer');
+  assert.equal((await node.client.create('o-1', 'order', attributes)).replayed, true);
+  await node.fault('unavailable');
+  assert.equal((await node.client.create('o-2', 'order', attributes)).replayed, false);
+  assert.deepEqual({ ...(await node.advance(30 * 60_000)) }, { at: Date.parse('2026-01-01T00:30Z') * 1000, fired: 2 });
+  assert.equal((await node.client.get('o-1')).state, 'CANCELLED');
+  const later = new Date('2036-01-01T00:00:00Z');
+  await node.advance(later);
+  assert.deepEqual(await node.now(), later);
+  await node.stop();
+
+  await assert.rejects(startNode(join(root, 'LICENSE')), /LICENSE: /);
+  await assert.rejects(startNode({ clock: new Date(0) }), /--clock must be/);
+  process.env.QUORDERD = 'missing';
+  await assert.rejects(startNode(), /Cannot run missing/);
+  assert.deepEqual(await readdir(place), []);
+});

@@ -1,0 +1,133 @@
+"""A real node for the tests of a service, with a clock that the test moves.
+
+    with quorder.testing.Node("machines/order.yaml") as node:
+        checkout(node.client, "o-1")
+        node.advance(timedelta(minutes=30))
+        assert node.client.get("o-1").state == "CANCELLED"
+
+With pytest, the fixture `quorder_node` (pytest_plugin.py) starts and stops a Node.
+"""
+
+import contextlib
+import os
+import pathlib
+import selectors
+import shutil
+import subprocess
+import tempfile
+from datetime import datetime, timedelta, timezone
+from typing import IO, Literal, Optional, Union
+
+from .blocking import Client
+from .errors import InvalidMachine
+from .records import Record
+
+__all__ = ["Node"]
+
+Path = Union[str, "os.PathLike[str]"]
+
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_SECONDS_MAX = 60.0  # For the start, for the end, and for one advance.
+
+
+def _find_program() -> str:
+    named = os.environ.get("QUORDERD")
+    program = shutil.which(named or "quorderd")
+    if program is None:
+        raise FileNotFoundError(f"QUORDERD is {named}, which is not a program" if named else
+                                "quorderd is not on the PATH; install it, or set QUORDERD to its path")
+    return program
+
+
+def _in_utc(time: datetime) -> datetime:
+    if time.tzinfo is None:
+        raise ValueError("the datetime needs a time zone, such as timezone.utc")
+    return time.astimezone(timezone.utc)
+
+
+def _read_address(output: Optional[IO[bytes]], log: IO[bytes]) -> str:
+    assert output is not None
+    with selectors.DefaultSelector() as selector:
+        selector.register(output, selectors.EVENT_READ)
+        line = output.readline().decode() if selector.select(_SECONDS_MAX) else ""
+    if not line.startswith("listening "):
+        log.seek(0)
+        raise RuntimeError(f"quorderd did not start: {log.read().decode(errors='replace').strip()}")
+    return line.split()[1]
+
+
+def _end(process: "subprocess.Popen[bytes]") -> None:
+    process.terminate()  # Closing its input is not enough if a forked process has a copy of the pipe.
+    try:
+        process.wait(_SECONDS_MAX)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        raise
+
+
+class Node:
+    """Starts `quorderd --dev --temporary` on a free port, and stores the definitions in `files`.
+
+    The program is QUORDERD, or `quorderd` on the PATH. The node's time starts at `clock`, by default the
+    present second, and moves only with advance(). The node ends with stop(), at the end of a `with` block, or
+    with this process.
+
+    client    a Client of the node. It ignores the environment's token and certificates
+    address   "host:port", for a service in another process (QUORDER_ENDPOINTS) or for an AsyncClient
+    """
+
+    def __init__(self, *files: Path, clock: Optional[datetime] = None) -> None:
+        start = _in_utc(clock) if clock else datetime.now(timezone.utc).replace(microsecond=0)
+        command = [_find_program(), "--dev", "--temporary", "--listen", "127.0.0.1:0",
+                   "--clock", start.isoformat(), "--log-level", "warn"]
+        with contextlib.ExitStack() as stack:
+            log = stack.enter_context(tempfile.TemporaryFile())
+            process = stack.enter_context(
+                subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log))
+            stack.callback(_end, process)
+            self.address = _read_address(process.stdout, log)
+            plain = dict.fromkeys(("token", "ca_file", "cert_file", "key_file", "server_name"), "")
+            self.client = stack.enter_context(Client(self.address, **plain))
+            # A fault closes the connection of `client`, and the code under test may close `client` itself.
+            self._control = stack.enter_context(
+                Client(self.address, timeout=_SECONDS_MAX, copy_timeout=_SECONDS_MAX, **plain))
+            self.put(*files)
+            self._resources = stack.pop_all()
+
+    def __enter__(self) -> "Node":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    def put(self, *files: Path) -> None:
+        """Stores the definitions in the given sequence."""
+        for file in files:
+            try:
+                self._control.put_machine(pathlib.Path(file).read_text(encoding="utf-8-sig"))
+            except InvalidMachine as error:
+                error.args = (f"{os.fspath(file)}: {error}",)
+                raise
+
+    def advance(self, time: Union[timedelta, float, datetime], /) -> Record:
+        """Moves the node's time by a timedelta or a number of seconds, or to a datetime. Returns when all
+        that was due has happened, with `at` (the new time, in microseconds) and `fired` (how many timeouts
+        fired)."""
+        if isinstance(time, datetime):
+            to = (_in_utc(time) - _EPOCH) // timedelta(microseconds=1)
+            return self._control.call("clock.advance", {"to": to})
+        span = time if isinstance(time, timedelta) else timedelta(seconds=time)
+        return self._control.call("clock.advance", {"by_ms": span // timedelta(milliseconds=1)})
+
+    def now(self) -> datetime:
+        """Returns the node's time."""
+        return _EPOCH + timedelta(microseconds=self._control.call("ping").at)
+
+    def fault(self, next: Literal["lost_answer", "unavailable"]) -> None:  # pylint: disable=redefined-builtin
+        """Makes the next write of any client fail once. With "lost_answer" the node executes the write and
+        closes the connection; with "unavailable" it rejects the write. Clients repeat the call."""
+        self._control.call("test.fault", {"next": next})
+
+    def stop(self) -> None:
+        """Closes the client and ends the node, which removes its data. Further calls do nothing."""
+        self._resources.close()

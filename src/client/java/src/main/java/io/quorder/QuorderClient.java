@@ -422,7 +422,7 @@ public final class QuorderClient implements AutoCloseable {
         loop.execute(
             new Command("machine.list"), list -> list.objects("machines", Function.identity()))) {
       versions.put(
-          one.string("machine"), one.list("versions").stream().map(Long.class::cast).toList());
+          one.string("machine"), one.objects("versions", entry -> entry.integer("version")));
     }
     return versions;
   }

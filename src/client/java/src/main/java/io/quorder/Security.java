@@ -1,8 +1,8 @@
 package io.quorder;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +35,8 @@ record Security(
     Path certFile,
     Path keyFile,
     String serverName) {
+  private static final int DER_OCTET_STRING = 0x04;
+  private static final int DER_SEQUENCE = 0x30;
   private static final Pattern PEM_KEY =
       Pattern.compile("-----BEGIN (RSA |EC )?PRIVATE KEY-----([A-Za-z0-9+/=\\s]+)-----END");
 
@@ -144,14 +146,25 @@ record Security(
    */
   private static byte[] toPkcs8(byte[] key, byte[] publicKey) {
     int start = 2 + (publicKey[1] < 0 ? publicKey[1] & 0x7f : 0);
-    int algorithmBytes = 2 + publicKey[start + 1];
-    ByteBuffer der = ByteBuffer.allocate(4 + 3 + algorithmBytes + 4 + key.length);
-    der.putShort((short) 0x3082).putShort((short) (der.capacity() - 4)); // SEQUENCE
-    der.put(new byte[] {2, 1, 0}).put(publicKey, start, algorithmBytes); // Version 0, algorithm
-    return der.putShort((short) 0x0482)
-        .putShort((short) key.length)
-        .put(key)
-        .array(); // OCTET STRING
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    content.writeBytes(new byte[] {2, 1, 0}); // Version 0.
+    content.write(publicKey, start, 2 + publicKey[start + 1]);
+    content.writeBytes(der(DER_OCTET_STRING, key));
+    return der(DER_SEQUENCE, content.toByteArray());
+  }
+
+  private static byte[] der(int tag, byte[] content) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.write(tag);
+    if (content.length > 0xff) {
+      out.write(0x82);
+      out.write(content.length >> 8);
+    } else if (content.length > 0x7f) {
+      out.write(0x81);
+    }
+    out.write(content.length);
+    out.writeBytes(content);
+    return out.toByteArray();
   }
 
   /** Omits the token. */

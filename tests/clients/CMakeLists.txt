@@ -74,3 +74,4 @@ else()
 endif()
 
 include(node.cmake)
+include(java.cmake)

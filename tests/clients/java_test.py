@@ -14,6 +14,7 @@ Method: run these tests with its player. One JVM plays all scenarios, because st
 import atexit
 import hashlib
 import hmac
+import itertools
 import json
 import os
 import select
@@ -34,6 +35,7 @@ import scenarios_test
 
 PLAYER = "io.quorder.Player"
 SECRET = "a secret of the cluster"
+RIGHTS = ["read", "write", "amend", "operate", "admin", "impersonate"]
 TOKEN = "the token of the player"
 
 
@@ -48,8 +50,9 @@ class Session(scenarios_test.Player):
             Session.shared = subprocess.Popen([*line, "--sessions"], stdin=subprocess.PIPE,
                                               stdout=subprocess.PIPE, text=True, bufsize=1)
             atexit.register(Session.shared.kill)
-        self.process = types.SimpleNamespace(stdin=self.shared.stdin, kill=self.abort,
-                                             stdout=iter(self.shared.stdout.readline, "\n"))
+        self.jvm = Session.shared
+        answers = itertools.takewhile(str.strip, iter(self.jvm.stdout.readline, ""))
+        self.process = types.SimpleNamespace(stdin=self.jvm.stdin, stdout=answers, kill=self.abort)
         start = {"arguments": [",".join(endpoints), str(copy_ms), str(call_ms)],
                  "environment": self.environment}
         self.process.stdin.write(json.dumps(start) + "\n")
@@ -61,14 +64,14 @@ class Session(scenarios_test.Player):
     def close(self):
         self.process.stdin.write("\n")
         self.reader.join(scenarios_test.SLACK_S)
-        assert not self.reader.is_alive() and self.shared.poll() is None, "the session did not end normally"
+        assert not self.reader.is_alive() and self.jvm.poll() is None, "the session did not end normally"
         assert not self.waiting, f"{len(self.waiting)} questions were never answered"
         self.is_closed = True
 
     def abort(self):
         """After a failed scenario, the next one gets a new JVM."""
         if not self.is_closed:
-            self.shared.kill()
+            self.jvm.kill()
             Session.shared = None
 
 
@@ -131,7 +134,7 @@ def require_tokens(cluster):
     proof = hmac.new(SECRET.encode(), f"quorder root {at}".encode(), "sha256").hexdigest()
     with cluster.connect(cluster.leader()) as root:
         root.call("hello", token=f"root.{at}.{proof}")
-        root.call("access.put", name="player", may=["read", "write", "amend", "operate", "admin"],
+        root.call("access.put", name="player", may=RIGHTS,
                   tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
         root.call("access.set", enabled=True)
     integration.Connection = Authorized

@@ -130,9 +130,17 @@ public final class Player {
                                           ? ok(receipt(one.receipt()))
                                           : describe(one.error()))
                               .toList()));
+      default -> startOther(q);
+    };
+  }
+
+  private CompletableFuture<Map<String, Object>> startOther(Fields q) {
+    AsyncQuorderClient async = client.async();
+    String machine = q.string("machine");
+    return switch (q.string("do")) {
       case "get" ->
           async
-              .get(id, copy(q, new ReadOptions(), "consistency", "min_seq"))
+              .get(q.string("id"), copy(q, new ReadOptions(), "consistency", "min_seq"))
               .thenApply(Player::order);
       case "count" ->
           async
@@ -189,37 +197,13 @@ public final class Player {
           Map.of(
               "refusals",
               client.refusals(copy(q, new RefusalOptions(), "machine", "id", "codes")).stream()
-                  .map(
-                      one ->
-                          map(
-                              "id",
-                              one.id(),
-                              "event",
-                              one.event(),
-                              "code",
-                              one.code(),
-                              "actor",
-                              one.actor(),
-                              "request_id",
-                              one.requestId()))
+                  .map(Player::refusal)
                   .toList());
       case "get_resources" ->
           Map.of(
               "resources",
               client.getResources(q.string("kind"), q.strings("names")).stream()
-                  .map(
-                      one ->
-                          map(
-                              "name",
-                              one.name(),
-                              "capacity",
-                              one.capacity(),
-                              "held",
-                              one.held(),
-                              "available",
-                              one.available(),
-                              "held_by",
-                              one.heldBy()))
+                  .map(Player::resource)
                   .toList());
       case "feed" ->
           Map.of(
@@ -333,6 +317,34 @@ public final class Player {
         e.requestId(),
         "trace",
         e.trace());
+  }
+
+  private static Map<String, Object> refusal(Refusal r) {
+    return map(
+        "id",
+        r.id(),
+        "event",
+        r.event(),
+        "code",
+        r.code(),
+        "actor",
+        r.actor(),
+        "request_id",
+        r.requestId());
+  }
+
+  private static Map<String, Object> resource(Resource r) {
+    return map(
+        "name",
+        r.name(),
+        "capacity",
+        r.capacity(),
+        "held",
+        r.held(),
+        "available",
+        r.available(),
+        "held_by",
+        r.heldBy());
   }
 
   private static Map<String, Object> ok(Map<String, Object> result) {

@@ -84,8 +84,8 @@ def require_tokens(cluster):
     proof = hmac.new(SECRET.encode(), f"quorder root {at}".encode(), "sha256").hexdigest()
     with cluster.connect(cluster.leader()) as root:
         root.call("hello", token=f"root.{at}.{proof}")
-        root.call("access.put", name="player", may=["read", "write", "amend", "operate", "admin"],
-                  tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
+        root.call("access.put", name="player", tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()],
+                  may=["read", "write", "amend", "operate", "admin", "impersonate"])
         root.call("access.set", enabled=True)
     integration.Connection = Authorized
 

@@ -73,5 +73,6 @@ else()
     set_tests_properties(clients/kills_c PROPERTIES LABELS integration SKIP_RETURN_CODE 77)
 endif()
 
+include(go.cmake)
 include(node.cmake)
 include(java.cmake)

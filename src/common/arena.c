@@ -5,7 +5,9 @@
 
 #include "common/assert.h"
 
-enum { CHUNK_SIZE = 64 * 1024, ALIGNMENT = 8 };
+/* Most arenas belong to one small request or result. A chunk of the full size would be slow for
+ * them: malloc merges its free lists whenever 64 KiB are freed at once. */
+enum { FIRST_CHUNK_SIZE = 2 * 1024, CHUNK_SIZE = 64 * 1024, ALIGNMENT = 8 };
 
 struct arena_chunk {
     struct arena_chunk *next;
@@ -23,7 +25,9 @@ arena_grow(struct arena *arena, size_t size)
     size = (size + ALIGNMENT - 1) & ~(size_t)(ALIGNMENT - 1);
     struct arena_chunk **next = arena->current == NULL ? &arena->first : &arena->current->next;
     if (*next == NULL || (*next)->capacity < size) {
-        size_t capacity = size > CHUNK_SIZE ? size : CHUNK_SIZE;
+        size_t usual =
+            arena->first == NULL && size <= FIRST_CHUNK_SIZE ? FIRST_CHUNK_SIZE : CHUNK_SIZE;
+        size_t capacity = size > usual ? size : usual;
         struct arena_chunk *chunk = mem_alloc(sizeof *chunk + capacity);
         chunk->capacity = capacity;
         chunk->next = *next == NULL ? NULL : (*next)->next;

@@ -238,6 +238,7 @@ store_delete_order(struct store *store, struct bytes id, uint32_t shard, uint32_
                    bool spilled)
 {
     struct key key = key_order(shard, id);
+    read_cache_changes(store->read_cache, hash_xxh64(id), store->applied.index + 1);
     batch_delete(&store->batch, FAMILY_ORDERS, &key);
     store->counters.deletes++;
     store->counters.bytes += key.size;

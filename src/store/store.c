@@ -111,9 +111,12 @@ store_open(const struct store_options *options)
     checkpoint_prepare(store->directory);
     char database[CHECKPOINT_PATH_MAX];
     checkpoint_path(database, store->directory, STORE_DATABASE);
+    uint64_t cache_bytes =
+        options->block_cache_bytes != 0 ? options->block_cache_bytes : BLOCK_CACHE_DEFAULT_BYTES;
+    store->read_cache = read_cache_open(cache_bytes / READ_CACHE_SHARE);
     store->options =
         (struct rocks_options){.shards = options->shards,
-                               .block_cache_bytes = options->block_cache_bytes,
+                               .block_cache_bytes = cache_bytes - cache_bytes / READ_CACHE_SHARE,
                                .memtable_bytes = options->memtable_bytes,
                                .compaction_bytes_per_s = options->compaction_bytes_per_s,
                                .checks_room = options->checks_room,
@@ -165,6 +168,7 @@ store_close(struct store *store)
     resource_journal_close(store);
     fetchers_close(store->fetchers);
     rocks_close(store->rocks);
+    read_cache_close(store->read_cache);
     principals_close(store);
     removal_close(store);
     repair_close(store);
@@ -213,6 +217,7 @@ void
 store_put_order(struct store *store, struct bytes id, uint64_t hash, struct bytes record)
 {
     struct key key = key_order_hashed((uint32_t)(hash % store->shards), hash, id);
+    read_cache_changes(store->read_cache, hash, store->applied.index + 1);
     row_put(store, FAMILY_ORDERS, &key, record);
 }
 

@@ -20,6 +20,7 @@
 #include "lists/left.h"
 #include "lists/sweep.h"
 #include "principals.h"
+#include "read_cache.h"
 #include "removal.h"
 #include "repair.h"
 #include "resources/journal.h"
@@ -60,6 +61,7 @@ struct store {
     struct resource_journal journal; /* Other threads read its table. */
 
     /* Shared by threads. */
+    struct read_cache *read_cache;
     struct sweep_backlog sweep_backlog;
     _Atomic bool removes; /* Ended orders were removed, so rows may refer to missing orders. */
     _Atomic uint64_t first_kept[QO_DEFINITIONS_MAX], highest_first; /* For store_first_kept(). */

@@ -57,6 +57,22 @@ store_view_get_order(struct store_view *view, struct bytes id, struct buf *out)
 }
 
 bool
+store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf *out)
+{
+    struct read_cache *cache = view->store->read_cache;
+    const struct read_cache_key key = {id, hash_xxh64(id), view->applied.index};
+    size_t before = out->size;
+    if (read_cache_get(cache, &key, out)) {
+        return true;
+    }
+    if (!store_view_get_order(view, id, out)) {
+        return false;
+    }
+    read_cache_put(cache, &key, bytes_make(out->data + before, out->size - before));
+    return true;
+}
+
+bool
 view_find_order(struct store_view *view, struct bytes id, const char *referenced, struct buf *bytes,
                 struct order_record *record)
 {

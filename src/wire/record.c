@@ -264,7 +264,9 @@ static const struct field *
 find_field(struct fields fields, struct bytes key, uint32_t likely)
 {
     for (uint32_t i = 0; i < fields.count; i++) {
-        const struct field *field = &fields.items[(likely + i) % fields.count];
+        uint32_t index = likely + i;
+        const struct field *field =
+            &fields.items[index < fields.count ? index : index - fields.count];
         if (field->key_size == key.size && memcmp(field->key, key.data, key.size) == 0) {
             return field;
         }
@@ -282,8 +284,9 @@ record_read(struct wire_reader *reader, struct fields fields, struct arena *aren
     uint32_t pairs = wire_read_map(reader);
     for (uint32_t i = 0; i < pairs && !reader->failed; i++) {
         struct bytes key = wire_read_text(reader);
-        const struct field *field =
-            key.data == NULL || reader->failed ? NULL : find_field(fields, key, i % fields.count);
+        const struct field *field = key.data == NULL || reader->failed
+                                        ? NULL
+                                        : find_field(fields, key, i < fields.count ? i : 0);
         if (wire_read_nil(reader)) {
             continue;
         }

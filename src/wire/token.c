@@ -40,7 +40,7 @@ enum { STOPPED_AT_CONTAINER = -100 };
 #define take_bin(token, start, at, size, object)                                                   \
     TAKE(token, WIRE_BIN, bytes, bytes_make((size) == 0 ? (start) : (at), size), object)
 /* `size` is the size of the extension's data plus one byte for its type, so it overflows to 0 if
- * the data has 2^32-1 bytes. token_read() then returns TOKEN_CUT_OFF with a huge size. */
+ * the data has 2^32-1 bytes. token_parse() then returns TOKEN_CUT_OFF with a huge size. */
 #define take_ext(token, start, at, size, object)                                                   \
     ((size) == 0 ? MSGPACK_UNPACK_NOMEM_ERROR                                                      \
                  : TAKE(token, WIRE_EXTENSION, bytes, BYTES_NONE, object))
@@ -59,7 +59,7 @@ enum { STOPPED_AT_CONTAINER = -100 };
 /* NOLINTEND(readability-identifier-naming) */
 
 enum token_end
-token_read(struct bytes bytes, struct wire_token *token_out, uint64_t *size_out)
+token_parse(struct bytes bytes, struct wire_token *token_out, uint64_t *size_out)
 {
     struct token_context context;
     size_t size = 0;

@@ -57,6 +57,13 @@ wire_put_text(struct buf *buf, struct bytes text)
         msgpack_pack_nil(buf);
         return;
     }
+    if (text.size < 32) { /* fixstr, like all keys: one check of the capacity is enough. */
+        uint8_t *at = buf_reserve(buf, 1 + text.size);
+        at[0] = (uint8_t)(0xa0 | text.size);
+        memcpy(at + 1, text.data, text.size);
+        buf->size += 1 + text.size;
+        return;
+    }
     msgpack_pack_str(buf, text.size);
     msgpack_pack_str_body(buf, text.data, text.size);
 }

@@ -4,10 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/assert.h"
 #include "common/clock.h"
 #include "gate.h"
 #include "http/named.h"
 #include "http/params.h"
+#include "http/print_order.h"
 #include "http/problems.h"
 #include "http/route.h"
 #include "http/url.h"
@@ -15,6 +17,28 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/results.h"
+
+/* Reports whether the tree of an answer is needed. `printed` is the result of print_order.h. */
+static bool
+needs_tree(const char *printed)
+{
+#if defined(QO_VERIFY_ON)
+    (void)printed;
+    return true; /* For the comparison in print_tree(). */
+#else
+    return printed == NULL;
+#endif
+}
+
+/* Takes ownership of both arguments. `printed` may be NULL. */
+static char *
+print_tree(const struct exchange *exchange, json_t *tree, char *printed)
+{
+    char *text = exchange_print(exchange, tree);
+    QO_ASSERT(printed == NULL || strcmp(printed, text) == 0);
+    free(printed);
+    return text;
+}
 
 /* -- Writes ---------------------------------------------------------------------------------- */
 
@@ -24,13 +48,19 @@ order_answer_receipt(struct exchange *exchange)
     const struct qo_receipt *receipt = qo_result_receipt(exchange->result);
     bool created = route_status(exchange->route) == MHD_HTTP_CREATED;
     struct buf location = {0};
-    buf_append(&location, "/orders/", 8);
-    url_encode(&location, receipt->id);
-    buf_put_u8(&location, 0);
+    if (created) {
+        buf_append(&location, "/orders/", 8);
+        url_encode(&location, receipt->id);
+        buf_put_u8(&location, 0);
+    }
+    char *text = exchange->iso ? NULL : print_receipt(receipt);
+    if (needs_tree(text)) {
+        text = print_tree(exchange, json_of_receipt(receipt), text);
+    }
     gate_note_event(exchange->gate, receipt->epoch, receipt->seq);
-    enum MHD_Result queued = exchange_versioned(
-        exchange, route_status(exchange->route), json_of_receipt(receipt), receipt->version,
-        created ? "Location" : NULL, (const char *)location.data);
+    enum MHD_Result queued =
+        exchange_printed(exchange, route_status(exchange->route), text, receipt->version,
+                         created ? "Location" : NULL, (const char *)location.data);
     buf_free(&location);
     return queued;
 }
@@ -75,9 +105,14 @@ order_answer(struct exchange *exchange)
         !etags_have(&exchange->versions, order->version)) {
         return reject_version(exchange, order);
     }
-    json_t *answer = json_of_order(order);
-    json_set(answer, "applied_seq", json_natural(page != NULL ? page->applied_seq : 0));
-    return exchange_versioned(exchange, MHD_HTTP_OK, answer, order->version, NULL, NULL);
+    uint64_t applied_seq = page != NULL ? page->applied_seq : 0;
+    char *text = exchange->iso ? NULL : print_order(order, applied_seq);
+    if (needs_tree(text)) {
+        json_t *answer = json_of_order(order);
+        json_set(answer, "applied_seq", json_natural(applied_seq));
+        text = print_tree(exchange, answer, text);
+    }
+    return exchange_printed(exchange, MHD_HTTP_OK, text, order->version, NULL, NULL);
 }
 
 enum MHD_Result

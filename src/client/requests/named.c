@@ -33,7 +33,7 @@ qo_request_new(const char *method, enum qo_effect effect)
     named->request.source = (const char *)named;
     named->effect = effect;
     if (method != NULL && strnlen(method, QO_NAME_MAX + 1) <= QO_NAME_MAX) {
-        (void)snprintf(named->method, sizeof named->method, "%s", method);
+        memcpy(named->method, method, strlen(method) + 1);
     }
     return &named->request;
 }

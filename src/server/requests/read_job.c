@@ -1,6 +1,9 @@
 /* See read_job.h. Thread: loop. */
 #include "requests/read_job.h"
 
+#include <stddef.h>
+#include <string.h>
+
 #include "common/assert.h"
 #include "common/limits.h"
 #include "common/thread.h"
@@ -23,8 +26,9 @@ read_jobs_open(void)
     return mem_zalloc(sizeof(struct read_jobs));
 }
 
-struct read_job *
-read_job_new(struct node *node, struct request *request, size_t bytes)
+/* Like read_job_new(), but leaves `wire` undefined. */
+static struct read_job *
+take_job(struct node *node, struct request *request, size_t bytes)
 {
     struct read_jobs *jobs = node->read_jobs;
     QO_PRE(thread_is(THREAD_LOOP) && jobs->count <= QO_READS_QUEUED_MAX);
@@ -38,22 +42,41 @@ read_job_new(struct node *node, struct request *request, size_t bytes)
     jobs->bytes += bytes;
     struct read_job *job = LIST_ITEM(list_pop(&jobs->pool), struct read_job, link);
     job = job != NULL ? job : mem_zalloc(sizeof *job);
-    *job = (struct read_job){.read.request = request == NULL ? NULL : &request->core,
-                             .request = request,
-                             .until_us = WAIT_FOREVER,
-                             .message = job->message,
-                             .arena = job->arena,
-                             .bytes = bytes,
-                             .out = job->out};
+    struct buf message = job->message;
+    struct buf out = job->out;
+    struct arena arena = job->arena;
+    memset(job, 0, offsetof(struct read_job, wire));
+    job->read.request = request == NULL ? NULL : &request->core;
+    job->request = request;
+    job->until_us = WAIT_FOREVER;
+    job->message = message;
+    job->arena = arena;
+    job->bytes = bytes;
+    job->out = out;
+    return job;
+}
+
+struct read_job *
+read_job_new(struct node *node, struct request *request, size_t bytes)
+{
+    struct read_job *job = take_job(node, request, bytes);
+    if (job != NULL) {
+        job->wire = (struct wire_request){0};
+    }
     return job;
 }
 
 struct read_job *
 read_job_copy(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    struct read_job *job = read_job_new(node, request, wire->encoded.size);
+    bool is_plain_get = wire->method == WIRE_ORDER_GET && !wire->has_as_of;
+    struct read_job *job =
+        (is_plain_get ? take_job : read_job_new)(node, request, wire->encoded.size);
     if (job != NULL) {
-        buf_append(&job->message, wire->encoded.data, wire->encoded.size);
+        struct bytes kept = is_plain_get ? wire->id : wire->encoded;
+        buf_append(&job->message, kept.data, kept.size);
+        job->is_plain_get = is_plain_get;
+        job->msgid = wire->msgid;
         job->min_seq = wire->has_min_seq ? wire->min_seq : 0;
     }
     return job;

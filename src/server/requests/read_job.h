@@ -38,12 +38,18 @@ struct read_job {
     uint64_t min_seq; /* The job waits until the store has this event. */
     int64_t until_us; /* At this time it runs without that event. */
 
+    /* An order.get of the current state, which is by far the most common read. `message` then has
+     * only the id, and `wire` is neither initialised nor used. `wire` is large, and writing it
+     * would move its cache lines between the loop and a reader for every request. */
+    bool is_plain_get;
+    uint32_t msgid; /* Replaces `wire.msgid` if `is_plain_get` is set. */
+
     struct buf message; /* If not empty, the reader decodes `wire` from it. */
-    struct wire_request wire;
     struct arena arena; /* Holds the strings of `wire`, and `context`. */
     size_t bytes;
     struct buf out; /* A whole response or notification. */
     struct list_link link;
+    struct wire_request wire; /* Must be the last field: see take_job() in read_job.c. */
 };
 
 struct read_jobs *read_jobs_open(void);

@@ -14,30 +14,55 @@
 #include "render/render.h"
 #include "store/principals.h"
 
-void
-reading_run(struct read_job *job, struct store *store, struct store_view *view)
+/* Memory that a reader uses again for each job. A job's own memory would be allocated by the reader
+ * and freed by the loop. */
+static _Thread_local struct {
+    struct wire_request get; /* For jobs with `is_plain_get`. Its other fields stay zero. */
+    struct buf record;
+    struct arena rendered; /* Holds the lists of the order that was rendered last. */
+} scratch;
+
+static const struct wire_request *
+request_of_job(struct read_job *job)
 {
     /* The decoder may accept the features of all levels, because the loop thread has already
      * checked the message against the cluster's level. */
     static _Thread_local struct wire_decoder decoder = {.level = LEVEL_NEWEST};
-    struct wire_refusal refusal;
-    QO_PRE(thread_is(THREAD_READER) && view != NULL);
+    if (job->is_plain_get) {
+        scratch.get.method = WIRE_ORDER_GET;
+        scratch.get.msgid = job->msgid;
+        scratch.get.id = buf_bytes(&job->message);
+        return &scratch.get;
+    }
     if (job->message.size > 0) {
+        struct wire_refusal refusal;
         bool decoded = wire_decode_request(&decoder, buf_bytes(&job->message), &job->arena,
                                            &job->wire, &refusal);
         QO_ASSERT(decoded);
     }
+    return &job->wire;
+}
+
+void
+reading_run(struct read_job *job, struct store *store, struct store_view *view)
+{
+    QO_PRE(thread_is(THREAD_READER) && view != NULL);
     struct reading reading = {.job = job,
                               .store = store,
                               .view = view,
                               .registry = store_registry(store),
-                              .wire = &job->wire,
+                              .wire = request_of_job(job),
                               .out = &job->out,
-                              .applied_seq = store_view_applied(view)->seq};
+                              .applied_seq = store_view_applied(view)->seq,
+                              .record = scratch.record};
     if (job->run != NULL) {
         job->run(&reading);
     }
-    buf_free(&reading.record);
+    buf_clear(&reading.record);
+    if (reading.record.capacity > QO_FEED_CHUNK_BYTES) {
+        buf_free(&reading.record);
+    }
+    scratch.record = reading.record;
 }
 
 void
@@ -101,13 +126,25 @@ reading_admits(struct reading *reading, struct bytes machine)
     return true;
 }
 
+/* Like reading_get_record(), for an order that the client has named. */
+static bool
+get_named_record(struct reading *reading, struct bytes id, struct order_record *record_out)
+{
+    buf_clear(&reading->record);
+    if (!store_view_get_order_cached(reading->view, id, &reading->record)) {
+        return false;
+    }
+    reading_decode(id, buf_bytes(&reading->record), record_out);
+    return true;
+}
+
 bool
 reading_admits_order(struct reading *reading, struct bytes id)
 {
     struct order_record record;
     const struct principal *principal = reading->job->principal;
     if (principal == NULL || principal->machines_count == 0 ||
-        !reading_get_record(reading, id, &record)) {
+        !get_named_record(reading, id, &record)) {
         return true;
     }
     return reading_admits(reading,
@@ -148,15 +185,16 @@ struct wire_order
 reading_render_order(const struct reading *reading, struct bytes id,
                      const struct order_record *record)
 {
+    arena_reset(&scratch.rendered);
     return render_order(id, record, reading_definition(reading, record->definition),
-                        &reading->job->arena);
+                        &scratch.rendered);
 }
 
 bool
 reading_get_order(struct reading *reading, struct bytes id, struct wire_order *order_out)
 {
     struct order_record record;
-    if (!reading_get_record(reading, id, &record)) {
+    if (!get_named_record(reading, id, &record)) {
         return false;
     }
     *order_out = reading_render_order(reading, id, &record);

@@ -54,7 +54,8 @@ const struct definition *reading_definition(const struct reading *reading, uint1
 void reading_decode(struct bytes id, struct bytes encoded, struct order_record *record_out);
 /* Returns false if the order does not exist. The record points into reading->record. */
 bool reading_get_record(struct reading *reading, struct bytes id, struct order_record *record_out);
-/* Like reading_get_record(), but renders the order for the response. */
+/* Like reading_get_record(), but renders the order for the response. A rendered order is valid
+ * until the next one is rendered. */
 bool reading_get_order(struct reading *reading, struct bytes id, struct wire_order *order_out);
 struct wire_order reading_render_order(const struct reading *reading, struct bytes id,
                                        const struct order_record *record);

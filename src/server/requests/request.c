@@ -238,12 +238,14 @@ request_finish(struct node *node, struct request *request)
 static enum qo_error
 error_of_response(struct bytes response)
 {
-    struct wire_answer answer;
     struct wire_token token;
-    if (!wire_decode_answer(response, &answer) || answer.kind != WIRE_ANSWER_ERROR) {
+    /* A result can be long, so only the beginning is read: `[1, msgid, error`. */
+    struct wire_reader reader = wire_reader_of(response);
+    bool is_response = wire_read_array(&reader) == 4 && wire_read_natural(&reader) == 1;
+    (void)wire_read_natural(&reader);
+    if (!is_response || reader.failed || wire_read_nil(&reader)) {
         return QO_OK;
     }
-    struct wire_reader reader = wire_reader_of(answer.body);
     bool numbered = wire_next(&reader, &token) && token.kind == WIRE_ARRAY &&
                     wire_next(&reader, &token) && token.kind == WIRE_INTEGER;
     return numbered ? error_of_number(token.integer) : QO_INTERNAL;

@@ -48,6 +48,8 @@ struct rocks_changed {
 typedef enum rocks_verdict (*rocks_filter_fn)(void *context, struct bytes key, struct bytes value,
                                               struct rocks_changed *changed_out);
 
+enum { BLOCK_CACHE_DEFAULT_BYTES = 256 * 1024 * 1024 };
+
 struct rocks_options {
     uint32_t shards;                 /* The first byte of the keys of `orders` is below this. */
     uint64_t block_cache_bytes;      /* 0: the default. */

@@ -9,7 +9,6 @@
 /* Sizes and rates. The rate is an estimate of what a shared disk can spare. */
 enum {
     MIB = 1024 * 1024,
-    BLOCK_CACHE_DEFAULT_MIB = 256,
     MEMTABLE_DEFAULT_MIB = 64,
     MEMTABLE_META_MIB = 16,
     MEMTABLES_MAX = 6,
@@ -286,8 +285,7 @@ pin_partitions(rocksdb_options_t **options)
 rocksdb_cache_t *
 rocks_cache(uint64_t bytes)
 {
-    return rocksdb_cache_create_lru(bytes == 0 ? (size_t)BLOCK_CACHE_DEFAULT_MIB * MIB
-                                               : (size_t)bytes);
+    return rocksdb_cache_create_lru(bytes == 0 ? (size_t)BLOCK_CACHE_DEFAULT_BYTES : (size_t)bytes);
 }
 
 rocksdb_options_t *

@@ -1,3 +1,4 @@
+qo_unit_test(store/read_cache LINKS qo_machine Threads::Threads)
 qo_unit_test(store/record)
 qo_unit_test(store/registry LINKS qo_machine Threads::Threads)
 qo_unit_test(store/store LINKS qo_machine Threads::Threads)

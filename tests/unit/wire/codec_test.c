@@ -12,6 +12,7 @@
 #include "random_object.h"
 #include "support/seed.h"
 #include "text.h"
+#include "token.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
 
@@ -302,12 +303,36 @@ stays_failed_after_a_wrong_type(void **state)
     buf_free(&out);
 }
 
+static void
+reads_short_tokens_like_the_library(void **state)
+{
+    uint8_t bytes[40];
+    (void)state;
+    memset(bytes, 1, sizeof bytes);
+    for (uint32_t first = 0; first <= UINT8_MAX; first++) {
+        bytes[0] = (uint8_t)first;
+        for (size_t size = 0; size <= sizeof bytes; size++) {
+            struct wire_token got = {0}, want = {0};
+            uint64_t got_size = 0, want_size = 0;
+            assert_int_equal(token_read(bytes_make(bytes, size), &got, &got_size),
+                             token_parse(bytes_make(bytes, size), &want, &want_size));
+            assert_int_equal(got_size, want_size);
+            assert_int_equal(got.kind, want.kind);
+            assert_int_equal(token_children(&got), token_children(&want));
+            assert_true(got.kind != WIRE_INTEGER || got.integer == want.integer);
+            assert_true(got.kind != WIRE_STR ||
+                        (got.bytes.data != NULL && bytes_equal(got.bytes, want.bytes)));
+        }
+    }
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reads_and_writes_random_objects),
         cmocka_unit_test(reads_every_format_of_a_number),
+        cmocka_unit_test(reads_short_tokens_like_the_library),
         cmocka_unit_test(reads_floats_to_the_bit),
         cmocka_unit_test(rejects_invalid_tokens),
         cmocka_unit_test(writes_integers_in_their_shortest_form),

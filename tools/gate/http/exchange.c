@@ -158,15 +158,21 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     return queued;
 }
 
-/* Takes ownership of `answer`. */
-static struct MHD_Response *
-make_response(struct exchange *exchange, json_t *answer, const char *type)
+char *
+exchange_print(const struct exchange *exchange, json_t *answer)
 {
     if (exchange->iso) {
         times_to_iso(answer);
     }
     char *text = print_json(answer);
     json_decref(answer);
+    return text;
+}
+
+/* Takes ownership of `text`. */
+static struct MHD_Response *
+make_response(char *text, const char *type)
+{
     struct MHD_Response *response =
         MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_MUST_FREE);
     QO_ASSERT(response != NULL);
@@ -176,11 +182,11 @@ make_response(struct exchange *exchange, json_t *answer, const char *type)
 }
 
 /* Makes a response without a body, for a client that already has this version of an order. Takes
- * ownership of `answer`. */
+ * ownership of `text`. */
 static struct MHD_Response *
-make_empty_response(json_t *answer)
+make_empty_response(char *text)
 {
-    json_decref(answer);
+    free(text);
     struct MHD_Response *response =
         MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
     QO_ASSERT(response != NULL);
@@ -213,12 +219,20 @@ enum MHD_Result
 exchange_versioned(struct exchange *exchange, unsigned status, json_t *answer, uint64_t version,
                    const char *header, const char *value)
 {
+    return exchange_printed(exchange, status, exchange_print(exchange, answer), version, header,
+                            value);
+}
+
+enum MHD_Result
+exchange_printed(struct exchange *exchange, unsigned status, char *text, uint64_t version,
+                 const char *header, const char *value)
+{
     if (version > 0 && status == MHD_HTTP_OK && has_version(exchange, version)) {
         status = MHD_HTTP_NOT_MODIFIED;
     }
     struct MHD_Response *response = status == MHD_HTTP_NOT_MODIFIED
-                                        ? make_empty_response(answer)
-                                        : make_response(exchange, answer, "application/json");
+                                        ? make_empty_response(text)
+                                        : make_response(text, "application/json");
     if (version > 0) {
         char tag[32];
         (void)snprintf(tag, sizeof tag, "\"%llu\"", (unsigned long long)version);
@@ -248,7 +262,8 @@ enum MHD_Result
 exchange_respond_problem(struct exchange *exchange, unsigned status, json_t *problem,
                          unsigned retry_after_s)
 {
-    struct MHD_Response *response = make_response(exchange, problem, "application/problem+json");
+    struct MHD_Response *response =
+        make_response(exchange_print(exchange, problem), "application/problem+json");
     if (status == MHD_HTTP_UNAUTHORIZED) {
         (void)MHD_add_response_header(
             response, "WWW-Authenticate",

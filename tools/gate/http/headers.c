@@ -38,11 +38,20 @@ headers_join(struct MHD_Connection *connection, const char *name)
     return (char *)lines.text.data;
 }
 
+static enum MHD_Result
+count_host(void *context, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+    uint32_t *count = context;
+    (void)kind;
+    (void)value;
+    *count += strcasecmp(name, "Host") == 0 ? 1 : 0;
+    return MHD_YES;
+}
+
 bool
 headers_have_duplicate_host(struct MHD_Connection *connection)
 {
-    struct lines lines = {.name = "Host"};
-    (void)MHD_get_connection_values(connection, MHD_HEADER_KIND, add_line, &lines);
-    buf_free(&lines.text);
-    return lines.count > 1;
+    uint32_t count = 0;
+    (void)MHD_get_connection_values(connection, MHD_HEADER_KIND, count_host, &count);
+    return count > 1;
 }

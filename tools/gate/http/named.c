@@ -12,14 +12,13 @@
 /* -- Calling --------------------------------------------------------------------------------- */
 
 static void
-set_param(struct qo_request *request, const char *name, json_t *value)
+set_param(struct qo_request *request, const char *name, json_t *value, struct buf *raw)
 {
-    struct buf raw = {0};
+    buf_clear(raw);
     /* If the value is nested too deep, `raw` stays empty, and the call fails with an error that
      * names the parameter. */
-    (void)json_to_messagepack(value, &raw);
-    (void)qo_request_set_raw(request, name, raw.data, raw.size);
-    buf_free(&raw);
+    (void)json_to_messagepack(value, raw);
+    (void)qo_request_set_raw(request, name, raw->data, raw->size);
 }
 
 /* Responds with the result. If-Match can list several versions: after a version conflict, this
@@ -52,21 +51,28 @@ named_call(struct exchange *exchange)
     const struct route *route = exchange->route;
     struct wire_params params = wire_method_params(route->calls);
     bool writes = wire_method_class(route->calls) == WIRE_CLASS_WRITE;
-    char name[QO_NAME_MAX + 1];
-    (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(wire_method_name(route->calls)));
+    struct bytes method = wire_method_name(route->calls);
+    struct buf raw = {0};
+    char name[QO_NAME_MAX + 1] = "";
+    QO_ASSERT(method.size < sizeof name);
+    memcpy(name, method.data, method.size);
     struct qo_request *request = qo_request_new(name, writes ? QO_EFFECT_WRITE : QO_EFFECT_NONE);
     for (uint32_t i = 0; i < params.count; i++) {
         const char *key = params.items[i].name;
         json_t *value = json_object_get(exchange->given, key);
+        if (value == NULL) {
+            continue;
+        }
         /* exchange_try() sets `timeout_ms` and `trace`. */
         bool is_common = strcmp(key, "timeout_ms") == 0 || strcmp(key, "trace") == 0;
         /* `from_version=0` means the default. A node would take it as a version, and return no
          * events if `descending` is set. */
         bool is_default = strcmp(key, "from_version") == 0 && json_integer_value(value) == 0;
-        if (value != NULL && !is_common && !is_default) {
-            set_param(request, key, value);
+        if (!is_common && !is_default) {
+            set_param(request, key, value, &raw);
         }
     }
+    buf_free(&raw);
     enum MHD_Result queued = exchange_try(exchange, request, continue_named);
     qo_request_free(request);
     return queued;

@@ -34,29 +34,40 @@ match_path(const char *pattern, const char *path, struct bytes words_out[PATH_WO
     return *path == '\0';
 }
 
+/* Appends to the list of methods, if there is room. */
+static void
+add_method(char methods[METHODS_SIZE], const char *method)
+{
+    size_t used = strlen(methods);
+    size_t size = strlen(method) + 1;
+    if (used + strlen(", ") + size <= METHODS_SIZE) {
+        memcpy(used > 0 ? stpcpy(methods + used, ", ") : methods, method, size);
+    }
+}
+
 const struct route *
 route_find(const struct route *routes, const char *method, const char *path,
            struct bytes words_out[PATH_WORDS_MAX], char methods_out[METHODS_SIZE])
 {
     const struct route *found = NULL;
     const char *wanted = strcmp(method, "HEAD") == 0 ? "GET" : method;
-    size_t used = 0;
     methods_out[0] = '\0';
     for (const struct route *route = routes; route->path != NULL; route++) {
         struct bytes words[PATH_WORDS_MAX] = {BYTES_NONE, BYTES_NONE};
         if (!match_path(route->path, path, words)) {
             continue;
         }
-        int size = snprintf(methods_out + used, METHODS_SIZE - used, "%s%s%s", used > 0 ? ", " : "",
-                            route->method, strcmp(route->method, "GET") == 0 ? ", HEAD" : "");
-        used += size > 0 ? (size_t)size : 0;
+        add_method(methods_out, route->method);
+        if (strcmp(route->method, "GET") == 0) {
+            add_method(methods_out, "HEAD");
+        }
         if (strcmp(route->method, wanted) == 0) {
             found = route;
             memcpy(words_out, words, sizeof words);
         }
     }
-    if (used > 0) {
-        (void)snprintf(methods_out + used, METHODS_SIZE - used, ", OPTIONS");
+    if (methods_out[0] != '\0') {
+        add_method(methods_out, "OPTIONS");
     }
     return found;
 }
@@ -112,7 +123,10 @@ route_path_param(const struct route *route, uint32_t index)
     if (at == NULL) {
         return NULL;
     }
-    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 1, "}"), at + 1);
+    size_t size = strcspn(at + 1, "}");
+    QO_ASSERT(size < sizeof name);
+    memcpy(name, at + 1, size);
+    name[size] = '\0';
     bool renamed = strcmp(name, "name") == 0 && route->name_is != NULL;
     const struct wire_param *param = route_param_named(route, renamed ? route->name_is : name);
     QO_POST(param != NULL);

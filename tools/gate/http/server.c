@@ -9,6 +9,7 @@
 #include "server.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -395,6 +396,9 @@ server_start(struct gate *gate, uint32_t threads)
     if (fd < 0) {
         return NULL;
     }
+    /* Every request allocates blocks above 1 KiB, and malloc empties its fast bins for each of
+     * them. So these bins cost more than they save. */
+    (void)mallopt(M_MXFAST, 0);
     /* The server uses poll() and not epoll, for two reasons: epoll needs two more system calls to
      * suspend and resume a connection, and with epoll, libmicrohttpd 0.9.75 occasionally stops
      * reading a connection. The list for poll() is short even with many streams of server-sent

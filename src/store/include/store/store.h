@@ -215,6 +215,9 @@ void store_view_end(struct store_view *view);
 const struct applied_point *store_view_applied(const struct store_view *view);
 struct store *store_view_store(const struct store_view *view);
 bool store_view_get_order(struct store_view *view, struct bytes id, struct buf *out);
+/* Returns the same as store_view_get_order(), and keeps the record in memory for later views. For
+ * orders that a client asks for by id; a scan would only displace them. */
+bool store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf *out);
 bool store_view_get_event(struct store_view *view, uint64_t seq, struct buf *out);
 bool store_view_get_unique(struct store_view *view, uint16_t machine, uint16_t attribute,
                            struct bytes value, struct buf *id_out);

@@ -60,7 +60,8 @@ class Testing(unittest.TestCase):
         (self.directory / "order.yaml").write_text(ORDER.read_text())
         (self.directory / "test_it.py").write_text(
             "def test_it(quorder_node):\n    assert quorder_node.client.get_machine('order').version == 1\n")
-        done = subprocess.run([sys.executable, "-m", "pytest", "-p", "quorder.pytest_plugin"], cwd=self.directory,
+        done = subprocess.run([sys.executable, "-m", "pytest", "-p", "quorder.pytest_plugin"],
+                              cwd=self.directory,
                               env=dict(os.environ, PYTHONPATH=str(ROOT / "src/client/python")),
                               capture_output=True, text=True, check=False)
         self.assertIn("1 passed", done.stdout, done.stderr)

@@ -398,6 +398,7 @@ class Restored(RideTest):
 class Kept(gate.GateTest):
     """Tests of streams while the cluster removes old events and erases personal data."""
 
+    make_cluster = gate.quorder.TemporaryNode
     nodes = 1
 
     def visit(self, order, machine):
@@ -412,7 +413,8 @@ class Kept(gate.GateTest):
             self.assertEqual(answer.status, 200, answer)
         self.visit("a", "brief")
         second = self.visit("b", "brief")
-        eventually(lambda: self.gate.ask("GET", "/orders/b").status == 404, what="a removed order")
+        self.cluster.advance(2)
+        self.assertEqual(self.gate.ask("GET", "/orders/b").status, 404)
         behind = gate.Stream(self.gate, f"?from_seq={second}")
         name, _, lost = behind.next()
         self.assertEqual((name, lost["first_seq"]), ("position_lost", second + 1))
@@ -434,6 +436,7 @@ class Kept(gate.GateTest):
 
         seq = self.visit("d", "brief")
         self.visit("e", "visit")
+        self.cluster.advance(2)
         eventually(lambda: self.first_name(seq) == "position_lost", what="a removed event")
 
     def first_name(self, seq):

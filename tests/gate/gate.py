@@ -159,13 +159,14 @@ class Stream:
 class GateTest(quorder.unittest.TestCase):
     """A cluster and a gateway for all tests of a class."""
 
+    make_cluster = quorder.Cluster
     nodes = 3
     options = ()
     machines = ("order", "bench")
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = quorder.Cluster(cls.__name__.lower(), nodes=cls.nodes, flags=quorder.CALM)
+        cls.cluster = cls.make_cluster(cls.__name__.lower(), nodes=cls.nodes, flags=quorder.CALM)
         cls.gate = Gate(cls.cluster, *cls.options)
         cls.gate.put_machines(*cls.machines)
 

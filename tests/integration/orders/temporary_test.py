@@ -32,6 +32,15 @@ states:
 events: {remind: {from: A, to: B}, cancel: {from: B, to: C}}
 """
 KEPT = CHAIN.replace("chain", "kept") + "keep: 30d\nattributes: {who: {type: string, personal: true}}\n"
+REMINDED = """
+machine: reminded
+version: 1
+initial: A
+states:
+  A: {timeouts: [{after: 20m, event: remind}, {after: 25m, event: remind}, {after: 30m, event: cancel}]}
+  B: {final: true}
+events: {remind: {from: A}, cancel: {from: A, to: B}}
+"""
 LOOP = """
 machine: loop
 version: 1
@@ -99,7 +108,7 @@ class Process(unittest.TestCase):
 class Clock(quorder.Test):
     make_cluster = quorder.TemporaryNode
     nodes = 1
-    machines = (CHAIN, KEPT, LOOP, quorder.TOGGLE)
+    machines = (CHAIN, KEPT, REMINDED, LOOP, quorder.TOGGLE)
 
     def setUp(self):
         self.connection = self.enterContext(self.cluster.connect(1, HANG))
@@ -129,6 +138,12 @@ class Clock(quorder.Test):
         self.assertEqual(self.times("b"),
                          [("create", 10 * MINUTE), ("remind", 40 * MINUTE), ("cancel", 160 * MINUTE)])
         self.assertEqual(self.cluster.status(1)["time_ahead_ms"], 0)
+
+    def test_several_timeouts_of_one_state(self):
+        self.call("order.create", id="r", machine="reminded")
+        self.assertEqual(self.advance(DAY)["fired"], 3)
+        self.assertEqual(self.times("r")[1:],
+                         [("remind", 20 * MINUTE), ("remind", 25 * MINUTE), ("cancel", 30 * MINUTE)])
 
     def test_many_orders_with_one_deadline(self):
         """More orders than one scan examines (QO_DEADLINE_LOOK_MAX)."""

@@ -98,8 +98,9 @@ class Process(unittest.TestCase):
                             ([*DEV, "--temporary", "--clock", "soon"], "--clock must be a time"),
                             ([*DEV, "--temporary", "--election-ms", "100"], "election_ms"),
                             (["--data", "x", "--listen", "127.0.0.1:0"], "a port from 1")):
-            with subprocess.Popen([QUORDERD, *words], stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-                                  cwd=self.directory, env=dict(os.environ, TMPDIR=str(self.directory))) as process:
+            with subprocess.Popen([QUORDERD, *words], stdin=subprocess.PIPE, stderr=subprocess.PIPE,
+                                  text=True, cwd=self.directory,
+                                  env=dict(os.environ, TMPDIR=str(self.directory))) as process:
                 self.assertIn(text, process.stderr.read())
                 self.assertEqual(process.wait(HANG), 2)
             self.assertEqual(list(self.directory.iterdir()), [])
@@ -129,7 +130,8 @@ class Clock(quorder.Test):
     def test_a_chain_has_the_times_of_its_deadlines(self):
         self.assertEqual(self.begin, self.cluster.START)
         self.call("order.create", id="a", machine="chain")
-        self.assertEqual(self.call("clock.advance", by_ms=600_000), {"at": self.begin + 10 * MINUTE, "fired": 0})
+        self.assertEqual(self.call("clock.advance", by_ms=600_000),
+                         {"at": self.begin + 10 * MINUTE, "fired": 0})
         self.call("order.create", id="b", machine="chain")
         self.assertEqual(self.advance(20 * MINUTE - 1)["fired"], 0)
         self.assertEqual(self.advance(1)["fired"], 1)
@@ -200,7 +202,8 @@ class Clock(quorder.Test):
         create = {"id": "f", "machine": "toggle", "request_id": "r"}
         writes = (("order.create", create), ("order.transition", {"id": "f", "event": "go"}),
                   ("order.take", {"machine": "toggle", "state": "B", "event": "back"}),
-                  ("order.batch", {"atomic": True, "operations": [{"op": "transition", "id": "f", "event": "go"}]}))
+                  ("order.batch", {"atomic": True,
+                                   "operations": [{"op": "transition", "id": "f", "event": "go"}]}))
         for version, (method, params) in enumerate(writes, 1):
             self.call("test.fault", next="unavailable")
             self.call("machine.put", source=CHAIN)
@@ -218,8 +221,10 @@ class Clock(quorder.Test):
                                    "advance", *words], capture_output=True, text=True, check=False)
 
         self.call("order.create", id="c", machine="chain")
-        self.assertEqual(json.loads(run("3h", "-o", "json").stdout), {"at": self.begin + 3 * HOUR, "fired": 2})
-        self.assertEqual(run("2100-01-01T00:00:00Z").stdout, "The time is 2100-01-01T00:00:00Z; 0 timeouts fired.\n")
+        self.assertEqual(json.loads(run("3h", "-o", "json").stdout),
+                         {"at": self.begin + 3 * HOUR, "fired": 2})
+        self.assertEqual(run("2100-01-01T00:00:00Z").stdout,
+                         "The time is 2100-01-01T00:00:00Z; 0 timeouts fired.\n")
         self.assertIn("never goes back", run("2026-01-01T00:00:00Z").stderr)
         self.assertEqual(run("soon").returncode, 2)
 

@@ -161,6 +161,12 @@ class Secure(scenarios_test.Scenarios):
             "QUORDER_TOKEN": TOKEN, "QUORDER_CA_FILE": str(files.cert("ca")),
             "QUORDER_CERT_FILE": str(files.cert("player")), "QUORDER_KEY_FILE": str(files.key("player"))}
 
+    def filled(self, value):
+        """With access control, an event without an actor names the principal."""
+        if isinstance(value, dict) and value.get("actor", "") is None:
+            value = dict(value, actor="player")
+        return super().filled(value)
+
     def tearDown(self):
         self.assertGreater(TlsStream.handshakes, 0)
         TlsStream.handshakes = 0

@@ -9,9 +9,11 @@ import java.util.concurrent.CompletableFuture;
  * Prints commands per second for tests/clients/speed: {@code Pace ENDPOINTS CALLS SECONDS NAME}.
  *
  * <p>It switches CALLS orders between two states, each with one command in flight. The same load
- * runs for SECONDS before the measurement, while the JVM compiles the code.
+ * runs for 10 s before the measurement, while the JVM compiles the code.
  */
 public final class Pace {
+  private static final long WARM_UP_NANOS = 10_000_000_000L;
+
   private final AsyncQuorderClient client;
   private final long until;
 
@@ -24,7 +26,7 @@ public final class Pace {
     int calls = Integer.parseInt(args[1]);
     long nanos = (long) (Double.parseDouble(args[2]) * 1e9);
     try (QuorderClient client = QuorderClient.connect(args[0])) {
-      measure(client.async(), calls, nanos, args[3] + "-warm");
+      measure(client.async(), calls, WARM_UP_NANOS, args[3] + "-warm");
       System.out.println(measure(client.async(), calls, nanos, args[3]));
     }
   }

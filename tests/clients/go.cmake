@@ -1,5 +1,5 @@
 # Tests of the Go client (src/client/go). The script with-go skips them on a host without Go. go-checks has
-# the slower tests, which only .ci/run runs.
+# the slower tests and the installation, which only the step `packages` of .ci/run runs.
 
 function(qo_go_test name)
     add_test(NAME clients/go_${name} COMMAND "${PROJECT_SOURCE_DIR}/tests/support/with-go" ${ARGN}
@@ -15,3 +15,7 @@ qo_go_test(own go test -count=1 -vet=off . ./internal/codec)
 qo_go_test(scenarios "${QO_PYTHON}" "${scenarios}" "${PROJECT_BINARY_DIR}/go/player")
 qo_go_test(shop "${QO_PYTHON}" "${PROJECT_SOURCE_DIR}/tests/integration/tools/shop_test.py"
     "${PROJECT_BINARY_DIR}/go/shop")
+
+add_test(NAME packages/go COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/go-checks")
+set_tests_properties(packages/go PROPERTIES LABELS integration COST 200 TIMEOUT 7200
+    ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}" SKIP_RETURN_CODE 77)

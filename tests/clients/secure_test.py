@@ -111,6 +111,13 @@ class Secure(scenarios_test.Scenarios):
             "QUORDER_TOKEN": TOKEN, "QUORDER_CA_FILE": str(files.cert("ca")),
             "QUORDER_CERT_FILE": str(files.cert("player")), "QUORDER_KEY_FILE": str(files.key("player"))})
 
+    def check(self, answer, step):
+        # With access control, the principal is the default actor. The scenarios expect no actor.
+        for event in answer.get("events", ()):
+            if event.get("actor") == "player":
+                event["actor"] = None
+        super().check(answer, step)
+
     def tearDown(self):
         self.assertGreater(TlsStream.handshakes, 0)
         TlsStream.handshakes = 0

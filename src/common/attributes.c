@@ -17,19 +17,35 @@ attributes_begin(struct bytes list)
     return iterator;
 }
 
+/* The bytes of an item besides its name and value: the two lengths and the type. */
+enum { ITEM_OVERHEAD = 1 + 1 + 2 };
+
+/* A decision reads the list of an order several times, so this function is inlined, and checks the
+ * bounds of an item only twice. */
+static inline bool
+read_next_item(struct attributes_iterator *iterator, struct attribute *attribute_out)
+{
+    const uint8_t *at = iterator->cursor.at;
+    size_t room = (size_t)(iterator->cursor.end - at);
+    if (iterator->left == 0) {
+        QO_ASSERT(room == 0);
+        return false;
+    }
+    QO_ASSERT(room >= ITEM_OVERHEAD && room - ITEM_OVERHEAD >= at[0]);
+    size_t name_size = at[0], value_size = get_le16(at + 1 + name_size + 1);
+    QO_ASSERT(room - ITEM_OVERHEAD - name_size >= value_size);
+    attribute_out->name = bytes_make(at + 1, name_size);
+    attribute_out->type = (enum value_type)at[1 + name_size];
+    attribute_out->value = bytes_make(at + ITEM_OVERHEAD + name_size, value_size);
+    iterator->cursor.at = at + ITEM_OVERHEAD + name_size + value_size;
+    iterator->left--;
+    return true;
+}
+
 bool
 attributes_next(struct attributes_iterator *iterator, struct attribute *attribute_out)
 {
-    if (iterator->left == 0) {
-        QO_ASSERT(cursor_done(&iterator->cursor));
-        return false;
-    }
-    iterator->left--;
-    attribute_out->name = cursor_bytes8(&iterator->cursor);
-    attribute_out->type = (enum value_type)cursor_u8(&iterator->cursor);
-    attribute_out->value = cursor_bytes16(&iterator->cursor);
-    QO_ASSERT(!iterator->cursor.failed);
-    return true;
+    return read_next_item(iterator, attribute_out);
 }
 
 uint16_t
@@ -42,10 +58,13 @@ bool
 attributes_find(struct bytes list, struct bytes name, struct attribute *attribute_out)
 {
     struct attributes_iterator iterator = attributes_begin(list);
-    while (attributes_next(&iterator, attribute_out)) {
-        int order = bytes_compare(attribute_out->name, name);
-        if (order >= 0) {
-            return order == 0;
+    struct attribute attribute;
+    /* Most names differ in their size or first byte, so this is faster than using their order. */
+    while (read_next_item(&iterator, &attribute)) {
+        if (attribute.name.size == name.size && name.size > 0 &&
+            attribute.name.data[0] == name.data[0] && bytes_equal(attribute.name, name)) {
+            *attribute_out = attribute;
+            return true;
         }
     }
     return false;
@@ -76,10 +95,17 @@ void
 attributes_append(struct attributes_builder *builder, struct bytes name, enum value_type type,
                   struct bytes value)
 {
-    QO_PRE(name.size >= 1 && builder->count < UINT16_MAX);
-    buf_put_bytes8(builder->buf, name);
-    buf_put_u8(builder->buf, (uint8_t)type);
-    buf_put_bytes16(builder->buf, value);
+    QO_PRE(name.size >= 1 && name.size <= UINT8_MAX && value.size <= UINT16_MAX);
+    QO_PRE(builder->count < UINT16_MAX);
+    uint8_t *at = buf_reserve(builder->buf, ITEM_OVERHEAD + name.size + value.size);
+    at[0] = (uint8_t)name.size;
+    memcpy(at + 1, name.data, name.size);
+    at[1 + name.size] = (uint8_t)type;
+    put_le16(at + 1 + name.size + 1, (uint16_t)value.size);
+    if (value.size > 0) {
+        memcpy(at + ITEM_OVERHEAD + name.size, value.data, value.size);
+    }
+    builder->buf->size += ITEM_OVERHEAD + name.size + value.size;
     builder->count++;
 }
 
@@ -129,7 +155,7 @@ attributes_encoded_size(struct bytes list)
     struct attributes_iterator iterator = attributes_begin(list);
     size_t size = iterator.left < 16 ? 1 : 3;
     struct attribute attribute;
-    while (attributes_next(&iterator, &attribute)) {
+    while (read_next_item(&iterator, &attribute)) {
         size +=
             string_header_size(attribute.name.size) + attribute.name.size + attribute.value.size;
     }

@@ -9,6 +9,10 @@ int
 bytes_compare(struct bytes a, struct bytes b)
 {
     size_t shared = a.size < b.size ? a.size : b.size;
+    /* The first byte decides most comparisons of names, which then need no call. */
+    if (shared > 0 && a.data[0] != b.data[0]) {
+        return a.data[0] < b.data[0] ? -1 : 1;
+    }
     int order = shared == 0 ? 0 : memcmp(a.data, b.data, shared);
     if (order != 0) {
         return order;

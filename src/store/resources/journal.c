@@ -1,4 +1,4 @@
-/* See journal.h, and store/resource.h for the functions of the state thread. */
+/* See journal.h and store/resource.h. Thread: the headers name it for each function. */
 #include "journal.h"
 
 #include "common/assert.h"

@@ -124,7 +124,7 @@ attributes_merge(struct buf *buf, struct bytes base, struct bytes changes)
 {
     struct attributes_builder builder = attributes_build(buf);
     struct attributes_iterator old = attributes_begin(base), new = attributes_begin(changes);
-    struct attribute kept, change;
+    struct attribute kept = {.type = VALUE_NIL}, change = {.type = VALUE_NIL};
     bool more_kept = attributes_next(&old, &kept), more_changes = attributes_next(&new, &change);
     while (more_kept || more_changes) {
         int order = !more_kept ? 1 : !more_changes ? -1 : bytes_compare(kept.name, change.name);

@@ -35,7 +35,7 @@ enum {
     /* The memory for resources (resources/table.h): about 100,000 with short names. The table may
      * exceed it by the resources that one entry uses. */
     RESOURCE_CACHE_BYTES = 16 * 1024 * 1024,
-    RESOURCE_CACHE_BUCKETS = 65536,
+    RESOURCE_CACHE_BUCKETS_MAX = 128 * 1024,
     /* The journal of resources (resources/journal.h) is merged before it exceeds one of these
      * limits. The first two bound the time to read it, the third the time to merge it. */
     JOURNAL_BYTES_MAX = 256 * 1024,
@@ -58,7 +58,7 @@ enum {
     CENSUS_EVERY = 64,
     CLEAN_EVENTS = 32,
     RESOURCE_CACHE_BYTES = 512,
-    RESOURCE_CACHE_BUCKETS = 4,
+    RESOURCE_CACHE_BUCKETS_MAX = 8,
     JOURNAL_BYTES_MAX = 512,
     JOURNAL_ROWS_MAX = 8,
     JOURNAL_RESOURCES_MAX = 8,

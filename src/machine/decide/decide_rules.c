@@ -21,10 +21,10 @@ struct decision {
     const struct definition_rule *rule;
     uint16_t to; /* The next state. */
     bool creates;
-    struct attribute_values held; /* The order's attributes before the command. */
-    /* `held` with the changes that the command brings. set_attributes() later adds the changes that
-     * the rule makes. */
-    struct attribute_values values;
+    /* The order's attributes with the changes that the command brings. set_attributes() later adds
+     * the changes that the rule makes. Only the machine's own attributes are initialised. */
+    struct attribute_values *values;
+    struct attribute_set held; /* The attributes that the order has before the command. */
     struct attribute_set brought, changed;
     struct evaluation evaluation;
     struct machine_refusal *refusal;
@@ -36,6 +36,14 @@ declaration_of(const struct decision *decision, uint16_t attribute)
     return &decision->machine->definition.attributes[attribute];
 }
 
+/* Copies only the machine's attributes, which are usually far fewer than the array can hold. */
+static void
+copy_values(const struct decision *decision, struct attribute_values *to,
+            const struct attribute_values *from)
+{
+    memcpy(to->of, from->of, decision->machine->definition.attributes_count * sizeof from->of[0]);
+}
+
 /* -- Brought attributes ---------------------------------------------------------------------- */
 
 static void
@@ -43,12 +51,20 @@ read_held(struct decision *decision)
 {
     struct attributes_iterator iterator = attributes_begin(decision->command->held);
     struct attribute held;
-    while (!decision->creates && attributes_next(&iterator, &held)) {
-        int32_t index = machine_attribute_find(decision->machine, held.name);
-        QO_ASSERT(index >= 0);
-        decision->held.of[index] = (struct value){held.type, held.value};
+    bool more = !decision->creates && attributes_next(&iterator, &held);
+    /* The list and the declarations are both sorted by name. */
+    for (uint16_t i = 0; i < decision->machine->definition.attributes_count; i++) {
+        if (more && bytes_equal(held.name, declaration_of(decision, i)->name)) {
+            decision->values->of[i] = (struct value){held.type, held.value};
+            if (held.type != VALUE_NIL) {
+                set_add(&decision->held, i);
+            }
+            more = attributes_next(&iterator, &held);
+        } else {
+            decision->values->of[i] = (struct value){VALUE_NIL, BYTES_NONE};
+        }
     }
-    decision->values = decision->held;
+    QO_ASSERT(!more);
 }
 
 static bool
@@ -62,7 +78,7 @@ add_brought(struct decision *decision, const struct attribute *brought)
     const struct definition_attribute *attribute = declaration_of(decision, index);
     bool is_nil = brought->type == VALUE_NIL;
     if (attribute->immutable && !decision->creates &&
-        (is_nil || decision->held.of[index].type != VALUE_NIL)) {
+        (is_nil || set_contains(&decision->held, index))) {
         return refuse_attribute(decision->refusal, attribute->name, MACHINE_IMMUTABLE);
     }
     enum machine_why why;
@@ -72,7 +88,7 @@ add_brought(struct decision *decision, const struct attribute *brought)
     if (is_nil && decision->creates) {
         return true; /* A creation ignores nil. */
     }
-    decision->values.of[index] =
+    decision->values->of[index] =
         value_as_declared(decision->machine, index, (struct value){brought->type, brought->value},
                           decision->command->arena);
     set_add(&decision->brought, index);
@@ -145,7 +161,7 @@ is_missing(const struct decision *decision, uint16_t attribute, const struct att
     bool by_creation = decision->creates && declaration_of(decision, attribute)->required &&
                        !set_contains(sets, attribute);
     return (by_rule || by_creation) && (!set_contains(&decision->brought, attribute) ||
-                                        decision->values.of[attribute].type == VALUE_NIL);
+                                        decision->values->of[attribute].type == VALUE_NIL);
 }
 
 static bool
@@ -191,7 +207,11 @@ set_attributes(struct decision *decision)
 {
     const struct definition *definition = &decision->machine->definition;
     const struct definition_rule *rule = decision->rule;
-    struct attribute_values after = decision->values;
+    struct attribute_values after;
+    if (rule->sets_count == 0) {
+        return true;
+    }
+    copy_values(decision, &after, decision->values);
     for (uint32_t i = 0; i < rule->sets_count; i++) {
         const struct definition_set *set = &definition->sets[rule->sets + i];
         struct bytes name = declaration_of(decision, set->attribute)->name;
@@ -201,17 +221,17 @@ set_attributes(struct decision *decision)
         }
         value =
             value_as_declared(decision->machine, set->attribute, value, decision->command->arena);
-        if (is_same_value(value, decision->values.of[set->attribute])) {
+        if (is_same_value(value, decision->values->of[set->attribute])) {
             continue;
         }
         if (declaration_of(decision, set->attribute)->immutable &&
-            decision->held.of[set->attribute].type != VALUE_NIL) {
+            set_contains(&decision->held, set->attribute)) {
             return refuse_attribute(decision->refusal, name, MACHINE_IMMUTABLE);
         }
         after.of[set->attribute] = value;
         set_add(&decision->changed, set->attribute);
     }
-    decision->values = after;
+    copy_values(decision, decision->values, &after);
     return true;
 }
 
@@ -225,7 +245,7 @@ list_changes(const struct decision *decision)
     struct buf list = {0};
     struct attributes_builder builder = attributes_build(&list);
     for (uint16_t i = 0; i < decision->machine->definition.attributes_count; i++) {
-        struct value value = decision->values.of[i];
+        struct value value = decision->values->of[i];
         if (set_contains(&decision->changed, i) &&
             (!decision->creates || value.type != VALUE_NIL)) {
             value_append(&builder, declaration_of(decision, i)->name, value);
@@ -238,19 +258,20 @@ list_changes(const struct decision *decision)
 static bool
 apply_rule(struct decision *decision, struct machine_step *step)
 {
-    const struct attribute_values before = decision->values;
+    struct attribute_values before;
+    copy_values(decision, &before, decision->values);
     if (!check_brought(decision) || !set_attributes(decision)) {
         return false;
     }
-    effects_name_orders(decision->machine, decision->rule, decision->command, &decision->values,
+    effects_name_orders(decision->machine, decision->rule, decision->command, decision->values,
                         &decision->changed);
-    if (!result_check(decision->machine, decision->to, &decision->values, decision->refusal)) {
+    if (!result_check(decision->machine, decision->to, decision->values, decision->refusal)) {
         return false;
     }
     step->brought = list_changes(decision);
-    step->held = value_list(decision->machine, &decision->values, decision->command->arena);
+    step->held = value_list(decision->machine, decision->values, decision->command->arena);
     decision->evaluation.values = &before;
-    effects_collect(&decision->evaluation, decision->rule, &decision->values, step);
+    effects_collect(&decision->evaluation, decision->rule, decision->values, step);
     return true;
 }
 
@@ -261,7 +282,7 @@ static bool
 read_held_and_brought(struct decision *decision)
 {
     decision->evaluation = (struct evaluation){
-        .machine = decision->machine, .command = decision->command, .values = &decision->values};
+        .machine = decision->machine, .command = decision->command, .values = decision->values};
     read_held(decision);
     return read_brought(decision);
 }
@@ -274,8 +295,10 @@ rules_create(const struct machine *machine, const struct machine_command *comman
     const struct definition *definition = &machine->definition;
     uint16_t rules[QO_ENTRIES_OF_EVENT_MAX];
     QO_PRE(definition->creations_count <= QO_ENTRIES_OF_EVENT_MAX);
+    struct attribute_values values;
     struct decision decision = {.machine = machine,
                                 .command = command,
+                                .values = &values,
                                 .rule = &none,
                                 .creates = true,
                                 .refusal = refusal_out};
@@ -311,7 +334,9 @@ rules_transition(const struct machine *machine, const struct machine_command *co
     const struct definition_edge *end = definition->edges + definition->edges_count;
     uint16_t rules[QO_ENTRIES_OF_EVENT_MAX];
     uint32_t count = 0;
-    struct decision decision = {.machine = machine, .command = command, .refusal = refusal_out};
+    struct attribute_values values;
+    struct decision decision = {
+        .machine = machine, .command = command, .values = &values, .refusal = refusal_out};
     for (const struct definition_edge *edge = edges;
          edge < end && edge->from == edges->from && edge->event == edges->event; edge++) {
         QO_ASSERT(count < QO_ENTRIES_OF_EVENT_MAX);

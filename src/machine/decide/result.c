@@ -48,7 +48,7 @@ static bool
 exceeds(const struct attribute_values *values, const struct definition_bound *bound,
         struct value value, bool is_max)
 {
-    if (bound->kind == BOUND_NONE || value.type == VALUE_NIL) {
+    if (value.type == VALUE_NIL) {
         return false;
     }
     if (bound->kind != BOUND_ATTRIBUTE) {
@@ -136,10 +136,10 @@ result_check(const struct machine *machine, uint16_t state, const struct attribu
         if (value.type == VALUE_NIL && set_contains(&definition->states[state].has, i)) {
             return refuse_attribute(refusal_out, attribute->name, MACHINE_HAS);
         }
-        if (exceeds(values, &attribute->min, value, false)) {
+        if (attribute->min.kind != BOUND_NONE && exceeds(values, &attribute->min, value, false)) {
             return refuse_attribute(refusal_out, attribute->name, MACHINE_MIN);
         }
-        if (exceeds(values, &attribute->max, value, true)) {
+        if (attribute->max.kind != BOUND_NONE && exceeds(values, &attribute->max, value, true)) {
             return refuse_attribute(refusal_out, attribute->name, MACHINE_MAX);
         }
         if (value.type == VALUE_LIST && attribute->indexed &&

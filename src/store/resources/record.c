@@ -58,7 +58,11 @@ bool
 resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
                        struct resource_record *record)
 {
-    *record = (struct resource_record){.capacity = kind->capacity};
+    /* The array of holders stays uninitialised, because it is large and usually empty. */
+    record->capacity = kind->capacity;
+    record->has_own_capacity = false;
+    record->held = 0;
+    record->holders_count = 0;
     if (encoded.data == NULL) {
         return true;
     }

@@ -5,32 +5,74 @@
 #include "common/assert.h"
 #include "common/hash.h"
 
-/* An estimate of the memory that malloc() adds to the two allocations of a resource. */
-enum { ALLOCATION_OVERHEAD = 48 };
+/* A lookup mostly waits for memory. So there are few buckets, and a record shares the allocation of
+ * its key. */
+enum {
+    BUCKETS_MIN = 4,
+    ALLOCATION_OVERHEAD = 16, /* An estimate of the memory that malloc() adds. */
+};
+
+static uint32_t
+hash_of_key(struct bytes key)
+{
+    return (uint32_t)hash_xxh64(key);
+}
+
+static struct cached_resource **
+bucket_of(const struct resource_table *table, uint32_t hash)
+{
+    return &table->buckets[hash & (table->buckets_count - 1)];
+}
+
+static void
+resize_buckets(struct resource_table *table, uint32_t count)
+{
+    struct cached_resource **old = table->buckets;
+    uint32_t old_count = table->buckets_count;
+    table->buckets = mem_zalloc(count * sizeof(struct cached_resource *));
+    table->buckets_count = count;
+    table->bytes += (count - old_count) * sizeof(struct cached_resource *);
+    for (uint32_t i = 0; i < old_count; i++) {
+        while (old[i] != NULL) {
+            struct cached_resource *resource = old[i], **bucket = bucket_of(table, resource->hash);
+            old[i] = resource->next;
+            resource->next = *bucket;
+            *bucket = resource;
+        }
+    }
+    mem_free(old);
+}
 
 void
 resource_table_open(struct resource_table *table, uint64_t index)
 {
-    *table = (struct resource_table){
-        .buckets = mem_zalloc(RESOURCE_CACHE_BUCKETS * sizeof(struct cached_resource *)),
-        .merged_index = index};
+    *table = (struct resource_table){.merged_index = index};
+    resize_buckets(table, BUCKETS_MIN);
     int failed = pthread_mutex_init(&table->lock, NULL);
     QO_ASSERT(failed == 0);
 }
 
 static void
+free_record(struct cached_resource *resource)
+{
+    if (resource->has_own_allocation) {
+        mem_free(resource->record);
+    }
+}
+
+static void
 free_cached(struct resource_table *table, struct cached_resource *resource)
 {
-    table->bytes -=
-        sizeof *resource + ALLOCATION_OVERHEAD + resource->key_size + resource->record_capacity;
-    mem_free(resource->record);
+    table->bytes -= resource->bytes;
+    table->count--;
+    free_record(resource);
     mem_free(resource);
 }
 
 void
 resource_table_close(struct resource_table *table)
 {
-    for (uint32_t i = 0; table->bytes > 0 && i < RESOURCE_CACHE_BUCKETS; i++) {
+    for (uint32_t i = 0; i < table->buckets_count; i++) {
         while (table->buckets[i] != NULL) {
             struct cached_resource *resource = table->buckets[i];
             table->buckets[i] = resource->next;
@@ -42,9 +84,9 @@ resource_table_close(struct resource_table *table)
 }
 
 static struct cached_resource *
-find_cached(const struct resource_table *table, struct bytes key, uint64_t hash)
+find_cached(const struct resource_table *table, struct bytes key, uint32_t hash)
 {
-    struct cached_resource *resource = table->buckets[hash % RESOURCE_CACHE_BUCKETS];
+    struct cached_resource *resource = *bucket_of(table, hash);
     while (resource != NULL &&
            (resource->hash != hash || !bytes_equal(cached_key(resource), key))) {
         resource = resource->next;
@@ -55,21 +97,42 @@ find_cached(const struct resource_table *table, struct bytes key, uint64_t hash)
 struct cached_resource *
 resource_table_find(const struct resource_table *table, struct bytes key)
 {
-    return find_cached(table, key, hash_xxh64(key));
+    return find_cached(table, key, hash_of_key(key));
 }
 
 static struct cached_resource *
-add_cached(struct resource_table *table, struct bytes key, uint64_t hash)
+add_cached(struct resource_table *table, struct bytes key, uint32_t hash, size_t record_size)
 {
     QO_PRE(key.size <= UINT8_MAX);
-    struct cached_resource **bucket = &table->buckets[hash % RESOURCE_CACHE_BUCKETS];
-    struct cached_resource *resource = mem_alloc(sizeof *resource + key.size);
-    *resource =
-        (struct cached_resource){.next = *bucket, .hash = hash, .key_size = (uint8_t)key.size};
+    if (++table->count > table->buckets_count / 2 &&
+        table->buckets_count < RESOURCE_CACHE_BUCKETS_MAX) {
+        resize_buckets(table, 2 * table->buckets_count);
+    }
+    size_t size = sizeof(struct cached_resource) + key.size + record_size;
+    struct cached_resource *resource = mem_alloc(size), **bucket = bucket_of(table, hash);
+    *resource = (struct cached_resource){.next = *bucket,
+                                         .hash = hash,
+                                         .bytes = (uint32_t)size + ALLOCATION_OVERHEAD,
+                                         .record_capacity = (uint16_t)record_size,
+                                         .key_size = (uint8_t)key.size};
     memcpy(resource->key, key.data, key.size);
-    table->bytes += sizeof *resource + ALLOCATION_OVERHEAD + key.size;
+    resource->record = resource->key + key.size;
+    table->bytes += resource->bytes;
     *bucket = resource;
     return resource;
+}
+
+static void
+enlarge_record(struct resource_table *table, struct cached_resource *resource, uint16_t size)
+{
+    uint32_t more = resource->has_own_allocation ? (uint32_t)(size - resource->record_capacity)
+                                                 : (uint32_t)size + ALLOCATION_OVERHEAD;
+    free_record(resource);
+    resource->record = mem_alloc(size);
+    resource->record_capacity = size;
+    resource->has_own_allocation = true;
+    resource->bytes += more;
+    table->bytes += more;
 }
 
 struct cached_resource *
@@ -77,16 +140,13 @@ resource_table_put(struct resource_table *table, struct bytes key, struct bytes 
                    uint64_t since)
 {
     QO_PRE(record.size <= UINT16_MAX);
-    uint64_t hash = hash_xxh64(key);
+    uint32_t hash = hash_of_key(key);
     struct cached_resource *resource = find_cached(table, key, hash);
     pthread_mutex_lock(&table->lock);
     if (resource == NULL) {
-        resource = add_cached(table, key, hash);
-    }
-    if (record.size > resource->record_capacity) {
-        table->bytes += record.size - resource->record_capacity;
-        resource->record = mem_realloc(resource->record, record.size);
-        resource->record_capacity = (uint16_t)record.size;
+        resource = add_cached(table, key, hash, record.size);
+    } else if (record.size > resource->record_capacity) {
+        enlarge_record(table, resource, (uint16_t)record.size);
     }
     if (record.size > 0) {
         memcpy(resource->record, record.data, record.size);
@@ -125,9 +185,9 @@ void
 resource_table_trim(struct resource_table *table)
 {
     QO_PRE(table->changed == NULL);
-    for (uint32_t i = 0; table->bytes > RESOURCE_CACHE_BYTES && i < RESOURCE_CACHE_BUCKETS; i++) {
+    for (uint32_t i = 0; table->bytes > RESOURCE_CACHE_BYTES && i < table->buckets_count; i++) {
         struct cached_resource **link = &table->buckets[table->hand];
-        table->hand = (table->hand + 1) % RESOURCE_CACHE_BUCKETS;
+        table->hand = (table->hand + 1) % table->buckets_count;
         pthread_mutex_lock(&table->lock);
         while (*link != NULL) {
             struct cached_resource *resource = *link;

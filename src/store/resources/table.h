@@ -17,12 +17,14 @@
 #include "common/bytes.h"
 
 struct cached_resource {
-    struct cached_resource *next; /* In its bucket. */
     struct cached_resource *next_dirty, *next_changed;
-    uint64_t hash;
-    uint64_t since; /* The record is valid from this log index on. */
-    uint8_t *record;
+    uint64_t since;               /* The record is valid from this log index on. */
+    uint8_t *record;              /* Follows the key, unless it has outgrown that place. */
+    struct cached_resource *next; /* In its bucket. */
+    uint32_t hash;
+    uint32_t bytes; /* The memory of this resource. */
     uint16_t record_size, record_capacity;
+    bool has_own_allocation; /* For `record`. */
     bool is_dirty;
     bool is_changed; /* The record has changed since the last commit. */
     uint8_t key_size;
@@ -33,10 +35,11 @@ struct resource_table {
     /* Held for each change of `buckets`, `merged_index` and the records, and by other threads. */
     pthread_mutex_t lock;
     struct cached_resource **buckets;
+    uint32_t buckets_count, count;           /* A power of two, and the number of records. */
     struct cached_resource *dirty, *changed; /* Lists. */
     uint32_t dirty_count;
     uint32_t hand;         /* The next bucket to evict from. */
-    uint64_t bytes;        /* The memory of all records. */
+    uint64_t bytes;        /* The memory of all records and buckets. */
     uint64_t merged_index; /* The log index of the last merge. */
 };
 

@@ -68,6 +68,16 @@ late_due(const struct store *store)
     return batch_count(&store->late) > 0 && (store->applied.seq + 1) % CENSUS_EVERY == 0;
 }
 
+static bool
+has_deletions(const struct batch *late)
+{
+    uint32_t count = batch_count(late), at = 0;
+    while (at < count && batch_row(late, at).kind == BATCH_PUT) {
+        at++;
+    }
+    return at < count;
+}
+
 void
 late_commit(struct store *store, bool counted)
 {
@@ -85,7 +95,10 @@ late_commit(struct store *store, bool counted)
         batch_delete(&store->batch, FAMILY_INDEX, &key);
     }
 #endif
-    batch_sort(late);
+    /* The commit sorts all rows. So they are sorted here only to find the cancelled ones. */
+    if (has_deletions(late)) {
+        batch_sort(late);
+    }
     for (uint32_t i = 0; i < count; i++) {
         struct batch_row row = batch_row(late, i);
         bool is_last = i + 1 == count || !bytes_equal(row.key, batch_row(late, i + 1).key);

@@ -341,8 +341,9 @@ static bool
 keep_valid(const struct keep *keep)
 {
     bool of_hold = keep->action == KEEP_HOLD || keep->action == KEEP_RELEASE;
-    bool of_machine = keep->action == KEEP_REMOVE || keep->action == KEEP_LOWER;
-    return keep->action >= KEEP_REMOVE && keep->action <= KEEP_REPAIR &&
+    bool of_machine =
+        keep->action == KEEP_REMOVE || keep->action == KEEP_LOWER || keep->action == KEEP_FORGET;
+    return keep->action >= KEEP_REMOVE && keep->action <= KEEP_FORGET &&
            (of_hold ? is_valid_name(keep->name) : keep->name.data == NULL && keep->has_seq) &&
            (!of_machine || keep->machine.data != NULL) &&
            (keep->machine.data == NULL || is_valid_name(keep->machine));

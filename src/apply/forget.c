@@ -15,6 +15,7 @@
  */
 #include "store/forget.h"
 
+#include "apply/forget_due.h"
 #include "apply/personal.h"
 #include "common/assert.h"
 #include "common/attributes.h"
@@ -30,6 +31,7 @@ struct forgetting {
     struct bytes actor, reason;
     bool waits; /* The order has a struct store_waiting, which contains `next_version`. */
     uint64_t next_version;
+    bool by_time; /* The machine's `forget` is the cause. */
 };
 
 /* An order of which the current entry has erased events. */
@@ -44,7 +46,7 @@ struct erased_order {
 static bool
 is_outdated(const struct forgetting *forgetting)
 {
-    return !forgetting->waits && forgetting->reason.data == NULL;
+    return !forgetting->waits && !forgetting->by_time && forgetting->reason.data == NULL;
 }
 
 /* -- Personal attributes ------------------------------------------------------------------- */
@@ -291,7 +293,9 @@ read_waiting(struct apply *apply, struct forgetting *forgetting)
     if (forgetting->waits) {
         forgetting->next_version = waiting.next_version;
         forgetting->actor = arena_copy(&apply->scratch, waiting.actor);
-        forgetting->reason = arena_copy(&apply->scratch, waiting.reason);
+        forgetting->reason = waiting.reason.size == 0 && apply->applied.level >= LEVEL_6
+                                 ? BYTES_NONE
+                                 : arena_copy(&apply->scratch, waiting.reason);
     }
 }
 
@@ -407,6 +411,62 @@ forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq)
     return (store_get_forgotten(apply->store, id, &forgotten) && seq < forgotten.seq) ||
            (store_get_waiting(apply->store, id, &apply->fetched, &waiting) &&
             waiting.next_version > 1);
+}
+
+/* -- Forgetting by time ---------------------------------------------------------------------- */
+
+/* Forgets the order of the event `seq`, unless it has left its final state since. Sets `seq_out` to
+ * the seq of the event `@forget`, if there is a new one. */
+static enum forget_progress
+forget_order_of_event(struct apply *apply, uint64_t seq, uint64_t *seq_out)
+{
+    struct event_record event;
+    struct changes changes;
+    if (!event_find(apply, seq, &event)) {
+        return FORGET_DONE;
+    }
+    struct forgetting forgetting = {.id = arena_copy(&apply->scratch, event.id),
+                                    .prepared = order_prepare(apply, event.id),
+                                    .actor = bytes_text("timer"),
+                                    .by_time = true};
+    changes_begin(apply, &changes);
+    read_waiting(apply, &forgetting);
+    if (!order_load(apply, forgetting.id, &forgetting.prepared, &apply->record) ||
+        apply->record.entered_seq > seq) {
+        return FORGET_DONE;
+    }
+    forgetting.definition = order_definition(apply, &apply->record);
+    if (!machine_state_final(forgetting.definition->machine, apply->record.state)) {
+        return FORGET_DONE; /* An amendment has moved it to a version in which it is live. */
+    }
+    uint32_t erased = apply->erased;
+    enum forget_progress progress = forget_order(apply, &forgetting, seq_out);
+    /* No client repeats this command, so the leader must find the order among the waiting ones. */
+    if (progress == FORGET_CONTINUES && apply->erased == erased && !forgetting.waits) {
+        const struct store_waiting waiting = {.next_version = 1, .actor = forgetting.actor};
+        store_put_waiting(apply->store, forgetting.id, &waiting);
+    }
+    return progress;
+}
+
+uint64_t
+forget_by_time(struct apply *apply, const struct keep *command)
+{
+    const struct definition *latest =
+        registry_find(apply->registry, REGISTRY_STATE, command->machine, 0);
+    /* A new definition may have a longer period, and a new hold may cover the order. */
+    if (latest == NULL || latest->number != command->definition ||
+        command->seq > forget_limit(&apply->keep, latest->machine_number)) {
+        return 0;
+    }
+    uint64_t seq = 0;
+    enum forget_progress progress =
+        command->from == 0 ? FORGET_DONE : forget_order_of_event(apply, command->from, &seq);
+    const struct store_forget_mark mark = {
+        command->seq,
+        forget_count_reclassified(apply->registry, REGISTRY_STATE, latest->machine_number)};
+    store_put_forget_mark(apply->store, latest->machine_number, &mark);
+    return seq << 2 | (uint64_t)progress;
 }
 
 /* -- Data that level 5 has left ------------------------------------------------------------ */

@@ -314,6 +314,9 @@ keep_execute(struct apply *apply, uint32_t number, const struct command *command
     case KEEP_REPAIR:
         trail_add(apply, number, 0, TRAIL_KEPT, forget_repair(apply, command->keep));
         break;
+    case KEEP_FORGET:
+        trail_add(apply, number, 0, TRAIL_FORGET, forget_by_time(apply, command->keep));
+        break;
     }
 }
 

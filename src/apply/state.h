@@ -598,6 +598,8 @@ bool forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq);
 void forget_begin_repair(struct apply *apply);
 /* Executes KEEP_REPAIR. Returns the seq of the next event to examine, or 0 if nothing was done. */
 uint64_t forget_repair(struct apply *apply, const struct keep *command);
+/* Executes KEEP_FORGET. Returns a number for the digest, as for TRAIL_FORGET. */
+uint64_t forget_by_time(struct apply *apply, const struct keep *command);
 void keep_execute(struct apply *apply, uint32_t number, const struct command *command,
                   struct command_result *result);
 /* Executes the commands that remove data, after all others of the entry. */

@@ -1,6 +1,7 @@
 /* See forgets.h. Thread: loop; run_scan() runs on a background thread. */
 #include "forgets.h"
 
+#include "apply/forget_due.h"
 #include "apply/personal.h"
 #include "common/assert.h"
 #include "common/level.h"
@@ -19,12 +20,16 @@ struct forgets {
     /* For each enum store_forget_kind: the id of the last order that a scan has examined. If it is
      * empty, the next scan starts with the first order. */
     struct buf last[STORE_FORGOTTEN + 1];
-    bool examines_all; /* The scan ignores QO_FORGET_LOOK_MAX. */
+    bool examines_all;    /* The scan ignores QO_FORGET_LOOK_MAX. */
+    int64_t time;         /* The log's time when the scan began. */
+    uint32_t definitions; /* How many definitions have been checked for `forget`. */
+    bool has_periods;     /* At least one of them has it. */
+    uint32_t machine;     /* The machine at which the last search for expired orders began. */
     struct host_work work;
     struct arena arena; /* Holds the ids in `orders`. */
     uint32_t count;
     struct forget orders[QO_FORGETS_PER_ENTRY_MAX];
-    struct keep repairs[QO_FORGETS_PER_ENTRY_MAX];
+    struct keep keeps[QO_FORGETS_PER_ENTRY_MAX];
     struct command commands[QO_FORGETS_PER_ENTRY_MAX];
 };
 
@@ -140,7 +145,7 @@ is_orphan(struct forgets *forgets, struct store_view *view, uint64_t seq, struct
 static void
 add_repair(struct forgets *forgets, uint64_t orphan, uint64_t next_seq)
 {
-    struct keep *repair = &forgets->repairs[forgets->count];
+    struct keep *repair = &forgets->keeps[forgets->count];
     *repair =
         (struct keep){.action = KEEP_REPAIR, .has_seq = true, .seq = next_seq, .from = orphan};
     forgets->commands[forgets->count++] = (struct command){.kind = COMMAND_KEEP, .keep = repair};
@@ -172,6 +177,42 @@ scan_events(struct forgets *forgets, struct store_view *view)
     add_repair(forgets, 0, repair.next_seq);
 }
 
+/* Adds commands for orders whose period `forget` is over. The machines take turns at being first,
+ * so that a backlog of one does not delay the others. */
+static void
+scan_periods(struct forgets *forgets, struct store_view *view)
+{
+    uint32_t machines =
+        registry_machines_count(store_registry(store_view_store(view)), REGISTRY_PUBLISHED);
+    struct forget_search search = {.now = forgets->time,
+                                   .looks = QO_REPAIR_LOOK_MAX,
+                                   .commands = forgets->keeps,
+                                   .count = forgets->count,
+                                   .room = QO_FORGETS_PER_ENTRY_MAX};
+    forgets->machine = (forgets->machine + 1) % machines;
+    for (uint32_t i = 0; i < machines; i++) {
+        forget_find_due(view, (uint16_t)((forgets->machine + i) % machines), &search);
+    }
+    for (; forgets->count < search.count; forgets->count++) {
+        forgets->commands[forgets->count] =
+            (struct command){.kind = COMMAND_KEEP, .keep = &forgets->keeps[forgets->count]};
+    }
+}
+
+/* Reports whether any definition has `forget`. */
+static bool
+has_periods(struct forgets *forgets, const struct registry *registry)
+{
+    uint32_t count = registry_count(registry, REGISTRY_PUBLISHED);
+    for (; !forgets->has_periods && forgets->definitions < count; forgets->definitions++) {
+        const struct definition *definition =
+            registry_get(registry, REGISTRY_PUBLISHED, forgets->definitions);
+        struct bytes text;
+        forgets->has_periods = machine_forget(definition->machine, &text) != 0;
+    }
+    return forgets->has_periods;
+}
+
 static void
 run_scan(struct host_work *work)
 {
@@ -182,6 +223,9 @@ run_scan(struct host_work *work)
     forgets->count = 0;
     scan_rows(forgets, view, STORE_WAITING,
               forgets->examines_all ? UINT32_MAX : QO_FORGET_LOOK_MAX);
+    if (has_periods(forgets, store_registry(engine->store))) {
+        scan_periods(forgets, view);
+    }
     if (forgets->level >= LEVEL_6 && store_view_keep(view)->machines_count > 0) {
         scan_rows(forgets, view, STORE_FORGOTTEN, QO_FORGOTTEN_LOOK_MAX);
         if (forgets->count == 0) {
@@ -226,6 +270,7 @@ forgets_tick(struct engine *engine)
     }
     forgets->busy = true;
     forgets->level = engine->view.level;
+    forgets->time = writes_time(engine);
     forgets->next_us = now_us + (int64_t)QO_FORGET_SCAN_MS * 1000;
     forgets->work = (struct host_work){.run = run_scan, .done = scan_done, .owner = engine};
     engine->host->work(engine->host->context, &forgets->work);
@@ -254,4 +299,20 @@ scan_all_now(struct engine *engine)
     forgets_scan_now(engine);
 }
 
-const struct mechanism forgets_mechanism = {.is_busy = forgets_are_busy, .run = scan_all_now};
+static int64_t
+next_forgetting(struct engine *engine, int64_t now, int64_t limit)
+{
+    const struct registry *registry = store_registry(engine->store);
+    if (!has_periods(engine->forgets, registry)) {
+        return limit;
+    }
+    struct store_view *view = store_view_begin(engine->store);
+    for (uint32_t i = 0; i < registry_machines_count(registry, REGISTRY_PUBLISHED); i++) {
+        int64_t due = forget_next_due(view, (uint16_t)i, now);
+        limit = due < limit ? due : limit;
+    }
+    store_view_end(view);
+    return limit;
+}
+
+const struct mechanism forgets_mechanism = {forgets_are_busy, scan_all_now, next_forgetting};

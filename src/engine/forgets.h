@@ -13,6 +13,8 @@
  * has removed; a COMMAND_FORGET deletes such a row. And after the upgrade, it finds the amendments
  * that have outlived their orders (struct store_repair).
  *
+ * It also proposes the commands for the period `forget` of each machine (apply/forget_due.h).
+ *
  * Thread: loop.
  */
 #ifndef ENGINE_FORGETS_H

@@ -1,4 +1,4 @@
 qo_module(rehearsal
-    SOURCES rehearsal.c scratch.c
+    SOURCES periods.c rehearsal.c scratch.c
     HEADERS include/rehearsal/rehearsal.h
     USES_IN_HEADERS common machine store apply)

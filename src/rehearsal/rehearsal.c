@@ -6,6 +6,7 @@
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "periods.h"
 #include "scratch.h"
 
 /* The size of each cache and of the memtable. It can be small, since there are few orders. */
@@ -16,6 +17,7 @@ struct rehearsal {
     struct store *store;
     struct apply *apply;
     int64_t now;
+    bool applies_periods;
     uint64_t index; /* The index of the last entry. */
     struct buf entry, record;
     struct arena arena; /* The memory of the last result. */
@@ -148,6 +150,21 @@ next_due(struct rehearsal *rehearsal, int64_t until, struct store_deadline *due_
     return count > 0;
 }
 
+void
+rehearsal_apply_periods(struct rehearsal *rehearsal)
+{
+    rehearsal->applies_periods = true;
+}
+
+static void
+move_clock(struct rehearsal *rehearsal, int64_t time)
+{
+    rehearsal->now = time;
+    if (rehearsal->applies_periods) {
+        periods_apply(rehearsal);
+    }
+}
+
 bool
 rehearsal_wait(struct rehearsal *rehearsal, int64_t us)
 {
@@ -158,14 +175,16 @@ rehearsal_wait(struct rehearsal *rehearsal, int64_t us)
         if (count == REHEARSAL_TIMEOUTS_MAX) {
             return false;
         }
+        uint8_t id[QO_ID_MAX]; /* The commands of move_clock() reuse the memory of `due`. */
+        memcpy(id, due.id.data, due.id.size);
         const struct command timer = {.kind = COMMAND_TIMER,
-                                      .timer_id = due.id,
+                                      .timer_id = bytes_make(id, due.id.size),
                                       .timer_entered_version = due.entered_version,
                                       .timer_deadline = due.deadline};
-        rehearsal->now = due.deadline;
+        move_clock(rehearsal, due.deadline);
         (void)rehearsal_command(rehearsal, &timer);
     }
-    rehearsal->now = until;
+    move_clock(rehearsal, until);
     return true;
 }
 

@@ -243,6 +243,35 @@ store_view_get_forgotten(struct store_view *view, struct bytes id,
 enum { ROW_REPAIR = STORE_FORGOTTEN + 1 };
 
 void
+store_put_forget_mark(struct store *store, uint16_t machine, const struct store_forget_mark *mark)
+{
+    struct key key = key_forget_mark(machine);
+    buf_clear(&store->scratch);
+    buf_put_u8(&store->scratch, KEY_FORMAT);
+    buf_put_le64(&store->scratch, mark->next_seq);
+    buf_put_le32(&store->scratch, mark->reclassified);
+    row_put(store, FAMILY_META, &key, buf_bytes(&store->scratch));
+}
+
+struct store_forget_mark
+store_view_forget_mark(struct store_view *view, uint16_t machine)
+{
+    struct key key = key_forget_mark(machine);
+    struct store_forget_mark mark = {0, 0};
+    struct buf value = {0};
+    if (row_get(view->store->rocks, view->snapshot, FAMILY_META, &key, &value)) {
+        struct cursor cursor = cursor_of(buf_bytes(&value));
+        mark.next_seq = cursor_le64(&cursor);
+        mark.reclassified = cursor_le32(&cursor);
+        if (!cursor_done(&cursor)) {
+            qo_fatal(FATAL_CORRUPT, "store: the mark of machine %u does not decode", machine);
+        }
+    }
+    buf_free(&value);
+    return mark;
+}
+
+void
 store_put_repair(struct store *store, const struct store_repair *repair)
 {
     struct key key = key_forget(ROW_REPAIR, BYTES_NONE);

@@ -302,6 +302,13 @@ int64_t
 keep_period(const struct registry *registry, enum registry_view view, uint16_t machine,
             int64_t time)
 {
+    return period_at(registry, view, machine, time, machine_keep).us;
+}
+
+struct period
+period_at(const struct registry *registry, enum registry_view view, uint16_t machine, int64_t time,
+          int64_t (*declared)(const struct machine *machine, struct bytes *text_out))
+{
     const int64_t day_us = INT64_C(24) * 60 * 60 * 1000 * 1000, forever = INT64_MAX;
     int64_t current = forever, next = forever, next_at = forever;
     uint32_t definitions = registry_count(registry, view);
@@ -311,7 +318,7 @@ keep_period(const struct registry *registry, enum registry_view view, uint16_t m
         if (definition->machine_number != machine || definition->at > time) {
             continue;
         }
-        int64_t period = machine_keep(definition->machine, &text);
+        int64_t period = declared(definition->machine, &text);
         period = period == 0 ? forever : period;
         current = definition->at >= next_at ? next : current;
         if (period >= current) {
@@ -323,7 +330,7 @@ keep_period(const struct registry *registry, enum registry_view view, uint16_t m
         }
     }
     current = time >= next_at ? next : current;
-    return current == forever ? 0 : current;
+    return (struct period){current == forever ? 0 : current, time >= next_at ? forever : next_at};
 }
 
 uint64_t

@@ -282,6 +282,14 @@ key_cleaned(uint16_t machine)
 }
 
 struct key
+key_forget_mark(uint16_t machine)
+{
+    struct key key = key_begin('G');
+    key_add_16(&key, machine);
+    return key;
+}
+
+struct key
 key_rewritten(uint64_t block)
 {
     struct key key = key_meta(META_CLEAN);

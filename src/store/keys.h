@@ -23,6 +23,7 @@
  *   meta    'A'                                                     the applied point (store.c)
  *           'E'                                                     seq:le64 (rocks/clean.c)
  *           'E' block:be64                                          seq:le64 (rocks/clean.c)
+ *           'G' machine:be16                                        the mark of `forget` (forget.c)
  *           'I'                                                     shards:le32 cluster_id
  *           'K'                                                     removed data, holds (keep.c)
  *           'K' machine:be16                                        cleaned events (removal.h)
@@ -118,6 +119,7 @@ struct key key_consumer(const struct consumer_key *part);
 struct key key_definition(uint32_t number);
 struct key key_census(uint16_t machine);
 struct key key_cleaned(uint16_t machine);
+struct key key_forget_mark(uint16_t machine);
 /* Returns the key of the row that records when order.forget last rewrote a run of events whose
  * first seq is in this block of REWRITTEN_BLOCK_EVENTS seqs. A file has about 300,000 events. */
 enum { REWRITTEN_BLOCK_EVENTS = 65536 };

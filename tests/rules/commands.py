@@ -14,6 +14,7 @@ Line = dict[str, Any]
 LIVE_MAX = 10
 THINGS = ["soup", "tea", "mug"]
 ODD = ["odd", 1, -1, 1.5, True, [], {}, {"soup": 0}, 3.0, "", None]
+SPELLINGS = ["D 1", "(d)/2", "d\u00a03", "D\u202f-1", "--", "\u00c4"]  # Most equal one of TEXTS in a loose index.
 ACTORS = [None, "a", "b", "d-1", "d-2"]
 
 
@@ -27,8 +28,9 @@ class Sender:
         self.count = 0
         self.sent: list[Line] = []  # The commands so far that had a request id.
         # The shortest timeout of any machine, in microseconds.
-        self.pace = min((state.timeout.after or 10**6 for versions in world.machines.values()
-                         for state in versions[-1].states.values() if state.timeout), default=10**6)
+        self.pace = min((timeout.after or 10**6 for versions in world.machines.values()
+                         for state in versions[-1].states.values()
+                         for timeout in (state.timeout, *state.timeouts) if timeout), default=10**6)
 
     def chance(self, share: float) -> bool:
         return self.random.random() < share
@@ -48,13 +50,20 @@ class Sender:
             if self.world.orders and chance(self.hostile / 3):
                 order = pick(list(self.world.orders.values()))
                 return f"{order.id}.{pick(list(order.machine.attributes))}.{order.version + 1}"
-            return self.linked(machine, name) or pick(TEXTS)
+            return self.linked(machine, name) or pick(SPELLINGS if chance(0.1) else TEXTS)
         if kind in ("integer", "number") and self.huge and chance(self.hostile / 3):
             return pick([2**63 - 1, -2**63, 2**53 + 1, 2**62])
         if kind == "timestamp":
             return self.world.now + pick([-1, 1, 1]) * (duration(pick(DURATIONS)) or 0)
         if kind == "counts":
             return {thing: self.random.randint(1, 4) for thing in THINGS if chance(0.5)}
+        if kind == "amounts":
+            return {thing: pick([0, 1, 3, 950, 2**53] if self.huge and chance(0.1) else [0, 1, 3, 950])
+                    for thing in THINGS if chance(0.9)}
+        if kind == "list" and chance(0.03):
+            return [f"i-{place}" for place in range(pick([63, 64, 65]))] + pick([[], ["d-1"]])
+        if kind == "list" and chance(0.3):
+            return [pick(TEXTS) for _ in range(pick([1, 2, 3]))]
         if kind == "list":
             return {} if chance(0.05) else [self.linked(machine, name) or self.some_id()
                                          for _ in range(pick([0, 1, 2, 2, 3]))]
@@ -206,7 +215,12 @@ class Sender:
                 for order in self.world.orders.values() if not order.place.final]
 
     def question(self) -> Line:
-        """Returns a command that asks for the holders of all unique values."""
+        """Returns a command that asks for the holders of all unique values, and searches all indexes."""
         asked = [[order.machine.name, name, value] for order in self.world.orders.values()
                  for name, value in order.attributes.items() if order.machine.attributes[name].unique]
-        return {"do": "wait", "us": 0, "uniques": asked}
+        indexed = {(machine.name, name) for versions in self.world.machines.values() for machine in versions
+                   for name, attribute in machine.attributes.items()
+                   if attribute.indexed and attribute.type in ("string", "list")}
+        return {"do": "wait", "us": 0, "uniques": asked,
+                "matches": [[*index, text] for index in sorted(indexed)
+                            for text in [*TEXTS, *SPELLINGS[:2], "", "i-63", "i-64", "o-1"]]}

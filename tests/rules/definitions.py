@@ -20,7 +20,9 @@ POOL = {"code": "string", "driver": "string", "desk": "string", "owner": "string
         "cents": "integer", "due_at": "timestamp", "seen_at": "timestamp", "ratio": "number",
         "share": "number", "flag": "boolean", "basket": "counts", "parts": "counts",
         "extra": "map", "now": "timestamp", "30m": "integer", "not": "boolean", "net-total.eur": "integer",
-        "actor": "string"}
+        "actor": "string", "prices": "amounts", "fees": "amounts", "tags": "list", "sum": "integer",
+        "in": "string"}
+PERSONAL = ("owner", "tags", "extra", "code")
 MOODS = ["CALM", "WILD", "LOST"]
 TEXTS = ["d-1", "d-2", "d-3"]  # There are few values, so that orders compete for them.
 KINDS = {"driver": "string", "seat": "string", "room": "list", "stock": "counts", "cash": "counts"}
@@ -41,6 +43,7 @@ class Draft:
     # condition holds applies.
     events: dict[str, dict[str, list[Words]]] = field(default_factory=dict)
     creation: list[Words] = field(default_factory=list)
+    forget: Optional[str] = None
 
     def of_type(self, *types: str) -> list[str]:
         return [name for name, words in self.attributes.items() if words["type"] in types]
@@ -48,6 +51,10 @@ class Draft:
     def entries(self) -> list[tuple[str, str, Words]]:
         return [(event, start, entry) for event, starts in self.events.items()
                 for start, entries in starts.items() for entry in entries]
+
+    def timeout_events(self, state: str) -> list[str]:
+        words = self.states[state]
+        return [one["event"] for one in [words.get("timeout"), *words.get("timeouts", [])] if one]
 
     def lasting(self) -> list[str]:
         return [name for name, words in self.states.items() if not words.get("final")]
@@ -81,12 +88,41 @@ class Maker:
         return pick(constants) if constants else pick(own) if own else "nil"
 
     def sum(self, draft: Draft, kind: str) -> str:
+        if self.chance(0.3) and (calculated := self.calculation(draft, kind)):
+            return calculated
         text = self.term(draft, kind)
         if kind not in (*NUMERIC, "counts") or text == "nil" or self.chance(0.5):
             return text
         if kind == "timestamp":
             return f"{text} {self.random.choice('+-')} {self.random.choice(DURATIONS)}"
         return f"{text} {self.random.choice('+-')} {self.term(draft, kind)}"
+
+    def calculation(self, draft: Draft, kind: str) -> Optional[str]:
+        """Returns a product, a function or a changed list, or None if the machine has no operands for it."""
+        pick = self.random.choice
+        counts, amounts, lists = (draft.of_type(one) for one in ("counts", "amounts", "list"))
+        product = f"{pick(counts)} * {pick(amounts)}" if counts and amounts else None
+        if kind == "amounts":
+            return product and pick([product, " * ".join(reversed(product.split(" * ")))])
+        if kind == "list" and lists:
+            return pick(lists) + "".join(f" {pick('++-')} {self.term(draft, 'string')}"
+                                         for _ in range(pick([1, 1, 2])))
+        if kind not in NUMERIC:
+            return None
+        one, other = self.term(draft, kind), self.term(draft, "integer")
+        choices = [f"{pick(['min', 'max'])}({self.sum(draft, kind)}, {one})"]
+        if kind == "timestamp":
+            return pick([*choices, f"{one} + {other} * 1s"])
+        choices += [f"{one} * {other} - 1", f"7 - {one} * 5 / {pick(['2', '-3', '-1'])}"]
+        choices += [f"({one} + 1) / {other}"] if other != "0" else []
+        choices += [f"sum({one})" for one in [*counts, *amounts, product] if one]
+        return pick(choices + [f"size({one})" for one in [*counts, *amounts, *lists]])
+
+    def membership(self, draft: Draft, name: str, kind: str) -> str:
+        if kind == "list":
+            return f"{self.term(draft, 'string')} in {name}"
+        constants = {"enum": MOODS, "integer": ["0", "2", "-1"], "string": ['"d-1"', '"d-2"', '""']}[kind]
+        return f"{name} in [{', '.join(self.random.sample(constants, self.random.randint(1, 3)))}]"
 
     def comparison(self, draft: Draft) -> str:
         pick = self.random.choice
@@ -96,12 +132,14 @@ class Maker:
         name = pick(names)
         kind = draft.attributes[name]["type"]
         name = spoken(name)
+        if kind in ("list", "enum", "integer", "string") and self.chance(0.6 if kind == "list" else 0.2):
+            return self.membership(draft, name, kind)
         if self.chance(0.25) or kind in ("list", "map"):
             return f"{name} {pick(['=', '!='])} nil"
         if kind == "boolean" and self.chance(0.7):
             return name
         ordered = kind in (*NUMERIC, "number") or self.wild > 0 and self.chance(0.1)
-        sign = pick(SIGNS if ordered else SIGNS[:2])
+        sign = pick(SIGNS if ordered else ["=", "!=", "<=", ">="] if kind == "counts" else SIGNS[:2])
         left = name if kind in ("enum", "boolean") else self.sum(draft, kind)
         if kind == "enum" or left == "nil":
             left = name
@@ -135,7 +173,9 @@ class Maker:
             return words
         if kind in ("string", "integer", "enum", "timestamp", "boolean") and self.chance(0.1):
             words["indexed"] = True
-        if kind in ("integer", "number", "timestamp", "counts") and self.chance(0.35):
+        if kind in ("string", "list") and self.chance(0.25):
+            words["indexed"] = "loose" if kind == "string" else True
+        if kind in ("integer", "number", "timestamp", "counts", "amounts") and self.chance(0.35):
             others = [name for name in draft.of_type(kind) if draft.attributes[name].get("required")]
             side = self.random.choice(["min", "max"])
             if others and self.chance(0.6):
@@ -146,9 +186,13 @@ class Maker:
 
     def skeleton(self, name: str, new: bool) -> Draft:
         draft = Draft(name, new)
-        pool = [item for item in POOL if new or POOL[item] != "counts"]
-        for item in self.random.sample(pool, self.random.randint(2, 9)):
+        pool = [item for item in POOL if new or POOL[item] not in ("counts", "amounts")]
+        for item in self.random.sample(pool, self.random.randint(2, 11)):
             draft.attributes[item] = self.attribute(draft, POOL[item])
+            if item in PERSONAL:
+                draft.attributes[item]["personal"] = True
+        if any(item in draft.attributes for item in PERSONAL) and self.chance(0.4):
+            draft.forget = self.random.choice(DURATIONS[:4])
         if new:
             for kind, kind_type in KINDS.items():
                 own = draft.of_type(kind_type)
@@ -180,6 +224,9 @@ class Maker:
             elif not timer or not (bounded or counted or bound or words.get("unique") or
                                    words.get("immutable")) or self.chance(self.wild):
                 text = self.sum(draft, words["type"])
+                if timer and (words["type"] == "list" and words.get("indexed") or may_fail(text)) and \
+                        not self.chance(self.wild):
+                    continue
                 if text != "nil" or free:
                     found[name] = text
         return found
@@ -194,7 +241,7 @@ class Maker:
                 words["requires"] = requires
         if self.chance(0.5):
             words["accepts"] = self.some(names, 4)
-        if end == start and self.chance(0.5):
+        if end == start and self.chance(0.5) and (not timer or self.chance(self.wild / 3)):
             words["restart"] = True
         if not draft.new:
             return words
@@ -223,6 +270,8 @@ class Maker:
             last = place == len(ends) - 1
             if draft.new and (not last or not timer and self.chance(0.3) or self.chance(self.wild / 10)):
                 entry["when"] = self.condition(draft)
+                while timer and may_fail(entry["when"]) and not self.chance(self.wild):
+                    entry["when"] = self.condition(draft)
             entries.append(entry)
         return entries
 
@@ -254,6 +303,18 @@ class Maker:
     def add_timeout(self, draft: Draft, start: str, ends: list[str]) -> None:
         event = "late" if self.chance(0.7) else "turn"
         draft.events.setdefault(event, {})[start] = self.chain(draft, start, ends, True)
+        timeout = self.timeout(draft, event)
+        if not draft.new or self.chance(0.5):
+            draft.states[start]["timeout"] = timeout
+            return
+        stays = [self.random.choice([start, *ends])] * self.random.choice([0, 0, 1]) + [start]
+        draft.events.setdefault("remind", {})[start] = self.chain(draft, start, stays, True)
+        timeouts = [self.timeout(draft, "remind") for _ in range(self.random.randint(1, 3))]
+        if self.chance(0.8):
+            timeouts.insert(self.random.randint(0, len(timeouts)), timeout)
+        draft.states[start]["timeouts"] = timeouts
+
+    def timeout(self, draft: Draft, event: str) -> Words:
         timeout: Words = {"event": event}
         times = draft.of_type("timestamp")
         if draft.new and times and self.chance(0.5):
@@ -262,7 +323,7 @@ class Maker:
                 timeout["at"] += self.random.choice([" + ", " - "]) + self.random.choice(DURATIONS)
         else:
             timeout["after"] = self.random.choice(DURATIONS)
-        draft.states[start]["timeout"] = timeout
+        return timeout
 
     # -- Effects -----------------------------------------------------------------------------
 
@@ -303,8 +364,7 @@ class Maker:
         return words
 
     def add_effects(self, draft: Draft, others: list[Draft]) -> None:
-        timeouts = {(words["timeout"]["event"], name) for name, words in draft.states.items()
-                    if "timeout" in words}
+        timeouts = {(event, name) for name in draft.states for event in draft.timeout_events(name)}
         for event, start, entry in [*draft.entries(), *(("create", "", one) for one in draft.creation)]:
             if not self.chance(0.25):
                 continue
@@ -361,7 +421,8 @@ class Maker:
         # The event of a timeout carries no attributes, so its target state may require only attributes
         # that the order already has or that the entry sets.
         for name, words in draft.states.items():
-            for entry in draft.events.get(words.get("timeout", {}).get("event"), {}).get(name, []):
+            for entry in (entry for event in draft.timeout_events(name)
+                          for entry in draft.events[event][name]):
                 target = draft.states[entry.get("to", name)]
                 if "has" in target and not self.chance(self.wild):
                     own = {*words.get("has", []), *entry.get("set", {})}
@@ -386,6 +447,11 @@ def spoken(name: str) -> str:
     return f"`{name}`" if name in WORDS or name[0].isdigit() else name
 
 
+def may_fail(text: str) -> bool:
+    """Returns whether the expression multiplies by amounts, or divides by an attribute."""
+    return re.search(r"\* (prices|fees)|(prices|fees) \*|/ [^-\d]", text) is not None
+
+
 def sure(text: str, there: set[str]) -> bool:
     """Returns whether the expression certainly has a value if these attributes are present."""
     words = re.findall(r'"[^"]*"|`[^`]*`|[\w.-]+', text)
@@ -405,6 +471,8 @@ class Dumper(getattr(yaml, "CSafeDumper", yaml.SafeDumper)):  # type: ignore[mis
 
 def render(draft: Draft, version: int) -> str:
     tree: Words = {"machine": draft.name, "version": version, "initial": "A"}
+    if draft.forget:
+        tree["forget"] = draft.forget
     if draft.attributes:
         tree["attributes"] = draft.attributes
     if draft.resources:

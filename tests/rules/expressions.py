@@ -8,13 +8,14 @@ from typing import Optional, Union
 INT_MIN, INT_MAX = -2**63, 2**63 - 1
 UNITS = {"ms": 1000, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 WORDS = ("now", "id", "actor", "true", "false", "nil", "not", "and", "or")
+CALCULATIONS = ("+", "-", "*", "/", "min", "max", "sum", "size")
 
 TOKEN = re.compile(r'\s*(?:"(?P<text>[^"]*)"|`(?P<quoted>[^`]*)`|(?P<run>[A-Za-z0-9_.:-]+)'
-                   r'|(?P<sign><=|>=|!=|[-+=<>()]))')
+                   r'|(?P<sign><=|>=|!=|[-+*/=<>(),\[\]]))')
 
 
 class Unfit(Exception):
-    """A sum is out of range, so the command is refused. `why` is the reason that the protocol
+    """A result is out of range or cannot be computed, so the command is refused. `why` is the reason that the protocol
     reports."""
 
     def __init__(self, why: str) -> None:
@@ -42,8 +43,8 @@ class Word:
 
 @dataclass(frozen=True)
 class Pair:
-    """An operator with its two operands. `sign` is one of + - = != < <= > >= `and` `or` `not`.
-    `not` uses only the right operand."""
+    """An operator with its two operands. `sign` is one of + - * / = != < <= > >= `in` `and` `or` `not`,
+    or the name of a function. `not`, `sum` and `size` use only the right operand."""
     sign: str
     left: "Node"
     right: "Node"
@@ -93,14 +94,36 @@ class Reader:
         if self.taken("run", "not"):
             return Pair("not", Value(None), self.denial())
         left = self.sum()
+        if self.taken("run", "in"):
+            return self.one_of(left) if self.taken("sign", "[") else Pair("in", left, self.sum())
         sign = self.taken("sign", "=", "!=", "<", "<=", ">", ">=")
         return left if sign is None else Pair(sign, left, self.sum())
 
+    def one_of(self, tested: Node) -> Node:
+        test = Pair("=", tested, self.operand())
+        while self.taken("sign", ",", "]") == ",":
+            test = Pair("or", test, Pair("=", tested, self.operand()))
+        return test
+
     def sum(self) -> Node:
-        left = self.operand()
+        left = self.product()
         while sign := self.taken("sign", "+", "-"):
+            left = Pair(sign, left, self.product())
+        return left
+
+    def product(self) -> Node:
+        left = self.operand()
+        while sign := self.taken("sign", "*", "/"):
             left = Pair(sign, left, self.operand())
         return left
+
+    def call(self, function: str) -> Node:
+        first = self.either()
+        call = Pair(function, first, self.either()) if self.taken("sign", ",") else \
+            Pair(function, Value(None), first)
+        if not self.taken("sign", ")"):
+            raise ValueError("a bracket is open")
+        return call
 
     def operand(self) -> Node:
         kind, text = self.tokens.pop(0)
@@ -109,6 +132,8 @@ class Reader:
             if not self.taken("sign", ")"):
                 raise ValueError("a bracket is open")
             return inner
+        if kind == "run" and text in CALCULATIONS and self.taken("sign", "("):
+            return self.call(text)
         if kind == "text":
             return Value(text)
         if kind == "quoted" or (text in self.attributes and text not in WORDS):
@@ -150,14 +175,24 @@ class Scope:
         if isinstance(node, Name):
             found = self.attributes.get(node.name)
             if found is None:
-                return {"integer": 0, "counts": {}}.get(self.types[node.name])
+                return {"integer": 0, "counts": {}, "amounts": {}}.get(self.types[node.name])
             return found
         if node.sign in ("+", "-"):
             return add(self.value(node.left), self.value(node.right), 1 if node.sign == "+" else -1)
+        if node.sign == "*" and self.is_amounts(node.left):
+            left, right = self.value(node.left), self.value(node.right)
+            return calculate("*", right, left)
+        if node.sign in CALCULATIONS:
+            return calculate(node.sign, self.value(node.left), self.value(node.right))
         return self.holds(node)
 
+    def is_amounts(self, node: Node) -> bool:
+        if isinstance(node, Pair):
+            return node.sign == "*" and (self.is_amounts(node.left) or self.is_amounts(node.right))
+        return isinstance(node, Name) and self.types[node.name] == "amounts"
+
     def holds(self, node: Node) -> bool:
-        if not isinstance(node, Pair) or node.sign in ("+", "-"):
+        if not isinstance(node, Pair) or node.sign in CALCULATIONS:
             return self.value(node) is True
         if node.sign == "not":
             return not self.holds(node.right)
@@ -185,7 +220,35 @@ def named(node: Node) -> frozenset[str]:
     return frozenset([node.name] if isinstance(node, Name) else [])
 
 
+def calculate(sign: str, left: object, right: object) -> object:
+    """Returns the result of `*`, `/` or a function. Of counts and amounts, `right` is the amounts."""
+    if sign in ("sum", "size"):
+        assert right is None or isinstance(right, (dict, list))
+        return sum(right.values()) if sign == "sum" and isinstance(right, dict) else len(right or ())
+    if left is None or right is None:
+        return None
+    if isinstance(left, dict) and isinstance(right, dict):
+        for name in sorted(left):
+            if name not in right or left[name] * right[name] > 2**53:
+                raise Unfit("max" if name in right else "missing")
+        return {name: left[name] * right[name] for name in left}
+    assert isinstance(left, int) and isinstance(right, int)
+    if sign in ("min", "max"):
+        return min(left, right) if sign == "min" else max(left, right)
+    if sign == "/" and right == 0:
+        raise Unfit("max")
+    result = left * right if sign == "*" else abs(left) // abs(right) * (1 if left * right > 0 else -1)
+    if not INT_MIN <= result <= INT_MAX:
+        raise Unfit("min" if result < 0 else "max")
+    return result
+
+
 def add(left: object, right: object, sign: int) -> object:
+    if isinstance(left, list) or isinstance(right, str):
+        assert left is None or isinstance(left, list)
+        if right is None or left is None and sign < 0:
+            return left
+        return [*(left or []), right] if sign > 0 else [item for item in left or [] if item != right]
     if left is None or right is None:
         return None
     if isinstance(left, int) and isinstance(right, int):
@@ -205,6 +268,11 @@ def add(left: object, right: object, sign: int) -> object:
 def compare(sign: str, left: object, right: object) -> bool:
     if left is None or right is None:
         return False
+    if sign == "in":
+        assert isinstance(right, list)
+        return left in right
+    if sign in ("<=", ">=") and isinstance(left, dict) and isinstance(right, dict):
+        return all(compare(sign, left.get(name, 0), right.get(name, 0)) for name in {*left, *right})
     if sign in ("=", "!="):
         return (left == right) is (sign == "=")
     if isinstance(left, str) and isinstance(right, str):

@@ -11,7 +11,7 @@ from expressions import Node
 
 NEW_TOP = {"resources"}
 NEW_ATTRIBUTE = {"indexed", "min", "max"}
-NEW_STATE = {"holds"}
+NEW_STATE = {"holds", "timeouts"}
 NEW_EVENT = {"when", "set", "spends", "supplies", "then"}
 
 
@@ -22,6 +22,8 @@ class Attribute:
     required: bool = False
     immutable: bool = False
     unique: bool = False
+    personal: bool = False
+    indexed: Optional[str] = None  # `true` or `loose`.
     values: tuple[str, ...] = ()
     min: Union[None, int, float, str] = None  # A string names another attribute.
     max: Union[None, int, float, str] = None
@@ -42,6 +44,7 @@ class State:
     has: tuple[str, ...] = ()
     holds: tuple[str, ...] = ()
     timeout: Optional[Timeout] = None
+    timeouts: tuple[Timeout, ...] = ()
 
 
 @dataclass
@@ -85,6 +88,7 @@ class Machine:
     events: dict[str, dict[str, list[Entry]]] = field(default_factory=dict)
     creation: list[Entry] = field(default_factory=list)
     types: dict[str, str] = field(default_factory=dict)
+    forget: Optional[int] = None
 
     def kind_type(self, kind: str) -> str:
         return self.types[self.resources[kind]]
@@ -105,8 +109,8 @@ def bound(value: Optional[str]) -> Union[None, int, float, str]:
 
 
 def read_attribute(name: str, words: dict[str, Any]) -> Attribute:
-    flags = {flag: words.get(flag) == "true" for flag in ("required", "immutable", "unique")}
-    return Attribute(name, words["type"], values=listed(words.get("values")),
+    flags = {flag: words.get(flag) == "true" for flag in ("required", "immutable", "unique", "personal")}
+    return Attribute(name, words["type"], values=listed(words.get("values")), indexed=words.get("indexed"),
                      min=bound(words.get("min")), max=bound(words.get("max")), **flags)
 
 
@@ -144,7 +148,7 @@ def uses_new_words(tree: dict[str, Any]) -> bool:
     for words in tree.get("attributes", {}).values():
         loose = words.get("unique") == "true" and not (words.get("required") == "true" and
                                                        words.get("immutable") == "true")
-        if NEW_ATTRIBUTE & words.keys() or words["type"] == "counts" or loose:
+        if NEW_ATTRIBUTE & words.keys() or words["type"] in ("counts", "amounts") or loose:
             return True
     for words in tree["states"].values():
         if NEW_STATE & words.keys() or "at" in words.get("timeout", {}):
@@ -160,10 +164,12 @@ def read(source: str) -> Machine:
     types = {name: attribute.type for name, attribute in attributes.items()}
     states = {name: State(name, words.get("final") == "true", listed(words.get("has")),
                           listed(words.get("holds")),
-                          read_timeout(words["timeout"]) if "timeout" in words else None)
+                          read_timeout(words["timeout"]) if "timeout" in words else None,
+                          tuple(map(read_timeout, words.get("timeouts", []))))
               for name, words in tree["states"].items()}
     machine = Machine(tree["machine"], int(tree["version"]), tree["initial"], attributes,
-                      tree.get("resources", {}), states, uses_new_words(tree), types=types)
+                      tree.get("resources", {}), states, uses_new_words(tree), types=types,
+                      forget=expressions.duration(tree.get("forget", "")))
     for name, event in tree["events"].items():
         for words in event if isinstance(event, list) else [event]:
             if name == "create":

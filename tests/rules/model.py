@@ -4,13 +4,14 @@ The model prefers plain code to speed: held resources are counted from the state
 are needed, and a refused command restores the whole state.
 """
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import Optional
 
 from expressions import INT_MAX, Scope, Unfit, Value, named
-from machines import Attribute, Effect, Entry, Machine, State
+from machines import Attribute, Effect, Entry, Machine, State, Timeout
 
 SECOND = 10**6
 EFFECTS_MAX = 16
@@ -47,6 +48,10 @@ class Order:
     entered_version: int
     deadline: int  # 0 without a timeout.
     attributes: Attributes
+    # For each of the state's `timeouts` that has not fired, by its place in the list: its own time, and the
+    # time before which it must not fire.
+    pending: dict[int, tuple[int, int]] = field(default_factory=dict)
+    forgotten: bool = False
 
     @property
     def place(self) -> State:
@@ -112,10 +117,11 @@ def fits(attribute: Attribute, value: object) -> Optional[str]:
         if not isinstance(value, str):
             return "type"
         return None if value in attribute.values else "enum"
-    if kind == "counts":
+    if kind in ("counts", "amounts"):
         good = isinstance(value, dict) and len(value) <= 256 and all(
             1 <= len(name.encode()) <= 128 and isinstance(count, int) and
-            not isinstance(count, bool) and 1 <= count <= 2**53 for name, count in value.items())
+            not isinstance(count, bool) and (kind == "counts") <= count <= 2**53
+            for name, count in value.items())
     elif kind == "number":
         good = isinstance(value, (int, float)) and not isinstance(value, bool) and float(value) == value
     else:
@@ -127,7 +133,7 @@ def fits(attribute: Attribute, value: object) -> Optional[str]:
 
 def read_empty(attributes: Attributes, machine: Machine) -> Attributes:
     """Converts empty lists and maps to the declared type, because some languages cannot distinguish them."""
-    empty: dict[str, object] = {"list": [], "map": {}, "counts": {}}
+    empty: dict[str, object] = {"list": [], "map": {}, "counts": {}, "amounts": {}}
     return {name: empty.get(machine.types.get(name, ""), value) if value in ([], {}) else value
             for name, value in attributes.items()}
 
@@ -170,12 +176,16 @@ class World:
         self.base: Numbers = {}
         self.spent: Numbers = {}
         self.supplied: Numbers = {}
+        # For each machine that has had `forget`: the period, and a shorter one with the time of its start.
+        self.periods: dict[str, tuple[int, int, int]] = {}
         self.replays: dict[tuple[str, str], tuple[str, dict[str, object]]] = {}
 
     def add(self, machine: Machine) -> None:
         """Adds a definition. The first definition that uses a kind of resource decides whether that kind has
         the type `counts`."""
         self.machines.setdefault(machine.name, []).append(machine)
+        if machine.forget is not None or machine.name in self.periods:
+            self.change_period(machine.name, machine.forget or INT_MAX)
         for kind in machine.resources:
             self.kinds.setdefault(kind, machine.kind_type(kind) == "counts")
         starts = [entries for event in machine.events.values() for entries in event.values()]
@@ -391,10 +401,14 @@ class World:
             order = Order(operation.id, machine, entry.to, 1 if order is None else order.version + 1,
                           self.seq, self.now if order is None else order.created_at, self.now,
                           self.now, 1 if order is None else order.version + 1, 0, result)
+            if order.place.timeouts:
+                return self.scheduled(order, None, False, operation.actor == "timer")
             return self.timed(order, operation.actor == "timer")
         before = order
         order = replace(order, version=order.version + 1, seq=self.seq, updated_at=self.now,
                         attributes=result)
+        if order.place.timeouts:
+            return self.scheduled(order, before, entry.restart, operation.actor == "timer")
         timeout = order.place.timeout
         if timeout is None:
             return order
@@ -409,6 +423,27 @@ class World:
             return replace(order, deadline=0)
         least = SECOND if by_timer and timeout.at is not None else 0
         return replace(order, deadline=min(max(at, self.now + least), INT_MAX))
+
+    def scheduled(self, order: Order, before: Optional[Order], restart: bool, by_timer: bool) -> Order:
+        """Starts the `timeouts` that an event starts. `before` is None if the order enters the state."""
+        pending = dict(order.pending)
+        for place, timeout in enumerate(order.place.timeouts):
+            at = time_of(timeout, order, self.now)
+            if before is not None and timeout.at is None and not restart:
+                continue
+            if before is not None and timeout.at is not None:
+                was = time_of(timeout, before, self.now)
+                if at == was or place not in pending and at is not None and was is not None and at < was:
+                    continue
+            pending.pop(place, None)
+            if at is not None:
+                pause = SECOND if by_timer and timeout.at is not None else 0
+                pending[place] = min(max(at, 1), INT_MAX), self.now + pause
+        return self.with_pending(order, pending)
+
+    def with_pending(self, order: Order, pending: dict[int, tuple[int, int]]) -> Order:
+        deadline = min((max(*times, self.now) for times in pending.values()), default=0)
+        return replace(order, pending=pending, deadline=deadline)
 
     def record(self, order: Optional[Order], entry: Entry, operation: Operation, after: Order,
                scope: Scope, brought: Attributes, free: dict[str, Names]) -> Done:
@@ -485,8 +520,9 @@ class World:
                     self.restore(saved)
                     not_done = done.event.setdefault("not_done", [])
                     assert isinstance(not_done, list)
-                    not_done.append({"order": target, "event": effect.event or "create",
-                                     "code": refused.code})
+                    if len(not_done) < EFFECTS_MAX:
+                        not_done.append({"order": target, "event": effect.event or "create",
+                                         "code": refused.code})
         self.check_owed(done)
 
     def check_owed(self, done: Done) -> None:
@@ -522,10 +558,12 @@ class World:
             orders = [order for order in self.orders.values() if 0 < order.deadline <= until]
             if not orders:
                 self.now = until
+                self.forget_ended()
                 return
             if len(self.orders) > ORDERS_MAX:
                 break
             self.now = min(order.deadline for order in orders)
+            self.forget_ended()
             ids = [order.id for order in orders if order.deadline == self.now]
             first = min(ids, key=lambda id_: left.index(id_) if id_ in left else len(left))
             if first in left:
@@ -535,6 +573,12 @@ class World:
 
     def expire(self, order: Order) -> None:
         timeout = order.place.timeout
+        place = min((place for place, times in order.pending.items() if max(times) <= self.now),
+                    key=lambda place: (order.pending[place][0], place), default=None)
+        if place is not None:
+            timeout = order.place.timeouts[place]
+            self.orders[order.id] = replace(order, pending={
+                other: times for other, times in order.pending.items() if other != place})
         assert timeout is not None
         try:
             self.group([Operation(order.id, event=timeout.event, actor="timer")])
@@ -544,7 +588,70 @@ class World:
             if order.machine.new:
                 again = self.now + min(max((self.now - order.entered_at) // 2, 60 * SECOND),
                                        3600 * SECOND)
-            self.orders[order.id] = replace(order, deadline=again)
+            self.orders[order.id] = replace(order, deadline=again) if place is None else \
+                self.with_pending(order, {**order.pending, place: (order.pending[place][0], again)})
+
+    # -- Forgetting --------------------------------------------------------------------------
+
+    def period(self, machine: str) -> int:
+        period, shorter, start = self.periods.get(machine, (INT_MAX, INT_MAX, INT_MAX))
+        return shorter if self.now >= start else period
+
+    def change_period(self, machine: str, period: int) -> None:
+        """A longer period applies at once, a shorter one after a day or after itself."""
+        current = self.period(machine)
+        if period >= current:
+            self.periods[machine] = period, INT_MAX, INT_MAX
+        elif machine not in self.periods or self.periods[machine][1] != period:
+            self.periods[machine] = current, period, self.now + min(period, 86400 * SECOND)
+
+    def forget_ended(self) -> None:
+        for machine in self.periods:
+            ended = [order for order in self.orders.values()
+                     if order.machine.name == machine and order.place.final and not order.forgotten and
+                     order.entered_at + self.period(machine) <= self.now]
+            for order in sorted(ended, key=lambda order: order.seq):
+                self.forget(order)
+
+    def forget(self, order: Order) -> None:
+        personal = sorted({name for version in self.machines[order.machine.name]
+                           for name, attribute in version.attributes.items() if attribute.personal})
+
+        def without(attributes: object) -> Attributes:
+            assert isinstance(attributes, dict)
+            return {name: value for name, value in attributes.items() if name not in personal}
+
+        for event in self.events:
+            if event["id"] == order.id:
+                event["attributes"] = without(event["attributes"])
+                event["actor"] = None if "cause" in event else event["actor"]
+        self.seq += 1
+        self.orders[order.id] = replace(order, version=order.version + 1, seq=self.seq, forgotten=True,
+                                        updated_at=self.now, attributes=without(order.attributes))
+        self.events.append({"seq": self.seq, "id": order.id, "event": "@forget", "from": order.state,
+                            "to": order.state, "version": order.version + 1, "at": self.now,
+                            "actor": "timer", "attributes": dict.fromkeys(personal)})
+
+    # -- Indexes -----------------------------------------------------------------------------
+
+    def matches(self, machine: str, name: str, wanted: object) -> list[str]:
+        """Returns the ids of the orders that `match` finds, sorted."""
+        declared = [version.attributes[name] for version in self.machines[machine]
+                    if name in version.attributes]
+        loose = any(attribute.indexed == "loose" for attribute in declared)
+        items = any(attribute.indexed and attribute.type == "list" for attribute in declared)
+
+        def form(value: object) -> object:
+            return re.sub("[-/() \u00a0\u202f]", "", value).encode().lower() \
+                if loose and isinstance(value, str) else value
+
+        def values(value: object) -> list[object]:
+            if items and isinstance(value, list):
+                return [form(item) for item in value if isinstance(item, str)][:64]
+            return [form(value)]
+
+        return sorted(order.id for order in self.orders.values() if order.machine.name == machine and
+                      form(wanted) in values(order.attributes.get(name)))
 
 
 # -- Rules for a single order ------------------------------------------------------------------
@@ -552,9 +659,10 @@ class World:
 
 def due(order: Order, now: int) -> Optional[int]:
     """Returns the time at which a timeout that starts now expires, or None."""
-    timeout = order.place.timeout
-    if timeout is None:
-        return None
+    return None if order.place.timeout is None else time_of(order.place.timeout, order, now)
+
+
+def time_of(timeout: Timeout, order: Order, now: int) -> Optional[int]:
     if timeout.after is not None:
         return now + timeout.after
     value = order.attributes.get(timeout.at or "")
@@ -659,7 +767,10 @@ def work_out(machine: Machine, entry: Entry, scope: Scope, held: Attributes, id_
         else:
             result[name] = value
     if wrong:
-        raise Refused("invalid_attribute", attribute=min(wrong), why=wrong[min(wrong)])
+        name = min(wrong)
+        # If an amount is missing, Quorder names the attribute with the amounts.
+        raise Refused("invalid_attribute", why=wrong[name],
+                      attribute=named(entry.set[name]) if wrong[name] == "missing" else name)
     for effect in entry.then:
         if effect.create is not None and effect.order is not None:
             result.setdefault(effect.order, made_id(id_, f".{effect.order}.{version}"))
@@ -699,6 +810,8 @@ def outside(attribute: Attribute, result: Attributes) -> Optional[str]:
     value = result.get(attribute.name)
     if value is None:
         return None
+    if attribute.indexed and isinstance(value, list):
+        return "max" if len(value) > 64 else None if all(isinstance(item, str) for item in value) else "type"
     for why, limit in (("min", attribute.min), ("max", attribute.max)):
         if limit is None:
             continue

@@ -74,7 +74,7 @@ def replay(world: World, line: Line) -> Optional[list[dict[str, object]]]:
     known = world.replays.get((line["operations"][0]["id"], line["request_id"]))
     if known is None:
         return None
-    if known[0] != repr(content(line)):
+    if known[0] != repr(content(line)) and not world.orders[line["operations"][0]["id"]].forgotten:
         raise Refused("request_id_reused", seq=known[1]["seq"])
     return [{**known[1], "replayed": True}]
 
@@ -96,7 +96,8 @@ def perform(world: World, line: Line, answer: Optional[Line] = None) -> object:
         if line["do"] == "wait":
             events = [] if answer is None else answer["events"]
             world.wait(line["us"], [event["id"] for event in events
-                                    if event["actor"] == "timer" and "cause" not in event])
+                                    if event["actor"] == "timer" and "cause" not in event and
+                                    event["event"] != "@forget"])
             return {}
         if line["do"] == "machine":
             world.add(machines.read(line["source"]))
@@ -205,6 +206,10 @@ def difference(stage: Stage, scene: Scene) -> Optional[Difference]:
         if found is None and "uniques" in line:
             holders = [holder(world.orders, *asked) for asked in line["uniques"]]
             found = None if holders == answer["uniques"] else ("uniques", holders, answer["uniques"])
+        if found is None and "matches" in line:
+            ids = [world.matches(*asked) for asked in line["matches"]]
+            got = [sorted(one) for one in answer["matches"]]
+            found = None if ids == got else ("matches", ids, got)
         if found is not None:
             return Difference(place, *found)
     return not_conserved(comparison)

@@ -64,12 +64,13 @@ class Run:
     def fill(self, scene: Scene, world: World, sender: Sender, random: Random) -> None:
         for _ in range(SCENE_COMMANDS):
             self.add(scene, world, sender.command())
-            if random.random() < 0.003:
+            if random.random() < 0.004:
                 self.add(scene, world, {"do": "machine", "source": self.successor(random, world)})
+        self.add(scene, world, {**sender.question(), "uniques": []})
         for _ in range(2):  # Some orders can end only after others have ended.
             for line in sender.ending():
                 self.add(scene, world, line)
-        scene.lines.append(sender.question())
+        self.add(scene, world, sender.question())
 
     def add(self, scene: Scene, world: World, line: Line) -> None:
         result = perform(world, line)
@@ -77,6 +78,8 @@ class Run:
         scene.lines.append(line)
         for event in world.events:
             self.counts["events"] += 1
+            self.counts["orders forgotten"] += event["event"] == "@forget"
+            self.counts["reminders"] += event["event"] == "remind" and event["actor"] == "timer"
             for what, name in (("cause", "effects"), ("not_done", "effects not done"),
                                ("resources", "resources moved")):
                 self.counts[name] += what in event

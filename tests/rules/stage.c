@@ -17,7 +17,8 @@
  *   wait      `us`: time passes, and timeouts that are due expire
  *
  * If a step has the key `uniques`, a list of `[machine, attribute, value]`, the answer names the
- * orders that hold these values.
+ * orders that hold these values. With the key `matches`, a list of the same form, it names the
+ * orders that the newest index of each attribute finds.
  */
 #include <jansson.h>
 #include <stdio.h>
@@ -26,7 +27,9 @@
 #include "common/arena.h"
 #include "common/hash.h"
 #include "common/level.h"
+#include "machine/match.h"
 #include "rehearsal/rehearsal.h"
+#include "store/index.h"
 #include "store/resource.h"
 #include "store/store.h"
 #include "tools/json.h"
@@ -141,9 +144,7 @@ show_event(const struct stage *stage, const struct event_record *event)
     json_t *out = json_object();
     set_integer(out, "seq", (int64_t)event->seq);
     set_text(out, "id", event->id);
-    set_text(out, "event",
-             event->event == RECORD_NONE ? bytes_text("create")
-                                         : machine_event_name(definition->machine, event->event));
+    set_text(out, "event", definition_event_name(definition, event->event));
     set_text(out, "from", state_name(definition, event->from));
     set_text(out, "to", state_name(definition, event->to));
     set_integer(out, "version", (int64_t)event->version);
@@ -360,6 +361,51 @@ show_uniques(struct stage *stage, struct store_view *view, const json_t *asked)
     return holders;
 }
 
+/* Returns the ids that an index finds for `asked`, which is `[machine, attribute, string]`. */
+static json_t *
+find_matches(struct stage *stage, struct store_view *view, const json_t *asked)
+{
+    uint16_t machine = (uint16_t)registry_machine(registry_of(stage), REGISTRY_PUBLISHED,
+                                                  bytes_of(json_array_get(asked, 0)));
+    const struct machine_indexes *indexes =
+        registry_indexes(registry_of(stage), REGISTRY_PUBLISHED, machine);
+    const struct machine_index *index = &indexes->items[indexes->count - 1];
+    while (!bytes_equal(index->name, bytes_of(json_array_get(asked, 1)))) {
+        index--;
+    }
+    struct buf value = {0}, key = {0};
+    (void)json_to_messagepack(json_array_get(asked, 2), &value);
+    const struct attribute wanted = {index->name, VALUE_TEXT, buf_bytes(&value)};
+    const struct store_indexed from = {.machine = machine,
+                                       .attribute = index->number,
+                                       .value = match_key(index->form, &wanted, &key)};
+    struct store_matches *matches = store_matches_begin(view, &from, false);
+    json_t *ids = json_array();
+    struct bytes id, record;
+    for (uint32_t looks = UINT32_MAX; store_matches_next(matches, &looks, &id, &record);) {
+        json_add(ids, json_bytes(id));
+    }
+    store_matches_end(matches);
+    buf_free(&value);
+    buf_free(&key);
+    return ids;
+}
+
+static json_t *
+show_matches(struct stage *stage, const json_t *asked)
+{
+    json_t *item, *found = json_array();
+    size_t i;
+    store_fill_indexes(rehearsal_store(stage->rehearsal), UINT32_MAX);
+    struct store_view *view = store_view_begin(rehearsal_store(stage->rehearsal));
+    json_array_foreach(asked, i, item)
+    {
+        json_add(found, find_matches(stage, view, item));
+    }
+    store_view_end(view);
+    return found;
+}
+
 static void
 set_changes(struct stage *stage, const json_t *line, json_t *answer)
 {
@@ -375,6 +421,9 @@ set_changes(struct stage *stage, const json_t *line, json_t *answer)
         json_set(answer, "uniques", show_uniques(stage, view, asked));
     }
     store_view_end(view);
+    if (json_object_get(line, "matches") != NULL) {
+        json_set(answer, "matches", show_matches(stage, json_object_get(line, "matches")));
+    }
 }
 
 /* -- Steps ----------------------------------------------------------------------------------- */
@@ -552,6 +601,7 @@ begin(struct stage *stage)
         perror("stage: no room for a store");
         exit(1);
     }
+    rehearsal_apply_periods(stage->rehearsal);
     json_decref(stage->orders);
     json_decref(stage->resources);
     stage->orders = json_object();

@@ -94,7 +94,8 @@ can_split(struct execution *execution, const struct entry_header *header, struct
         if (!entry_next(&commands, &execution->commands, &command)) {
             return true; /* execute_commands() reports the damage. */
         }
-        forgets = forgets || command.kind == COMMAND_FORGET;
+        forgets = forgets || command.kind == COMMAND_FORGET ||
+                  (command.kind == COMMAND_KEEP && command.keep->action == KEEP_FORGET);
         removes = removes || is_removal(&command);
         for (uint32_t at = 0; at < command.operations_count; at++) {
             amends = amends || command.operations[at].kind == OPERATION_AMEND;

@@ -85,40 +85,46 @@ count_live(void *context, struct bytes name)
 
 /* -- Orders that a shorter `keep` removes ------------------------------------------------------ */
 
-/* `keep` in a definition is the period after which ended orders are removed. Adds a warning if the
- * new definition has a shorter period than the previous version, and some ended orders are already
- * older than the new period. */
+/* Adds a warning if the new definition has a shorter `keep` or `forget` than the previous version,
+ * and some ended orders are already older than the new period. `declared` reads the period from a
+ * definition. */
 static void
-warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_findings *found)
+warn_of_period(struct store_view *view, const struct machine *machine,
+               int64_t (*declared)(const struct machine *machine, struct bytes *text_out),
+               const char *consequence, struct machine_findings *found)
 {
-    struct machine *machine = machine_open(compiled);
     const struct registry *registry = store_registry(store_view_store(view));
-    QO_ASSERT(machine != NULL);
+    const struct definition *last =
+        registry_find(registry, REGISTRY_PUBLISHED, machine_name(machine), 0);
     struct bytes text;
-    int64_t keep_us = machine_keep(machine, &text), oldest;
-    int32_t number = registry_machine(registry, REGISTRY_PUBLISHED, machine_name(machine));
-    int64_t last_us =
-        number < 0
-            ? 0
-            : machine_keep(
-                  registry_find(registry, REGISTRY_PUBLISHED, machine_name(machine), 0)->machine,
-                  &text);
-    bool is_shorter = number >= 0 && keep_us > 0 && (last_us == 0 || keep_us < last_us);
+    int64_t period_us = declared(machine, &text), oldest;
+    int64_t last_us = last == NULL ? 0 : declared(last->machine, &text);
+    bool is_shorter = last != NULL && period_us > 0 && (last_us == 0 || period_us < last_us);
     if (is_shorter && found->warnings_count < MACHINE_FINDINGS_MAX) {
-        uint64_t first = keep_first(store_view_keep(view), (uint16_t)number);
+        uint64_t first = keep_first(store_view_keep(view), last->machine_number);
         int64_t now = log_time_estimate(store_view_applied(view)->time);
-        uint64_t end = keep_find_time(view, first, now - keep_us, &oldest);
+        uint64_t end = keep_find_time(view, first, now - period_us, &oldest);
         bool complete;
         uint32_t count =
-            keep_count_ended(view, (uint16_t)number, end, QO_KEEP_COUNT_MAX, &complete);
+            keep_count_ended(view, last->machine_number, end, QO_KEEP_COUNT_MAX, &complete);
         struct machine_error *warning = &found->warnings[found->warnings_count];
         *warning = (struct machine_error){.line = machine_version_line(machine),
                                           .column = machine_version_column(machine)};
         (void)snprintf(warning->why, sizeof warning->why,
-                       "within 24 hours, the new `keep` period removes %u%s ended orders", count,
+                       "within 24 hours, the new %s %u%s ended orders", consequence, count,
                        complete ? "" : " or more");
         found->warnings_count += count > 0;
     }
+}
+
+static void
+warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_findings *found)
+{
+    struct machine *machine = machine_open(compiled);
+    QO_ASSERT(machine != NULL);
+    warn_of_period(view, machine, machine_keep, "`keep` period removes", found);
+    warn_of_period(view, machine, machine_forget, "`forget` period applies to the personal data of",
+                   found);
     machine_close(machine);
 }
 

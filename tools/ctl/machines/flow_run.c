@@ -34,6 +34,7 @@ flow_run_open(void)
     }
     struct flow_run *run = mem_zalloc(sizeof *run);
     run->rehearsal = rehearsal;
+    rehearsal_apply_periods(rehearsal);
     run->decoder.level = LEVEL_NEWEST;
     return run;
 }

@@ -172,6 +172,9 @@ enum keep_action {
     /* Erases the personal data of event `from`, an amendment whose order was removed, unless `from`
      * is 0. Records that no other such event precedes `seq` (struct store_repair). */
     KEEP_REPAIR = 5,
+    /* LEVEL_6. Forgets the order of event `from` for the machine's `forget`, unless `from` is 0.
+     * Records that all such events before `seq` are done (apply/forget_due.h). */
+    KEEP_FORGET = 6,
 };
 
 /* Removes data whose retention period is over, or changes a hold. A hold has a name, and prevents
@@ -184,9 +187,9 @@ struct keep {
     struct bytes machine;
     bool has_seq; /* If false, the hold prevents every removal. */
     uint64_t seq;
-    /* KEEP_REMOVE: the number of the machine's latest definition when the leader computed `seq`. If
-     * the machine has a newer definition when the command is executed, nothing is removed, because
-     * the new retention period may be longer. */
+    /* KEEP_REMOVE, KEEP_FORGET: the number of the machine's latest definition when the leader
+     * computed `seq`. If the machine has a newer definition when the command is executed, nothing
+     * is removed, because the new retention period may be longer. */
     uint32_t definition;
     /* LEVEL_6. KEEP_REMOVE: none of the removed events precedes this seq; 0 if that is unknown. */
     uint64_t from;

@@ -61,6 +61,9 @@ const struct command_result *rehearsal_command(struct rehearsal *rehearsal,
  * REHEARSAL_TIMEOUTS_MAX were due. The clock is then at the last timeout that fired. */
 bool rehearsal_wait(struct rehearsal *rehearsal, int64_t us);
 
+/* From now on, rehearsal_wait() also applies the periods `keep` and `forget` of all machines. */
+void rehearsal_apply_periods(struct rehearsal *rehearsal);
+
 /* Returns false if the order does not exist. Sets `definition_out` to the order's definition. */
 bool rehearsal_order(struct rehearsal *rehearsal, struct bytes id, struct order_record *record_out,
                      const struct definition **definition_out);

@@ -42,6 +42,12 @@ struct store_repair {
     uint64_t next_seq, end_seq; /* The events that are left to examine, without `end_seq`. */
 };
 
+/* How far the period `forget` of a machine has been applied (apply/forget_due.h). */
+struct store_forget_mark {
+    uint64_t next_seq; /* 0 if the machine has no mark. */
+    uint32_t reclassified;
+};
+
 /* -- Writing: the state thread ------------------------------------------------------------- */
 
 /* The number of events that one entry may replace, at most QO_FORGET_EVENTS_MAX. */
@@ -65,6 +71,9 @@ bool store_get_forgotten(struct store *store, struct bytes id,
                          struct store_forgotten *forgotten_out);
 void store_delete_forgotten(struct store *store, struct bytes id);
 
+void store_put_forget_mark(struct store *store, uint16_t machine,
+                           const struct store_forget_mark *mark);
+
 /* Writes the row, or deletes it if no events are left. */
 void store_put_repair(struct store *store, const struct store_repair *repair);
 /* Returns false if there is nothing to repair. The state thread passes NULL as `view`, and reads
@@ -80,6 +89,8 @@ void store_needs_cleaning(struct store *store);
 /* Returns false if no order with this id was forgotten. */
 bool store_view_get_forgotten(struct store_view *view, struct bytes id,
                               struct store_forgotten *forgotten_out);
+
+struct store_forget_mark store_view_forget_mark(struct store_view *view, uint16_t machine);
 
 /* Iterates over the ids of all waiting orders, or of all forgotten orders. Starts after the id
  * `after`, or at the first id if `after` is BYTES_NONE. An id is valid until the next call. */

@@ -85,6 +85,15 @@ bool store_clean_events(struct store *store, bool all);
  * shorter than a day. Thread: any. */
 int64_t keep_period(const struct registry *registry, enum registry_view view, uint16_t machine,
                     int64_t time);
+/* Like keep_period(), for the period that `declared` reads from a definition: machine_keep() or
+ * machine_forget(). */
+struct period {
+    int64_t us;
+    int64_t until; /* When a shorter period takes effect, or INT64_MAX. */
+};
+struct period period_at(const struct registry *registry, enum registry_view view, uint16_t machine,
+                        int64_t time,
+                        int64_t (*declared)(const struct machine *machine, struct bytes *text_out));
 /* Searches the events with a seq of at least `from`, and returns the seq of the first one that is
  * not older than `time`. If all are older, returns the seq that the next new event will get.
  * `oldest_out` gets the time of the oldest event in the searched range. Thread: the view's. */

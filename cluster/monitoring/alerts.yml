@@ -211,6 +211,18 @@ groups:
           summary: "The consumer {{ $labels.consumer }} has given up {{ $value }} events"
           description: "Correct the cause, then use `quorderctl consumer retry` or `skip`."
 
+      # Fires for one day. The count is stored in the cluster, so restarts do not reset it. The last
+      # term stands for a consumer that had no samples a day ago.
+      - alert: QuorderConsumerLostEvents
+        expr: >-
+          max by (job, consumer) (quorder_consumer_lost_events_total)
+          - (max by (job, consumer) (max_over_time(quorder_consumer_lost_events_total[1d] offset 1d))
+             or 0 * max by (job, consumer) (quorder_consumer_lost_events_total)) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Retention has removed {{ $value }} failed events of the consumer {{ $labels.consumer }}"
+          description: "They will never be delivered. The nodes log `consumer_events_lost`. Handle dead letters sooner, or keep events longer."
+
       - alert: QuorderConsumerBehind
         expr: max by (job, consumer) (quorder_consumer_lag_seconds) > 600
         for: 5m

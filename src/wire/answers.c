@@ -229,11 +229,15 @@ put_time(struct buf *buf, const char *key, int64_t time)
 }
 
 void
-wire_put_consumer_put(struct buf *buf, bool created, bool changed, struct bytes warnings)
+wire_put_consumer_put(struct buf *buf, bool created, bool changed, uint32_t secret_version,
+                      struct bytes warnings)
 {
-    wire_put_map(buf, 2u + (warnings.size > 0));
+    wire_put_map(buf, 2u + (secret_version != 0) + (warnings.size > 0));
     put_boolean(buf, "created", created);
     put_boolean(buf, "changed", changed);
+    if (secret_version != 0) {
+        put_natural(buf, "secret_version", secret_version);
+    }
     if (warnings.size > 0) {
         wire_put_key(buf, "warnings");
         wire_put_object(buf, warnings);

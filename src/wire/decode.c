@@ -493,8 +493,7 @@ decode_param(struct decoding *d, const struct wire_param *param)
         return decode_reject(d, param, "is truncated");
     }
     if (param->has != 0) {
-        bool *has = (bool *)(at - param->offset + param->has);
-        *has = true;
+        *(bool *)(at - param->offset + param->has) = true;
     }
     switch (param->type) {
     case WIRE_TYPE_TEXT:

@@ -206,6 +206,17 @@ is_reserved_header(struct bytes name)
     return found;
 }
 
+/* Finds U+007F to U+009F, which text_is_valid() allows. */
+static bool
+has_high_control(struct bytes text)
+{
+    bool found = false;
+    for (size_t i = 0; i < text.size && !found; i++) {
+        found = text.data[i] == 0x7f || (i > 0 && text.data[i - 1] == 0xc2 && text.data[i] < 0xa0);
+    }
+    return found;
+}
+
 /* Reads headers[index]. Errors quote neither a value nor an invalid name, since both may contain a
  * secret. */
 static bool
@@ -227,6 +238,9 @@ read_header(struct decoding *d, const struct wire_param *param, struct header *h
     }
     if (!wire_next(&d->reader, &value) || !is_text_kind(&value)) {
         return decode_reject_field(d, field, "must be a string");
+    }
+    if (has_high_control(value.bytes)) {
+        return decode_reject_field(d, field, "must not contain a control character");
     }
     headers[index] = (struct header){name.bytes, value.bytes};
     return text_is_valid(value.bytes, TEXT_ONE_LINE) ||

@@ -57,7 +57,7 @@ class Notify(integration.Test):
         self.addCleanup(provider.shutdown)
         orders = {f"o-{i}": f"c-{i}" for i in range(5)}
         with self.cluster.client(self.rng) as client:
-            client.call("consumer.put", name="notify", machines=["order"], states=["SHIPPED"], retry_ms=[1])
+            client.call("consumer.put", name="notify", machines=["order"], enters=["SHIPPED"], retry_ms=[1])
             for order, customer in orders.items():
                 client.call("order.create", id=order, machine="order",
                             attributes=dict(SHOP, customer_id=customer))

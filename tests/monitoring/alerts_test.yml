@@ -293,6 +293,20 @@ tests:
           - {labels: '{alertname="QuorderConsumerBehind", consumer="mail"}', value: 1}
           - {labels: '{alertname="QuorderConsumerStopped", consumer="print"}', value: 1}
 
+  - name: retention removes failed events of a consumer; the alert ends after a day
+    interval: 5m
+    input_series:
+      - {series: 'quorder_consumer_lost_events_total{job="quorder", instance="a", consumer="mail"}', values: '0x3 2x300'}
+      - {series: 'quorder_consumer_lost_events_total{job="quorder", instance="a", consumer="print"}', values: '0x304'}
+    promql_expr_test:
+      - expr: 'count by (alertname, consumer) (ALERTS{alertstate="firing", consumer!=""})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorderConsumerLostEvents", consumer="mail"}', value: 1}
+      - expr: 'count by (alertname, consumer) (ALERTS{alertstate="firing", consumer!=""})'
+        eval_time: 25h
+        exp_samples: []
+
   - name: the certificate of a gateway expires in ten days
     interval: 30s
     input_series:

@@ -162,6 +162,8 @@ class Tour:
         self.call("consumer.take", name="mail")
         self.show("consumer.start", name="mail")
         self.show("consumer.remove", name="mail")
+        self.call("consumer.put", name="mail", url="https://shop.example/events")
+        self.call("consumer.remove", name="mail")
         for method in ("list", "take", "parked", "retry", "stop", "start", "remove"):
             self.fail("not_found", f"consumer.{method}", name="mail")
         for method in ("renew", "done"):

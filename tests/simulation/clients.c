@@ -102,6 +102,7 @@ static struct wish
 some_wish(void)
 {
     struct wish wish = {.order = some_order(), .note = 1 + (uint32_t)chance_below(100)};
+    wish.note = wish.note > 60 ? 1 : wish.note; /* A consumer matches this value. */
     const struct model_version *now = model_order_at(wish.order, UINT64_MAX);
     /* Most requests are valid, because rejected ones change nothing. */
     wish.create = now == NULL ? chance_permille(900) : chance_permille(50);

@@ -14,7 +14,7 @@ add_library(qo_ctl STATIC
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c
     orders/filters.c orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/refusals.c
     orders/resources.c
-    orders/consumers.c queue/consume.c
+    consumers/consumers.c consumers/put.c consumers/reasons.c consumers/since.c queue/consume.c
     queue/job.c queue/printed.c queue/signals.c queue/skipped.c queue/take.c)
 set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_include_directories(qo_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")

@@ -89,6 +89,12 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_EVENT] = LIST(events, FILTERS_MAX),
     [KEY_RETRY] = STRING(retry),
     [KEY_URL] = STRING(url),
+    [KEY_ENTERS] = LIST(enters, FILTERS_MAX),
+    [KEY_INCLUDE] = STRING(include),
+    [KEY_CONCURRENCY] = NATURAL(concurrency, 1, QO_CONSUMER_CONCURRENCY_MAX),
+    [KEY_HEADER] = LIST(headers, FILTERS_MAX),
+    [KEY_WORKER] = LIST(workers, FILTERS_MAX),
+    [KEY_SINCE] = TIME(since_us),
     [KEY_KEY] = STRING(key_path),
     [KEY_KIND] = STRING(kind),
     [KEY_TO_VERSION] = NATURAL(to_version, 1, UINT32_MAX),
@@ -328,7 +334,7 @@ arguments_find_command(struct ctl *ctl, bool help, int *status_out)
 static bool
 check_options(const struct ctl *ctl, const struct command *command)
 {
-    uint64_t rejected = ctl->given & ~command->options;
+    option_set rejected = ctl->given & ~command->options;
     for (uint32_t i = 0; rejected != 0 && i < option_specs_count; i++) {
         const struct option_spec *spec = &option_specs[i];
         if (spec->key >= KEY_OWN && (rejected & OWN(spec->key)) != 0) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "calls.h"
 #include "hints.h"
 #include "machines/cache.h"
 #include "tools/counts.h"
@@ -266,4 +267,59 @@ ctl_read_match(struct ctl *ctl, struct qo_attributes **match_out)
     }
     *match_out = match;
     return true;
+}
+
+/* Returns the names of all machines, or an empty list if they cannot be read. */
+static json_t *
+list_machines(struct ctl *ctl)
+{
+    struct qo_request *request = qo_request_new("machine.list", QO_EFFECT_NONE);
+    struct qo_result *result = ctl_look_up(ctl, request);
+    json_t *listed = result != NULL ? json_of_key(result, "machines") : NULL, *names = json_array();
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        json_add(names, json_incref(json_object_get(json_array_get(listed, i), "machine")));
+    }
+    json_decref(listed);
+    qo_result_free(result);
+    qo_request_free(request);
+    return names;
+}
+
+/* Returns the first of the machines that has the attribute of `name=value`, or NULL. */
+static const struct machine *
+find_declaring(struct machine_cache *cache, json_t *names, const char *text)
+{
+    struct bytes attribute = bytes_make(text, strcspn(text, "="));
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const struct machine *machine =
+            machine_cache_get(cache, json_string_value(json_array_get(names, i)), 0);
+        if (machine != NULL && machine_attribute_find(machine, attribute) >= 0) {
+            return machine;
+        }
+    }
+    return NULL;
+}
+
+bool
+ctl_read_match_of(struct ctl *ctl, const char *const machines[], uint32_t count,
+                  struct qo_attributes **match_out)
+{
+    struct machine_cache cache = {.ctl = ctl};
+    json_t *names = count == 0 ? list_machines(ctl) : json_array();
+    struct qo_attributes *match = qo_attributes_new();
+    bool is_valid = true;
+    for (uint32_t i = 0; i < count; i++) {
+        json_add(names, json_text(machines[i]));
+    }
+    for (uint32_t i = 0; i < ctl->matches_count && is_valid; i++) {
+        is_valid =
+            read_match(match, find_declaring(&cache, names, ctl->matches[i]), ctl->matches[i]);
+    }
+    machine_cache_free(&cache);
+    json_decref(names);
+    if (!is_valid) {
+        qo_attributes_free(match);
+    }
+    *match_out = is_valid ? match : NULL;
+    return is_valid;
 }

@@ -17,6 +17,10 @@ bool ctl_read_attributes(struct ctl *ctl, struct qo_attributes **attributes_out)
  * declares, except with --consistency local. The machine is named by the command's first argument,
  * or else by --machine. */
 bool ctl_read_match(struct ctl *ctl, struct qo_attributes **match_out);
+/* Like ctl_read_match(), for orders of several machines, or of all if `count` is 0. A string gets
+ * the type that the first machine with such an attribute declares. */
+bool ctl_read_match_of(struct ctl *ctl, const char *const machines[], uint32_t count,
+                       struct qo_attributes **match_out);
 
 /* Reads `name=value`, `name:=json` or `name@=time`. If the text is invalid, prints a message that
  * begins with `option` and returns false. */

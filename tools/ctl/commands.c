@@ -192,17 +192,26 @@ const struct command commands[] = {
     /* -- Consumers -- */
     {"consumer", "put", "NAME", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_RETRY) | OWN(KEY_URL) |
-         OWN(KEY_FROM_SEQ),
+         OWN(KEY_FROM_SEQ) | OWN(KEY_ENTERS) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_MATCH) |
+         OWN(KEY_INCLUDE) | OWN(KEY_CONCURRENCY) | OWN(KEY_HEADER) | OWN(KEY_WORKER) |
+         OWN(KEY_NEW_SECRET),
      "Create or change a consumer, whose events workers share.",
-     "  quorderctl consumer put mail --machine order --state SHIPPED\n"
-     "  quorderctl consumer put mail --machine order --event pay --event ship --retry 1s,1m,1h\n"
-     "  quorderctl consumer put shop --machine order --url https://shop.example/events\n\n"
-     "The command replaces the whole definition, but never moves the position of a consumer.\n",
+     "  quorderctl consumer put mail --machine order --enters SHIPPED --include customer_id\n"
+     "  quorderctl consumer put mail --machine order --enters PAID --enters SHIPPED --retry "
+     "1s,1m,1h\n"
+     "  quorderctl consumer put shop --enters PAID --match currency=EUR --url "
+     "https://shop.example/events\n"
+     "  quorderctl consumer put shop --new-secret\n\n"
+     "The command replaces the whole definition, but never moves the position of a consumer.\n"
+     "The secret, --worker and --header stay as they are unless they are given; a URL with "
+     "another\n"
+     "host drops the headers. --new-secret without other options changes only the secret.\n",
      run_consumer_put},
     {"consumer", "list", "[NAME]", 0, 1, READS, "List the consumers, or one of them.",
      "  quorderctl consumer list\n", run_consumer_list},
-    {"consumer", "status", "NAME", 1, 1, READS, "Show a consumer and its failed events.",
-     "  quorderctl consumer status mail\n", run_consumer_status},
+    {"consumer", "status", "NAME", 1, 1, READS,
+     "Show a consumer, why it waits, and its failed events.", "  quorderctl consumer status mail\n",
+     run_consumer_status},
     {"consumer", "secret", "NAME", 1, 1, OWN(KEY_KEY),
      "Print the secret that signs the webhooks of a consumer.",
      "  quorderctl consumer secret shop --key /etc/quorder/webhook.key\n", run_consumer_secret},
@@ -213,22 +222,25 @@ const struct command commands[] = {
      "Any number of workers can run. If the program exits with 0, the event is done; otherwise it\n"
      "is retried. The command runs until SIGTERM or Ctrl-C and finishes the current event first.\n",
      run_consumer_run},
-    {"consumer", "retry", "NAME [SEQ ...]", 1, 64, 0,
+    {"consumer", "retry", "NAME [SEQ ...]", 1, 64, OWN(KEY_AGAIN),
      "Retry failed events now: those given, or all.",
      "  quorderctl consumer retry mail\n"
-     "  quorderctl consumer retry mail 4711\n",
+     "  quorderctl consumer retry mail 4711\n"
+     "  quorderctl consumer retry mail 4711 --again    even if the event is done\n",
      run_consumer_retry},
     {"consumer", "skip", "NAME SEQ ...", 2, 64, 0,
      "Skip failed events, so that their orders continue.", "  quorderctl consumer skip mail 4711\n",
      run_consumer_skip},
-    {"consumer", "reset", "NAME", 1, 1, OWN(KEY_FROM_SEQ),
-     "Deliver events again, starting at --from-seq.",
-     "  quorderctl consumer reset mail --from-seq 4711\n\n"
+    {"consumer", "reset", "NAME", 1, 1, OWN(KEY_FROM_SEQ) | OWN(KEY_SINCE),
+     "Deliver events again, starting at --from-seq or --since.",
+     "  quorderctl consumer reset mail --from-seq 4711\n"
+     "  quorderctl consumer reset mail --since '2h ago'\n\n"
      "Failed events are discarded.\n",
      run_consumer_reset},
     {"consumer", "stop", "NAME", 1, 1, OWN(KEY_REASON), "Stop the delivery of events.",
      "  quorderctl consumer stop mail --reason 'new template'\n", run_consumer_stop},
-    {"consumer", "start", "NAME", 1, 1, 0, "Continue the delivery of events.",
+    {"consumer", "start", "NAME", 1, 1, 0,
+     "Continue the delivery of events after a stop or a pause.",
      "  quorderctl consumer start mail\n", run_consumer_start},
     {"consumer", "remove", "NAME", 1, 1, 0, "Remove a consumer.",
      "  quorderctl consumer remove mail\n", run_consumer_remove},

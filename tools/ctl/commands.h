@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "option_set.h"
 
 struct ctl;
 
@@ -21,7 +22,7 @@ struct command {
     const char *noun, *verb; /* `verb` is "" for a command of one word. */
     const char *arguments;   /* Their names, such as "ID EVENT"; "" if there are none. */
     int arguments_min, arguments_max;
-    uint64_t options; /* One bit for each accepted option: OWN() in ctl.h. */
+    option_set options; /* The accepted options. */
     const char *summary;
     /* The end of the command's help: example command lines, optionally followed by explanations.
      * Each line ends with '\n'. */

@@ -12,6 +12,7 @@
 
 #include "common/bytes.h"
 #include "common/limits.h"
+#include "option_set.h"
 #include "quorder.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
@@ -90,6 +91,14 @@ enum ctl_key {
     KEY_EVENT,
     KEY_RETRY,
     KEY_URL,
+    KEY_ENTERS,
+    KEY_INCLUDE,
+    KEY_CONCURRENCY,
+    KEY_HEADER,
+    KEY_WORKER,
+    KEY_NEW_SECRET,
+    KEY_SINCE,
+    KEY_AGAIN,
     KEY_MAY,
     KEY_ROLE,
     KEY_ONLY,
@@ -98,7 +107,7 @@ enum ctl_key {
     KEY_KIND,
     KEYS_END,
 };
-#define OWN(key) (UINT64_C(1) << ((key)-KEY_OWN))
+#define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
 
 enum { ATTRIBUTES_MAX = (int)QO_DECLARED_ATTRIBUTES_MAX, FILTERS_MAX = 256 };
 
@@ -116,7 +125,7 @@ struct ctl {
     const char *secret_file;     /* NULL without --secret-file. */
     struct root *root;           /* NULL without --secret-file. */
 
-    uint64_t given; /* The options from KEY_OWN on that the user has given, as OWN() bits. */
+    option_set given; /* The options from KEY_OWN on that the user has given, as OWN() bits. */
     const char *request_id;
     char request_id_made[33]; /* Holds `request_id` if it was generated; otherwise "". */
     const char *attributes[ATTRIBUTES_MAX];
@@ -149,9 +158,12 @@ struct ctl {
     uint64_t wait_ms;
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */
     /* Options of `consumer put`. */
-    const char *events[FILTERS_MAX];
-    uint32_t events_count;
-    const char *retry, *url;
+    const char *events[FILTERS_MAX], *enters[FILTERS_MAX], *headers[FILTERS_MAX],
+        *workers[FILTERS_MAX];
+    uint32_t events_count, enters_count, headers_count, workers_count;
+    const char *retry, *url, *include;
+    uint64_t concurrency;
+    int64_t since_us;     /* For `consumer reset`. */
     const char *key_path; /* For `consumer secret`. */
     bool waits;           /* `order take` has found no order; its next requests wait for one. */
 

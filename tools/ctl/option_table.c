@@ -108,6 +108,22 @@ const struct option_spec option_specs[] = {
     {KEY_RETRY, 0, "retry", "DURATION,...",
      "delays before each retry, such as 1s,10s,1h (default:\n1s,10s,1m,10m,1h)"},
     {KEY_URL, 0, "url", "URL", "address to which a gateway sends the events"},
+    {KEY_ENTERS, 0, "enters", "STATE",
+     "only events by which an order enters this state, without\nimports; repeatable"},
+    {KEY_INCLUDE, 0, "include", "NAME,...",
+     "add the order with these attributes to each event; '*' for all"},
+    {KEY_CONCURRENCY, 0, "concurrency", "N",
+     "events of a lease that a worker handles at once (default 1)"},
+    {KEY_HEADER, 0, "header", "'NAME: VALUE'",
+     "header for the requests to --url; repeatable; '' removes all"},
+    {KEY_WORKER, 0, "worker", "PRINCIPAL",
+     "only this principal and operators may work for the consumer;\nrepeatable; '' removes the "
+     "limit"},
+    {KEY_NEW_SECRET, 0, "new-secret", NULL, "replace the secret that signs the webhooks"},
+    {KEY_SINCE, 0, "since", "TIME",
+     "start with the first event at or after a time:\n2026-12-24T18:00:00Z, '2026-12-24 18:00' "
+     "(UTC), '2h ago'"},
+    {KEY_AGAIN, 0, "again", NULL, "deliver the given events again, even if they are done"},
     {KEY_MAY, 0, "may", "LIST",
      "comma-separated rights: read, write, amend, operate, admin,\nimpersonate"},
     {KEY_ROLE, 0, "role", "NAME", "a role, which events of machines may require; repeatable"},
@@ -118,7 +134,7 @@ const struct option_spec option_specs[] = {
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
-static_assert(KEYS_END - KEY_OWN <= 64, "OWN() has 64 bits, one for each option");
+static_assert(KEYS_END - KEY_OWN <= 128, "OWN() has 128 bits, one for each option");
 
 /* Help texts of options that have another meaning in one command. */
 static const struct {
@@ -154,10 +170,14 @@ static const struct {
     {run_order_refusals, KEY_MACHINE, "only this machine"},
     {run_access_put, KEY_MACHINE, "only orders of this machine; repeatable"},
     {run_order_take, KEY_LIMIT, "maximum number of orders (default 1, with --exec no limit)"},
-    {run_consumer_put, KEY_STATE, "only events that lead to this state; repeatable"},
+    {run_consumer_put, KEY_STATE,
+     "only events after which the order is in this state, also\ncorrections and imports; "
+     "repeatable"},
+    {run_consumer_put, KEY_MATCH,
+     "only events of orders with this value; repeatable, and all must\nmatch"},
     {run_consumer_put, KEY_FROM_SEQ,
      "for a new consumer: start with this event (default: the next)"},
-    {run_consumer_reset, KEY_FROM_SEQ, "the next event to deliver; 1 is the first; required"},
+    {run_consumer_reset, KEY_FROM_SEQ, "the next event to deliver; 1 is the first"},
     {run_consumer_stop, KEY_REASON, "reason that workers see (default: operator)"},
     {run_consumer_run, KEY_LIMIT, "maximum number of events (default: no limit)"},
     {run_consumer_run, KEY_WAIT, "exit after this time without an event (default: never)"},

@@ -28,10 +28,21 @@ consumer_answer_put(struct exchange *exchange)
     bool is_new = json_is_true(created);
     json_set(answer, "created", created);
     json_set(answer, "changed", json_of_key(exchange->result, "changed"));
+    json_t *warnings = json_of_key(exchange->result, "warnings");
+    if (json_is_array(warnings)) {
+        json_set(answer, "warnings", json_incref(warnings));
+    }
+    json_decref(warnings);
     if (is_new && json_is_string(json_object_get(exchange->given, "url"))) {
         char secret[SIGNING_SECRET_SIZE];
         const char *name = json_string_value(json_object_get(exchange->given, "name"));
         json_int_t version = json_integer_value(json_object_get(exchange->given, "secret_version"));
+        if (version == 0) { /* The cluster chooses a version above 1 if the name was used before. */
+            version = integer_of_key(exchange->result, "secret_version");
+        }
+        if (version > 1) {
+            json_set(answer, "secret_version", json_integer(version));
+        }
         webhooks_secret(exchange->gate->webhooks, name, version == 0 ? 1 : (uint32_t)version,
                         secret);
         json_set(answer, "secret", json_text(secret));

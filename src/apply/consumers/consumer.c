@@ -298,6 +298,10 @@ put_consumer(struct apply *apply, const struct consumer_command *command,
     }
     put->changed = replace_definition(&consumer, command->definition) || put->created;
     consumer.changed = put->changed;
+    if (put->created && command->definition.url.data != NULL &&
+        command->definition.secret_version == 0 && consumer.record.definition.secret_version > 1) {
+        put->secret_version = consumer.record.definition.secret_version;
+    }
     if (command->options.size > 0 && consumer_options_put(&consumer, command->options)) {
         put->changed = true;
     }

@@ -151,7 +151,8 @@ put_decided(struct node *node, struct request *request, const struct command_res
     QO_PRE(count == 1);
     if (!result->failed) {
         wire_put_consumer_put(request_result_begin(node, request), result->consumer->created,
-                              result->consumer->changed, buf_bytes(request->state));
+                              result->consumer->changed, result->consumer->secret_version,
+                              buf_bytes(request->state));
         request_answer_end(node, request);
         return;
     }

@@ -30,6 +30,7 @@ read_gauge(struct store_view *view, struct arena *arena, struct bytes name,
     const struct consumer_record *record = &state.record;
     *gauge = (struct consumer_gauge){.parked = record->waiting,
                                      .dead = record->dead,
+                                     .lost = record->lost,
                                      .blocked = record->blocked ||
                                                 record->orders >= QO_CONSUMER_ORDERS_MAX,
                                      .stopped = record->stopped.data != NULL};

@@ -21,7 +21,7 @@ struct consumer_gauges;
 /* The values that consumer.list also returns (include/PROTOCOL.md). */
 struct consumer_gauge {
     char name[QO_NAME_MAX + 1];
-    uint64_t lag, parked, dead;
+    uint64_t lag, parked, dead, lost;
     int64_t oldest_at; /* Time of the oldest event that is not done; 0 if all are done. */
     bool blocked, stopped;
 };

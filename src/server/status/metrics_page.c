@@ -200,6 +200,7 @@ enum consumer_gauge_kind {
     CONSUMER_GAUGE_SECONDS,
     CONSUMER_GAUGE_PARKED,
     CONSUMER_GAUGE_DEAD,
+    CONSUMER_GAUGE_LOST,
     CONSUMER_GAUGE_BLOCKED,
     CONSUMER_GAUGE_STOPPED,
 };
@@ -218,6 +219,8 @@ gauge_value(const struct metrics_sources *r, const struct consumer_gauge *gauge,
         return (double)gauge->parked;
     case CONSUMER_GAUGE_DEAD:
         return (double)gauge->dead;
+    case CONSUMER_GAUGE_LOST:
+        return (double)gauge->lost;
     case CONSUMER_GAUGE_BLOCKED:
         return gauge->blocked;
     case CONSUMER_GAUGE_STOPPED:
@@ -335,6 +338,9 @@ sample_certificate_expiry(const struct metrics_sources *r)
       sample_consumers(r, CONSUMER_GAUGE_PARKED))                                                  \
     X("consumer_dead_letters", "gauge", "Events that a consumer has given up.",                    \
       sample_consumers(r, CONSUMER_GAUGE_DEAD))                                                    \
+    X("consumer_lost_events_total", "counter",                                                     \
+      "Failed events of a consumer that retention has removed.",                                   \
+      sample_consumers(r, CONSUMER_GAUGE_LOST))                                                    \
     X("consumer_blocked", "gauge",                                                                 \
       "1 while a consumer is throttled after too many failures in a row or parked orders.",        \
       sample_consumers(r, CONSUMER_GAUGE_BLOCKED))                                                 \

@@ -85,5 +85,40 @@ class Leftovers(updates.Updates):
         self.cluster.digests()
 
 
+class Consumers(updates.Updates):
+    """Consumers of level 5 keep their meaning, and get the new parameters with the upgrade."""
+
+    release = RELEASE
+    machines = (VISIT.replace("keep: 1s", ""),)
+
+    def test_consumers_across_the_upgrade(self):
+        with self.cluster.client() as client:
+            client.call("consumer.put", name="old", states=["DONE"], url="shop", secret_version=4)
+            client.call("order.create", id="imported", machine="visit", state="DONE")
+            [before] = client.call("consumer.list")["consumers"]
+            for n in self.cluster.all():
+                self.restart_with(n, BUILD)
+                # The members of the older release must execute the same commands with the same result.
+                if n == 1:
+                    self.lead([n])
+                client.call("consumer.put", name="mixed", url="http://shop.example/", secret_version=n + 1)
+                client.call("consumer.remove", name="mixed")
+            self.cluster.digests()
+            self.assertEqual(client.call("consumer.list")["consumers"], [before])
+            for key, value in (("enters", ["DONE"]), ("skip_imported", True), ("match", {}), ("include", ["*"]),
+                               ("concurrency", 2), ("headers", {}), ("workers", [])):
+                details = self.refused(100, client.call, "consumer.put", name="new", **{key: value})
+                self.assertEqual((details["field"], details["reason"]), (key, "level"))
+            eventually(self.upgrade, what="the upgrade")
+            self.cluster.caught_up()
+            self.assertEqual(client.call("consumer.list")["consumers"], [dict(
+                before, enters=None, skip_imported=False, match=None, include=None, concurrency=1, headers=None,
+                workers=None, paused_until=None, lost=0, waiting=[])])
+            self.assertEqual(client.call("consumer.take", name="old")["events"][0]["event"], "@import")
+            client.call("consumer.put", name="old", enters=["DONE"])
+            self.assertEqual(client.call("consumer.list")["consumers"][0]["secret_version"], 4)
+            self.cluster.digests()
+
+
 if __name__ == "__main__":
     updates.main(RELEASE)

@@ -12,10 +12,14 @@
 #include "wire/response.h"
 #include "wire/writer.h"
 
-#define CONSUMER_NAME "workers"
+/* The first consumer gets all events. The second has the filters `enters` and `match`. */
+enum consumer_kind { CONSUMER_PLAIN, CONSUMER_FILTERED, CONSUMER_KINDS };
+static const char *const consumer_names[CONSUMER_KINDS] = {"workers", "filtered"};
 
 enum {
-    WORKERS = 6,
+    WORKERS = 7, /* The last one works for the filtered consumer. */
+    MATCHED_NOTE = 1,
+    PAUSE_MS_MAX = 100,
     EVENTS_MAX = 1 << 16,
     TAKEN_MAX = 8,
     LEASE_MS = 1000,
@@ -26,6 +30,7 @@ enum {
 
 struct worker {
     struct user user;
+    enum consumer_kind kind;
     char lease[CONSUMER_LEASE_MAX]; /* Empty unless the worker has results to report. */
     uint64_t failed[TAKEN_MAX];     /* The seqs of the lease's events that have failed. */
     uint32_t failed_count;
@@ -33,7 +38,8 @@ struct worker {
 
 static struct worker workers[WORKERS];
 static struct user operator_user;
-static bool created;
+static uint32_t created;           /* The number of consumers that exist. */
+static bool creating;              /* The operator waits for the answer to consumer.put. */
 static bool processed[EVENTS_MAX]; /* Indexed by the seq of the event. */
 
 uint64_t
@@ -50,10 +56,41 @@ workers_first_left(void)
 /* -- The operator ------------------------------------------------------------------------------ */
 
 static void
+put_names(struct buf *out, const char *key, const char *name)
+{
+    wire_put_text(out, bytes_text(key));
+    wire_put_array(out, 1);
+    wire_put_text(out, bytes_text(name));
+}
+
+/* Asks for any event once more. It may be done, leased, failed or not reached yet. */
+static void
+retry_again(struct user *user)
+{
+    struct buf *out = user_request(user, "consumer.retry", 3);
+    user_put_text(out, "name", consumer_names[chance_below(CONSUMER_KINDS)]);
+    wire_put_key(out, "again");
+    wire_put_boolean(out, true);
+    wire_put_key(out, "seqs");
+    wire_put_array(out, TAKEN_MAX);
+    for (uint64_t i = 0, seq = model_seq() + 1; i < TAKEN_MAX; i++, seq /= 2) {
+        wire_put_natural(out, model_seq() + 1 - chance_below(seq + 1));
+    }
+    user_send(user);
+}
+
+static void
 put_consumer(struct user *user)
 {
-    struct buf *out = user_request(user, "consumer.put", 5);
-    user_put_text(out, "name", CONSUMER_NAME);
+    struct buf *out = user_request(user, "consumer.put", created == CONSUMER_FILTERED ? 8 : 6);
+    user_put_text(out, "name", consumer_names[created]);
+    put_names(out, "include", "note");
+    if (created == CONSUMER_FILTERED) {
+        put_names(out, "enters", "PAID");
+        wire_put_key(out, "match");
+        wire_put_map(out, 1);
+        user_put_number(out, "note", MATCHED_NOTE);
+    }
     user_put_number(out, "from_seq", 1);
     user_put_number(out, "lease_ms", LEASE_MS);
     user_put_number(out, "max_failures", QO_CONSUMER_FAILURES_MAX);
@@ -68,10 +105,14 @@ put_consumer(struct user *user)
 static void
 operate(struct user *user)
 {
-    if (!created) {
+    creating = created < CONSUMER_KINDS;
+    if (creating) {
         put_consumer(user);
+    } else if (user_misbehaves(500)) {
+        retry_again(user);
     } else if (workers_first_left() != 0) {
-        user_put_text(user_request(user, "consumer.retry", 1), "name", CONSUMER_NAME);
+        user_put_text(user_request(user, "consumer.retry", 1), "name",
+                      consumer_names[CONSUMER_PLAIN]);
         user_send(user);
     } else {
         user_pause(user, OPERATOR_US);
@@ -82,8 +123,11 @@ static void
 operator_answered(struct user *user, enum qo_error error, struct bytes result)
 {
     (void)result;
-    created = created || error == QO_OK;
-    user_pause(user, OPERATOR_US + chance_between(0, OPERATOR_US));
+    /* In some runs, `note` is personal, so `match` is refused. */
+    bool has_created =
+        creating && (error == QO_OK || (created == CONSUMER_FILTERED && error == QO_BAD_REQUEST));
+    created += has_created;
+    user_pause(user, has_created ? 1 : OPERATOR_US + chance_between(0, OPERATOR_US));
 }
 
 /* -- Workers ----------------------------------------------------------------------------------- */
@@ -91,8 +135,9 @@ operator_answered(struct user *user, enum qo_error error, struct bytes result)
 static void
 report_results(struct worker *worker)
 {
-    struct buf *out = user_request(&worker->user, "consumer.done", 3);
-    user_put_text(out, "name", CONSUMER_NAME);
+    struct buf *out = user_request(&worker->user, "consumer.done", 4);
+    user_put_text(out, "name", consumer_names[worker->kind]);
+    user_put_number(out, "pause_ms", user_misbehaves(20) ? chance_below(PAUSE_MS_MAX) : 0);
     user_put_text(out, "lease", worker->lease);
     wire_put_key(out, "failed");
     wire_put_array(out, worker->failed_count);
@@ -112,7 +157,7 @@ work(struct user *user)
         return;
     }
     struct buf *out = user_request(user, "consumer.take", 3);
-    user_put_text(out, "name", CONSUMER_NAME);
+    user_put_text(out, "name", consumer_names[worker->kind]);
     user_put_number(out, "limit", 1 + chance_below(TAKEN_MAX));
     user_put_wait(out);
     user_send(user);
@@ -128,6 +173,34 @@ earlier_event(uint64_t seq, uint32_t order)
     return seq;
 }
 
+/* Checks that an event passes the filter `enters`, and that its `order` is a state that the order
+ * had at the event or later. */
+static void
+check_selected(const struct worker *worker, struct wire_reader reader)
+{
+    struct wire_event event;
+    bool read = wire_read_event(&reader, &event);
+    QO_ASSERT(read);
+    const struct model_event *expected = model_event_at(event.seq), *later = expected;
+    EXPECT(worker->kind == CONSUMER_PLAIN ||
+               (expected->to == STATE_PAID && expected->from != STATE_PAID),
+           "event %llu does not enter PAID", (unsigned long long)event.seq);
+    if (event.order.data == NULL) {
+        EXPECT(model_first_kept() > 1, "event %llu has no order", (unsigned long long)event.seq);
+        return;
+    }
+    struct wire_reader version = wire_reader_of(user_field(event.order, "version")),
+                       state = wire_reader_of(user_field(event.order, "state"));
+    uint64_t wanted = wire_read_natural(&version);
+    for (uint64_t seq = event.seq + 1;
+         later != NULL && (later->order != expected->order || later->version != wanted); seq++) {
+        later = model_event_at(seq);
+    }
+    EXPECT(later != NULL &&
+               bytes_equal(wire_read_text(&state), bytes_text(model_state_name(later->to))),
+           "event %llu includes a state that its order never had", (unsigned long long)event.seq);
+}
+
 /* Processes the events of a lease, and notes some as failed. After a failed event, skips the later
  * events of the same order. The cluster delivers them again. */
 static void
@@ -137,20 +210,22 @@ process_events(struct worker *worker, const struct wire_page *page)
     bool parked[MODEL_ORDERS] = {false};
     worker->failed_count = 0;
     for (uint32_t i = 0; i < page->count; i++) {
+        const struct wire_reader start = reader;
         uint64_t seq = truth_received(worker->user.member, &reader);
+        check_selected(worker, start);
         QO_ASSERT(seq < EVENTS_MAX);
         uint32_t order = model_event_at(seq)->order;
         uint64_t earlier = earlier_event(seq, order);
         if (parked[order]) {
             continue;
         }
-        EXPECT(earlier == 0 || processed[earlier],
+        EXPECT(worker->kind == CONSUMER_FILTERED || earlier == 0 || processed[earlier],
                "a worker gets event %llu of order %u before event %llu", (unsigned long long)seq,
                order, (unsigned long long)earlier);
         if (user_misbehaves(30)) {
             worker->failed[worker->failed_count++] = seq;
             parked[order] = true;
-        } else {
+        } else if (worker->kind == CONSUMER_PLAIN) {
             processed[seq] = true;
         }
     }
@@ -190,6 +265,7 @@ workers_start(void)
     static const struct user_kind worker_kind = {.act = work, .answered = worker_answered};
     user_start(&operator_user, &operator_kind);
     for (unsigned i = 0; i < WORKERS; i++) {
+        workers[i].kind = i + 1 == WORKERS ? CONSUMER_FILTERED : CONSUMER_PLAIN;
         user_start(&workers[i].user, &worker_kind);
     }
 }

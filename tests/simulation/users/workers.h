@@ -1,7 +1,9 @@
 /*
  * workers: users that share the events of a consumer with consumer.take and consumer.done. A lease
  * reserves some events for one worker for a limited time. Workers fail to process some events, and
- * let some leases expire. An operator creates the consumer, and retries its dead letters.
+ * let some leases expire. Sometimes they pause the consumer. An operator creates the consumer,
+ * retries its dead letters, and has events delivered again. A second consumer has `enters` and
+ * `match`.
  *
  * This module checks that each event is processed after all earlier events of its order. The state
  * of the consumer (positions, leases, and orders that wait after a failed event) is checked

@@ -173,7 +173,7 @@ static void
 every_option_belongs_to_a_command(void **state)
 {
     (void)state;
-    uint64_t taken = 0;
+    option_set taken = 0;
     for (uint32_t i = 0; i < commands_count; i++) {
         taken |= commands[i].options;
     }

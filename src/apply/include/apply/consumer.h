@@ -106,9 +106,10 @@ bool consumer_failure_next(struct cursor *failed, struct consumer_failure *failu
 
 /* The result of a command. If the command has failed, only `refused` is valid. */
 struct consumer_result {
-    bool again;   /* LEASE, EXPIRE: the leader must search again. */
-    bool created; /* PUT */
-    bool changed; /* PUT */
+    bool again;              /* LEASE, EXPIRE: the leader must search again. */
+    bool created;            /* PUT */
+    bool changed;            /* PUT */
+    uint32_t secret_version; /* PUT: as in the protocol's result, or 0. */
     /* DONE: the command is a repeat, and returns the outcomes of its first execution. */
     bool replayed;
     bool refused;   /* DONE: the command failed because of one of its operations. */

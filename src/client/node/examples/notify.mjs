@@ -1,5 +1,5 @@
 // Sends a message to the customer when an order is shipped. Start as many of these workers as you need:
-//     quorderctl consumer put notify --machine order --state SHIPPED
+//     quorderctl consumer put notify --machine order --enters SHIPPED
 //     node notify.mjs 127.0.0.1:7401,127.0.0.1:7402 http://127.0.0.1:8025/messages
 
 import { Client } from 'quorder';

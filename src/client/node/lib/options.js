@@ -46,7 +46,8 @@ const OPTIONS = {
   'feed.subscribe': [...FILTER, 'credit', 'node', 'signal'],
   'consumer.put': [
     ...CALL, 'machines', 'states', 'events', 'fromSeq', 'leaseMs', 'retryMs', 'maxLeases', 'maxFailures',
-    'skipDead', 'url', 'secretVersion',
+    'skipDead', 'url', 'secretVersion', 'enters', 'skipImported', 'match', 'include', 'concurrency',
+    'headers', 'workers',
   ],
   'consumer.list': READ,
   'consumer.parked': [...PAGE, 'dead'],

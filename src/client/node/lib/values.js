@@ -188,7 +188,7 @@ export async function* decodeMessages(stream) {
   }
 }
 
-const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'limits', 'store', 'states']);
+const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'headers', 'limits', 'match', 'store', 'states']);
 
 /**
  * Whether the keys inside the value are data, such as the names of attributes, and must not be converted to

@@ -1,6 +1,6 @@
 """Sends a message to the customer when an order is shipped. Start as many of these workers as you need:
 
-    quorderctl consumer put notify --machine order --state SHIPPED
+    quorderctl consumer put notify --machine order --enters SHIPPED
     python3 notify.py 127.0.0.1:7401,127.0.0.1:7402 http://127.0.0.1:8025/messages
 """
 

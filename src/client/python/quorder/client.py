@@ -435,15 +435,23 @@ class AsyncClient:
                            retry_ms: Optional[Sequence[int]] = None, max_leases: Optional[int] = None,
                            max_failures: Optional[int] = None, skip_dead: Optional[bool] = None,
                            url: Optional[str] = None, secret_version: Optional[int] = None,
+                           enters: Optional[Sequence[str]] = None, skip_imported: Optional[bool] = None,
+                           match: Optional[Mapping[str, Any]] = None, include: Optional[Sequence[str]] = None,
+                           concurrency: Optional[int] = None, headers: Optional[Mapping[str, str]] = None,
+                           workers: Optional[Sequence[str]] = None,
                            timeout: Optional[float] = None) -> Record:
-        """Creates a consumer, or replaces its whole definition: omitted options get their defaults. A new
-        consumer starts at `from_seq`, by default with the next event; an existing one keeps its position.
-        With `url`, gateways deliver the events as webhooks. Returns `created` and `changed`."""
+        """Creates a consumer, or replaces its whole definition: omitted options get their defaults, except
+        `secret_version`, `headers` and `workers`. A new consumer starts at `from_seq`, by default with the
+        next event; an existing one keeps its position. With `url`, gateways deliver the events as webhooks.
+        The options from `enters` on need cluster level 6. Returns `created` and `changed`, and `warnings`
+        if no definition has one of the names."""
         return await self.call("consumer.put", {
             "name": name, "machines": machines, "states": states, "events": events, "from_seq": from_seq,
             "lease_ms": lease_ms, "retry_ms": retry_ms, "max_leases": max_leases,
             "max_failures": max_failures, "skip_dead": skip_dead, "url": url,
-            "secret_version": secret_version}, timeout=timeout)
+            "secret_version": secret_version, "enters": enters, "skip_imported": skip_imported,
+            "match": match, "include": include, "concurrency": concurrency, "headers": headers,
+            "workers": workers}, timeout=timeout)
 
     async def get_consumer(self, name: str, /, *, timeout: Optional[float] = None) -> Consumer:
         """Returns the definition and the state of a consumer."""

@@ -91,6 +91,12 @@
 #define QO_CONSUMER_ERROR_MAX 256u
 #define QO_CONSUMER_REASON_MAX 256u
 #define QO_CONSUMER_URL_MAX 2048u
+#define QO_CONSUMER_CONCURRENCY_MAX 256u
+#define QO_CONSUMER_HEADERS_MAX 16u
+#define QO_CONSUMER_HEADERS_BYTES_MAX 4096u /* All names and values of a consumer's headers. */
+#define QO_CONSUMER_PAUSE_MS_MAX 3600000u   /* The longest pause that a worker can request. */
+#define QO_CONSUMER_WARNINGS_MAX 100u       /* Warnings in one result of consumer.put. */
+#define QO_CONSUMER_WAITING_MAX 256u        /* Waiting workers that are listed for one consumer. */
 #define QO_HOLDS_MAX 16u
 /* keep.status counts a machine's ended orders whose retention period is over, up to this number. */
 #define QO_KEEP_COUNT_MAX 20000u

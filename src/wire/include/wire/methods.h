@@ -31,14 +31,6 @@
 #include "common/bytes.h"
 #include "common/right.h"
 
-/* Limits of the consumer.* methods. */
-#define QO_CONSUMER_CONCURRENCY_MAX 256u
-#define QO_CONSUMER_HEADERS_MAX 16u
-#define QO_CONSUMER_HEADERS_BYTES_MAX 4096u /* All names and values of a consumer's headers. */
-#define QO_CONSUMER_PAUSE_MS_MAX 3600000u   /* The longest pause that a worker can request. */
-#define QO_CONSUMER_WARNINGS_MAX 100u       /* Warnings in one result of consumer.put. */
-#define QO_CONSUMER_WAITING_MAX 256u        /* Waiting workers that are listed for one consumer. */
-
 /* The node that answers a request. */
 enum wire_class {
     WIRE_CLASS_LOCAL,        /* The node that received it, even without a leader. */

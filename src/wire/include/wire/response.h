@@ -73,8 +73,9 @@ void wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten)
 void wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id);
 void wire_put_machine(struct buf *buf, const struct wire_machine *machine);
 void wire_put_status(struct buf *buf, const struct wire_status *status);
-/* `warnings` is an encoded list. If it is empty, the key is omitted. */
-void wire_put_consumer_put(struct buf *buf, bool created, bool changed, struct bytes warnings);
+/* `warnings` is an encoded list. Keys are omitted if it is empty, or if `secret_version` is 0. */
+void wire_put_consumer_put(struct buf *buf, bool created, bool changed, uint32_t secret_version,
+                           struct bytes warnings);
 /* The value of an event's key `order`. `attributes` is an attribute list. */
 void wire_put_included(struct buf *buf, struct bytes state, uint64_t version,
                        struct bytes attributes);

@@ -1,5 +1,7 @@
-/* The `consumer` commands, except `consumer run`. A consumer is a named position in the feed, whose
- * events the cluster shares among workers. Thread: main. */
+/* The `consumer` commands, except `put` and `run`. A consumer is a named position in the feed,
+ * whose events the cluster shares among workers. Thread: main. */
+#include "consumers/consumers.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -12,10 +14,13 @@
 #include "tools/signing.h"
 
 static const struct table_column columns[] = {
-    {"NAME", "name", TABLE_PLAIN},       {"STATE", "state", TABLE_PLAIN},
-    {"LAG", "lag", TABLE_PLAIN},         {"OLDEST", "oldest_at", TABLE_TIME},
-    {"PARKED", "parked", TABLE_PLAIN},   {"DEAD", "dead", TABLE_PLAIN},
-    {"WORKERS", "workers", TABLE_PLAIN},
+    {"NAME", "name", TABLE_PLAIN},
+    {"STATE", "state", TABLE_PLAIN},
+    {"LAG", "lag", TABLE_PLAIN},
+    {"OLDEST", "oldest_at", TABLE_TIME},
+    {"PARKED", "parked", TABLE_PLAIN},
+    {"DEAD", "dead", TABLE_PLAIN},
+    {"WORKERS", "leases_count", TABLE_PLAIN},
 };
 static const struct table_column failed_columns[] = {
     {"SEQ", "seq", TABLE_PLAIN},           {"ORDER", "id", TABLE_PLAIN},
@@ -25,11 +30,10 @@ static const struct table_column failed_columns[] = {
 enum {
     COLUMNS = sizeof columns / sizeof columns[0],
     FAILED_COLUMNS = sizeof failed_columns / sizeof failed_columns[0],
-    RETRY_TEXT_MAX = 512,
 };
 
-static struct qo_request *
-make_request(const struct ctl *ctl, const char *method, enum qo_effect effect)
+struct qo_request *
+consumer_request(const struct ctl *ctl, const char *method, enum qo_effect effect)
 {
     struct qo_request *request = qo_request_new(method, effect);
     if (ctl->arguments_count > 0) {
@@ -38,12 +42,24 @@ make_request(const struct ctl *ctl, const char *method, enum qo_effect effect)
     return request;
 }
 
-/* Sends the request, and prints an object with those keys of the result that `keys` lists. If
- * `keys` is empty, the object is empty, and the table format prints nothing. Frees the request. */
-static int
-call_and_print(struct ctl *ctl, struct qo_request *request, const char *const keys[])
+/* Prints the result's warnings to standard error, and adds them to `object`. */
+static void
+print_warnings(const struct qo_result *result, json_t *object)
 {
-    struct qo_result *result = ctl_call(ctl, request);
+    json_t *warnings = json_of_key(result, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        fprintf(stderr, "Warning: %s\n", json_string_value(json_array_get(warnings, i)));
+    }
+    if (json_array_size(warnings) > 0) {
+        json_set(object, "warnings", json_incref(warnings));
+    }
+    json_decref(warnings);
+}
+
+/* Does the part of consumer_call() that follows the call. Frees nothing. */
+static int
+print_result(struct ctl *ctl, struct qo_result *result, const char *const keys[])
+{
     int status = ctl_check_result(ctl, result);
     json_t *object = json_object();
     struct table_column shown[2] = {0};
@@ -52,17 +68,28 @@ call_and_print(struct ctl *ctl, struct qo_request *request, const char *const ke
         json_set(object, keys[count], json_of_key(result, keys[count]));
         shown[count] = (struct table_column){keys[count], keys[count], TABLE_PLAIN};
     }
+    if (status == EXIT_OK) {
+        print_warnings(result, object);
+    }
     if (status == EXIT_OK && (count > 0 || ctl->format != FORMAT_TABLE)) {
         ctl_print_object(ctl, object, shown, count);
     }
     json_decref(object);
+    return status;
+}
+
+int
+consumer_call(struct ctl *ctl, struct qo_request *request, const char *const keys[])
+{
+    struct qo_result *result = ctl_call(ctl, request);
+    int status = print_result(ctl, result, keys);
     qo_result_free(result);
     qo_request_free(request);
     return status;
 }
 
-static void
-set_raw(struct qo_request *request, const char *key, json_t *value)
+void
+consumer_set_json(struct qo_request *request, const char *key, json_t *value)
 {
     struct buf raw = {0};
     (void)json_to_messagepack(value, &raw);
@@ -71,86 +98,30 @@ set_raw(struct qo_request *request, const char *key, json_t *value)
     json_decref(value);
 }
 
-/* -- Definitions ----------------------------------------------------------------------------- */
-
-/* Reads delays such as "1s,10s". */
-static bool
-read_delays(const char *text, json_t *delays)
-{
-    char copy[RETRY_TEXT_MAX], *rest = copy;
-    if (strlen(text) >= sizeof copy) {
-        fprintf(stderr, "quorderctl: --retry is too long.\n");
-        return false;
-    }
-    (void)snprintf(copy, sizeof copy, "%s", text);
-    while (rest != NULL) {
-        uint64_t ms = 0;
-        char *delay = strsep(&rest, ",");
-        if (!parse_duration_ms("--retry", delay, QO_CONSUMER_RETRY_MS_MAX, &ms)) {
-            return false;
-        }
-        json_add(delays, json_natural(ms));
-    }
-    return true;
-}
-
-int
-run_consumer_put(struct ctl *ctl)
-{
-    static const char *const keys[] = {"created", "changed", NULL};
-    struct qo_request *request = make_request(ctl, "consumer.put", QO_EFFECT_WRITE);
-    json_t *delays = json_array();
-    if (ctl->retry != NULL && !read_delays(ctl->retry, delays)) {
-        json_decref(delays);
-        qo_request_free(request);
-        return EXIT_USAGE;
-    }
-    if (ctl->machines_count > 0) {
-        (void)qo_request_set_texts(request, "machines", ctl->machines, ctl->machines_count);
-    }
-    if (ctl->states_count > 0) {
-        (void)qo_request_set_texts(request, "states", ctl->states, ctl->states_count);
-    }
-    if (ctl->events_count > 0) {
-        (void)qo_request_set_texts(request, "events", ctl->events, ctl->events_count);
-    }
-    if (ctl->url != NULL) {
-        (void)qo_request_set_text(request, "url", ctl->url);
-    }
-    if ((ctl->given & OWN(KEY_FROM_SEQ)) != 0) {
-        (void)qo_request_set_integer(request, "from_seq", (int64_t)ctl->from_seq);
-    }
-    if (ctl->retry != NULL) {
-        set_raw(request, "retry_ms", json_incref(delays));
-    }
-    json_decref(delays);
-    return call_and_print(ctl, request, keys);
-}
-
 /* -- Lists ----------------------------------------------------------------------------------- */
 
-/* Adds two keys for the table: `state`, with the reason if the consumer is stopped, and `workers`,
- * the number of leases. A worker has a lease while it handles events. */
+/* Adds two keys for the table: `state`, with the reason if the consumer is stopped, and
+ * `leases_count`, the number of leases. A worker has a lease while it handles events. */
 static void
 add_summary(json_t *consumer)
 {
     const char *stopped = json_string_value(json_object_get(consumer, "stopped"));
     char state[QO_CONSUMER_REASON_MAX + 16];
     (void)snprintf(state, sizeof state, "%s%s",
-                   stopped != NULL                                      ? "stopped: "
-                   : json_is_true(json_object_get(consumer, "blocked")) ? "blocked"
-                                                                        : "running",
+                   stopped != NULL                                              ? "stopped: "
+                   : json_is_true(json_object_get(consumer, "blocked"))         ? "blocked"
+                   : json_is_integer(json_object_get(consumer, "paused_until")) ? "paused"
+                                                                                : "running",
                    stopped != NULL ? stopped : "");
     json_set(consumer, "state", json_text(state));
-    json_set(consumer, "workers",
+    json_set(consumer, "leases_count",
              json_natural(json_array_size(json_object_get(consumer, "leases"))));
 }
 
-/* Sends and frees the request. Returns the consumers in its result, or NULL after a failure. Sets
- * the exit status. */
-static json_t *
-fetch_consumers(struct ctl *ctl, struct qo_request *request, int *status_out)
+json_t *
+consumers_fetch(struct ctl *ctl, int *status_out)
 {
+    struct qo_request *request = consumer_request(ctl, "consumer.list", QO_EFFECT_NONE);
     ctl_set_consistency(ctl, request);
     struct qo_result *result = ctl_call(ctl, request);
     *status_out = ctl_check_result(ctl, result);
@@ -172,8 +143,7 @@ int
 run_consumer_list(struct ctl *ctl)
 {
     int status = EXIT_OK;
-    json_t *consumers =
-        fetch_consumers(ctl, make_request(ctl, "consumer.list", QO_EFFECT_NONE), &status);
+    json_t *consumers = consumers_fetch(ctl, &status);
     if (consumers != NULL) {
         ctl_print_rows(ctl, consumers, columns, COLUMNS);
         json_decref(consumers);
@@ -181,16 +151,36 @@ run_consumer_list(struct ctl *ctl)
     return status;
 }
 
+/* Prints the columns of the list, and those further lines that have something to show. */
+static void
+print_status(struct ctl *ctl, json_t *consumer)
+{
+    static const struct table_column optional[] = {{"LOST", "lost", TABLE_PLAIN},
+                                                   {"WAITING", "waiting", TABLE_PLAIN},
+                                                   {"REASON", "reason", TABLE_PLAIN}};
+    enum { OPTIONAL = sizeof optional / sizeof optional[0] };
+    struct table_column shown[COLUMNS + OPTIONAL];
+    uint32_t count = COLUMNS;
+    memcpy(shown, columns, sizeof columns);
+    json_set(consumer, "reason", consumer_reason(consumer));
+    for (uint32_t i = 0; i < OPTIONAL; i++) {
+        json_t *value = json_object_get(consumer, optional[i].key);
+        if (json_integer_value(value) > 0 || json_array_size(value) > 0 || json_is_string(value)) {
+            shown[count++] = optional[i];
+        }
+    }
+    ctl_print_object(ctl, consumer, shown, count);
+}
+
 int
 run_consumer_status(struct ctl *ctl)
 {
     int status = EXIT_OK;
-    json_t *consumers =
-        fetch_consumers(ctl, make_request(ctl, "consumer.list", QO_EFFECT_NONE), &status);
+    json_t *consumers = consumers_fetch(ctl, &status);
     if (consumers == NULL) {
         return status;
     }
-    struct qo_request *request = make_request(ctl, "consumer.parked", QO_EFFECT_NONE);
+    struct qo_request *request = consumer_request(ctl, "consumer.parked", QO_EFFECT_NONE);
     ctl_set_consistency(ctl, request);
     struct qo_result *result = ctl_call(ctl, request);
     status = ctl_check_result(ctl, result);
@@ -199,7 +189,7 @@ run_consumer_status(struct ctl *ctl)
         if (ctl->format != FORMAT_TABLE) {
             json_set(consumer, "failed", json_incref(failed));
         }
-        ctl_print_object(ctl, consumer, columns, COLUMNS);
+        print_status(ctl, consumer);
         if (ctl->format == FORMAT_TABLE && json_array_size(failed) > 0) {
             printf("\n");
             ctl_print_rows(ctl, failed, failed_columns, FAILED_COLUMNS);
@@ -225,8 +215,7 @@ run_consumer_secret(struct ctl *ctl)
     if (!signing_key_read("quorderctl", ctl->key_path, &key)) {
         return EXIT_ERROR;
     }
-    json_t *consumers =
-        fetch_consumers(ctl, make_request(ctl, "consumer.list", QO_EFFECT_NONE), &status);
+    json_t *consumers = consumers_fetch(ctl, &status);
     if (consumers == NULL) {
         return status;
     }
@@ -254,7 +243,8 @@ static int
 handle_events(struct ctl *ctl, const char *method)
 {
     static const char *const keys[] = {"count", NULL};
-    struct qo_request *request = make_request(ctl, method, QO_EFFECT_WRITE);
+    struct qo_request *request = consumer_request(ctl, method, QO_EFFECT_WRITE);
+    bool again = (ctl->given & OWN(KEY_AGAIN)) != 0;
     json_t *seqs = json_array();
     for (int i = 1; i < ctl->arguments_count; i++) {
         uint64_t seq = 0;
@@ -266,15 +256,34 @@ handle_events(struct ctl *ctl, const char *method)
         json_add(seqs, json_natural(seq));
     }
     if (ctl->arguments_count > 1) {
-        set_raw(request, "seqs", json_incref(seqs));
+        consumer_set_json(request, "seqs", json_incref(seqs));
+    }
+    if (again) {
+        consumer_set_json(request, "again", json_true());
+    }
+    struct qo_result *result = ctl_call(ctl, request);
+    int status = print_result(ctl, result, keys);
+    size_t found = status == EXIT_OK ? (size_t)integer_of_key(result, "count") : SIZE_MAX;
+    if (again && found < json_array_size(seqs)) {
+        fprintf(stderr,
+                "Warning: %zu of the events will not be delivered: they do not exist, or the "
+                "consumer's filters do not select them.\n",
+                json_array_size(seqs) - found);
     }
     json_decref(seqs);
-    return call_and_print(ctl, request, keys);
+    qo_result_free(result);
+    qo_request_free(request);
+    return status;
 }
 
 int
 run_consumer_retry(struct ctl *ctl)
 {
+    if ((ctl->given & OWN(KEY_AGAIN)) != 0 && ctl->arguments_count < 2) {
+        fprintf(stderr, "quorderctl: --again requires the SEQ of an event; consumer reset delivers "
+                        "all events again.\n");
+        return EXIT_USAGE;
+    }
     return handle_events(ctl, "consumer.retry");
 }
 
@@ -289,33 +298,39 @@ static const char *const no_keys[] = {NULL};
 int
 run_consumer_reset(struct ctl *ctl)
 {
-    if ((ctl->given & OWN(KEY_FROM_SEQ)) == 0) {
-        fprintf(stderr, "quorderctl: consumer reset requires --from-seq.\n");
+    bool has_since = (ctl->given & OWN(KEY_SINCE)) != 0;
+    if (has_since == ((ctl->given & OWN(KEY_FROM_SEQ)) != 0)) {
+        fprintf(stderr, "quorderctl: consumer reset requires --from-seq or --since%s.\n",
+                has_since ? ", but not both" : "");
         return EXIT_USAGE;
     }
-    struct qo_request *request = make_request(ctl, "consumer.reset", QO_EFFECT_WRITE);
+    int status = has_since ? consumer_find_since(ctl, &ctl->from_seq) : EXIT_OK;
+    if (status != EXIT_OK) {
+        return status;
+    }
+    struct qo_request *request = consumer_request(ctl, "consumer.reset", QO_EFFECT_WRITE);
     (void)qo_request_set_integer(request, "from_seq", (int64_t)ctl->from_seq);
-    return call_and_print(ctl, request, no_keys);
+    return consumer_call(ctl, request, no_keys);
 }
 
 int
 run_consumer_stop(struct ctl *ctl)
 {
-    struct qo_request *request = make_request(ctl, "consumer.stop", QO_EFFECT_WRITE);
+    struct qo_request *request = consumer_request(ctl, "consumer.stop", QO_EFFECT_WRITE);
     if (ctl->reason != NULL) {
         (void)qo_request_set_text(request, "reason", ctl->reason);
     }
-    return call_and_print(ctl, request, no_keys);
+    return consumer_call(ctl, request, no_keys);
 }
 
 int
 run_consumer_start(struct ctl *ctl)
 {
-    return call_and_print(ctl, make_request(ctl, "consumer.start", QO_EFFECT_WRITE), no_keys);
+    return consumer_call(ctl, consumer_request(ctl, "consumer.start", QO_EFFECT_WRITE), no_keys);
 }
 
 int
 run_consumer_remove(struct ctl *ctl)
 {
-    return call_and_print(ctl, make_request(ctl, "consumer.remove", QO_EFFECT_WRITE), no_keys);
+    return consumer_call(ctl, consumer_request(ctl, "consumer.remove", QO_EFFECT_WRITE), no_keys);
 }

@@ -1,0 +1,37 @@
+/*
+ * consumers: the functions that the `consumer` commands share. The first argument of each command
+ * is the name of the consumer.
+ *
+ * Thread: main. Memory: the caller owns each json_t that is returned.
+ */
+#ifndef CTL_CONSUMERS_CONSUMERS_H
+#define CTL_CONSUMERS_CONSUMERS_H
+
+#include "ctl.h"
+
+/* -- consumers.c ----------------------------------------------------------------------------- */
+
+/* Returns a request with the consumer's name, if the command has one. */
+struct qo_request *consumer_request(const struct ctl *ctl, const char *method,
+                                    enum qo_effect effect);
+/* Sets a parameter, and takes ownership of `value`. */
+void consumer_set_json(struct qo_request *request, const char *key, json_t *value);
+/* Sends the request, and prints its warnings and an object with those keys of the result that
+ * `keys` lists, at most two. If `keys` is empty, the table format prints nothing. Frees the
+ * request, and returns the exit status. */
+int consumer_call(struct ctl *ctl, struct qo_request *request, const char *const keys[]);
+/* Returns the list `consumers` of consumer.list, or NULL after a failure. Sets the exit status. */
+json_t *consumers_fetch(struct ctl *ctl, int *status_out);
+
+/* -- reasons.c ------------------------------------------------------------------------------- */
+
+/* Explains why an item of consumer.list makes no progress. Returns JSON null if nothing hinders it.
+ */
+json_t *consumer_reason(json_t *consumer);
+
+/* -- since.c --------------------------------------------------------------------------------- */
+
+/* Finds the position of the consumer's first event at or after --since. Returns the exit status. */
+int consumer_find_since(struct ctl *ctl, uint64_t *seq_out);
+
+#endif

@@ -70,7 +70,7 @@ endif()
 add_subdirectory(tools)
 set(shared docs=docs include/PROTOCOL.md=include/PROTOCOL.md)
 foreach(name machines monitoring examples quorderd.service quorder-gate.service quorderd.yaml
-        Containerfile container-node kubernetes.yaml)
+        quorder-relay@.service Containerfile container-node kubernetes.yaml)
     list(APPEND shared cluster/${name}=${name})
 endforeach()
 install(CODE "include(\"${PROJECT_SOURCE_DIR}/cluster/packaging/pages.cmake\")

@@ -1,4 +1,4 @@
-# quorderctl, quorder-bench, quorder-replay, quorder-gate: each a folder of its own.
+# quorderctl, quorder-bench, quorder-replay, quorder-gate, quorder-relay: each a folder of its own.
 
 # A shipped definition as a C array in builtin.h of the calling folder's build directory, so that a
 # tool and the file cannot differ.
@@ -16,7 +16,7 @@ function(qo_builtin_machine file)
         "static const unsigned char @array@[] = {@machine_bytes@};\n" @ONLY)
 endfunction()
 
-foreach(tool common ctl bench replay gate)
+foreach(tool common ctl bench replay gate relay)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${tool}/CMakeLists.txt")
         add_subdirectory(${tool})
     endif()

@@ -1,5 +1,6 @@
 # Debian packages, built by running `cpack` in the directory of a release build: quorder (programs and
-# service), libquorder0.1 (shared library) and libquorder-dev (header and static library).
+# service), libquorder0.1 (shared library), libquorder-dev (header and static library), and quorder-relay
+# if the build has it.
 set(QUORDER_MAINTAINER "Quorder packages <packages@quorder.invalid>" CACHE STRING
     "Maintainer of the Debian packages: Name <address>")
 
@@ -29,6 +30,8 @@ install(FILES "${LIBRAFT_NOTICE}" DESTINATION "${CMAKE_INSTALL_DOCDIR}" RENAME l
 # Manual pages, generated from the --help output of the programs.
 find_program(HELP2MAN help2man)
 function(install_manual_page program folder section description)
+    set(component service ${ARGN}) # The last element counts.
+    list(GET component -1 component)
     set(page "${CMAKE_CURRENT_BINARY_DIR}/${program}.${section}")
     install(CODE "
         execute_process(COMMAND_ERROR_IS_FATAL ANY OUTPUT_FILE \"${page}\"
@@ -36,9 +39,9 @@ function(install_manual_page program folder section description)
                 \"--version-string=${program} ${PROJECT_VERSION}\"
                 \"${PROJECT_BINARY_DIR}/${folder}/${program}\")
         execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND gzip -9nf \"${page}\")"
-        COMPONENT service EXCLUDE_FROM_ALL)
+        COMPONENT ${component} EXCLUDE_FROM_ALL)
     install(FILES "${page}.gz" DESTINATION share/man/man${section}
-        COMPONENT service EXCLUDE_FROM_ALL)
+        COMPONENT ${component} EXCLUDE_FROM_ALL)
 endfunction()
 if(HELP2MAN)
     install_manual_page(quorderd src/server 8 "node of a Quorder cluster")
@@ -46,6 +49,23 @@ if(HELP2MAN)
     install_manual_page(quorderctl tools/ctl 1 "control a Quorder cluster and its orders")
     install_manual_page(quorder-bench tools/bench 1 "measure the speed of a Quorder cluster")
     install_manual_page(quorder-replay tools/replay 1 "send the events of real orders to a Quorder cluster")
+endif()
+
+set(parts service/quorder library/libquorder${QUORDER_SOVERSION} development/libquorder-dev)
+if(TARGET quorder-relay)
+    list(APPEND CPACK_COMPONENTS_ALL relay relay_service)
+    list(APPEND parts relay_service/quorder-relay)
+    set(CPACK_COMPONENT_RELAY_GROUP relays)
+    set(CPACK_COMPONENT_RELAY_SERVICE_GROUP relays)
+    file(READ ../quorder-relay@.service service)
+    string(REPLACE /usr/local /usr service "${service}")
+    file(WRITE "${CMAKE_CURRENT_BINARY_DIR}/quorder-relay@.service" "${service}")
+    install(FILES "${CMAKE_CURRENT_BINARY_DIR}/quorder-relay@.service" DESTINATION lib/systemd/system
+        COMPONENT relay_service EXCLUDE_FROM_ALL)
+    install(DIRECTORY DESTINATION /etc/quorder/relay COMPONENT relay_service EXCLUDE_FROM_ALL)
+    if(HELP2MAN)
+        install_manual_page(quorder-relay tools/relay 8 "connect Quorder to brokers and files" relay_service)
+    endif()
 endif()
 
 install(TARGETS quorder LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} NAMELINK_SKIP
@@ -69,7 +89,7 @@ file(CONFIGURE OUTPUT changelog.Debian @ONLY CONTENT
 ")
 execute_process(COMMAND gzip -9nf "${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian"
     COMMAND_ERROR_IS_FATAL ANY)
-foreach(part service/quorder library/libquorder${QUORDER_SOVERSION} development/libquorder-dev)
+foreach(part IN LISTS parts)
     get_filename_component(component ${part} DIRECTORY)
     get_filename_component(package ${part} NAME)
     install(FILES copyright "${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz"
@@ -107,6 +127,16 @@ Stores the states of orders, checks every transition against a definition,
 replicates it to a majority of the nodes, and delivers it to consumers.
 .
 This package contains the node quorderd with its service, and quorderctl.")
+
+set(CPACK_DEBIAN_RELAYS_PACKAGE_NAME quorder-relay)
+set(CPACK_DEBIAN_RELAYS_PACKAGE_SECTION database)
+set(CPACK_DEBIAN_RELAYS_PACKAGE_DEPENDS "adduser, ca-certificates")
+set(CPACK_DEBIAN_RELAYS_PACKAGE_CONTROL_EXTRA
+    "${CMAKE_CURRENT_SOURCE_DIR}/relay/postinst;${CMAKE_CURRENT_SOURCE_DIR}/relay/prerm")
+set(CPACK_DEBIAN_RELAYS_DESCRIPTION
+"relay between Quorder and Kafka, RabbitMQ or files
+Copies the events of a Quorder cluster to a broker or into files, and applies
+the messages of a broker to its orders.")
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libquorder${QUORDER_SOVERSION})
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)

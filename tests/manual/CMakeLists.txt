@@ -2,6 +2,10 @@
 set(docs "${PROJECT_SOURCE_DIR}/docs")
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE "${docs}" "${docs}/start.md" "${docs}/build/*.md" "${docs}/recipes/*.md")
 foreach(page IN LISTS pages)
+    file(STRINGS "${docs}/${page}" runs_relay REGEX "^\\$ quorder-relay ")
+    if(runs_relay) # tests/relay runs these pages.
+        continue()
+    endif()
     string(REGEX REPLACE "\\.md$" "" name "manual/${page}")
     set(command "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py" "${docs}/${page}")
     file(STRINGS "${docs}/${page}" runs_node REGEX "^ *\\$ node ")

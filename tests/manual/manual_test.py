@@ -20,7 +20,7 @@ import quorder
 from quorder import BUILD, ROOT
 
 PAGES = ("../README.md", "start.md", "build/*.md", "recipes/*.md")
-PROGRAMS = ("src/server", "tools/ctl", "tools/gate", "tools/replay", "tools/bench")
+PROGRAMS = ("src/server", "tools/ctl", "tools/gate", "tools/relay", "tools/replay", "tools/bench")
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 # Ports that pages use for a node, a gateway and an application, with their offsets in the test's range.
 PORTS = {7401: 1, 7480: 10, 8000: 11}
@@ -124,7 +124,8 @@ def check(path):
 
 def main():
     paths = [pathlib.Path(name) for name in sys.argv[1:]]
-    paths = paths or [path for pattern in PAGES for path in sorted((ROOT / "docs").glob(pattern))]
+    paths = paths or [path for pattern in PAGES for path in sorted((ROOT / "docs").glob(pattern))
+                      if "\n$ quorder-relay " not in path.read_text()]
     failed = [path for path in paths if not check(path)]
     return 1 if failed else 0
 

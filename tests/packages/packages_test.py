@@ -167,7 +167,7 @@ class Debian(unittest.TestCase):
 
     def test_packages(self):
         names = [package.name.split("_")[0] for package in self.packages]
-        self.assertEqual(names, ["libquorder-dev", "libquorder0.1", "quorder"])
+        self.assertEqual(names, ["libquorder-dev", "libquorder0.1", "quorder-relay", "quorder"])
         output = subprocess.run(["lintian", "--allow-root", "--fail-on", "error", *self.packages],
                                 capture_output=True, text=True, check=False)
         self.assertEqual(output.returncode, 0, output.stdout + output.stderr)
@@ -175,6 +175,7 @@ class Debian(unittest.TestCase):
         self.check_service()
         with self.node():
             self.check_c()
+            self.check_relay()
             copy_source(self.debian / "srv/quorder")
             self.check_python()
             self.check_javascript()
@@ -239,6 +240,18 @@ class Debian(unittest.TestCase):
             output = self.inside(*program)
             self.assertEqual(output, f"create: now in created, version 1, event 1{again}\n"
                              f"cancel: now in canceled, version 2, event 2{again}\n")
+
+    def check_relay(self):
+        """Only the package of the relay brings the libraries for brokers."""
+        self.assertNotIn("librdkafka", self.inside("dpkg-query", "--show"))
+        self.install(f"/tmp/{self.packages[2].name}")
+        for path in ("/usr/lib/systemd/system/quorder-relay@.service", "/etc/quorder/relay",
+                     "/usr/share/man/man8/quorder-relay.8.gz"):
+            self.inside("test", "-e", path)
+        self.inside("setpriv", "--reuid=quorder-relay", "--regid=quorder-relay", "--clear-groups", "sh", "-c",
+                    f"quorder-relay -e {ADDRESS} out copy --to dir:/tmp/copy --file-seconds 1 & "
+                    "until ls /tmp/copy/*/*.jsonl.gz; do kill -0 $! || exit 1; sleep 0.1; done; "
+                    "kill $!; wait $!")
 
     def check_page(self, client, language, program, output):
         """Runs the first program of a client's README twice. It must print the same output both times."""

@@ -13,7 +13,7 @@ from pages import REFERENCE
 from tour import quorder
 
 PROGRAMS = {"quorderctl": "tools/ctl/quorderctl", "quorderd": "src/server/quorderd",
-            "gate": "tools/gate/quorder-gate"}
+            "gate": "tools/gate/quorder-gate", "relay": "tools/relay/quorder-relay"}
 COMMON_OPTIONS = re.compile(r"^Options of every command:\n((?:.+\n)+)\n?", re.M)
 # Matches the arguments before the event, the event or a choice of two, and the format.
 LOG_CALL = re.compile(r'\blog_(?:line|limited)\(([^";]*)"(\w+)"(?:\s*:\s*"(\w+)")?,'
@@ -104,5 +104,6 @@ def files() -> dict[pathlib.Path, str]:
     generators: dict[str, blocks.Generator] = {
         "commands": commands, "settings": settings, "metrics": metrics, "events": events,
         "help": lambda program, _present: fenced(help_of(program))}
-    paths = [REFERENCE / f"{name}.md" for name in ("quorderctl", "settings", "metrics", "log-events")]
+    paths = [REFERENCE / f"{name}.md"
+             for name in ("quorderctl", "settings", "relay", "metrics", "log-events")]
     return {path: blocks.filled(path.read_text(), generators) for path in paths}

@@ -184,8 +184,9 @@ fetch_machines(struct operations *list, const struct machine *machines[], const 
                uint32_t count)
 {
     const char *ids[QO_IDS_MAX];
+    uint32_t most = QO_IDS_MAX;
     for (uint32_t done = 0; done < count;) {
-        uint32_t asked = count - done < QO_IDS_MAX ? count - done : QO_IDS_MAX;
+        uint32_t asked = count - done < most ? count - done : most;
         for (uint32_t i = 0; i < asked; i++) {
             ids[i] = list->items[indexes[done + i]].id;
         }
@@ -197,8 +198,14 @@ fetch_machines(struct operations *list, const struct machine *machines[], const 
             machines[indexes[done + i]] = list->lookups.find_machine(
                 list->lookups.context, orders[i].machine, orders[i].machine_version);
         }
+        const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
+        bool is_foreign =
+            failure != NULL && failure->needs != NULL && strcmp(failure->needs, "machine") == 0;
         qo_result_free(result);
-        if (got == 0) {
+        if (is_foreign) { /* One order that the principal may not read fails the whole read. */
+            got = asked == 1 ? 1 : 0;
+            most = 1;
+        } else if (got == 0) {
             return; /* The batch will fail with the same error, which is reported then. */
         }
         done += (uint32_t)got;

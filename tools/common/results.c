@@ -101,11 +101,11 @@ json_of_order(const struct qo_order *order)
 
 /* Copies the optional keys of an event to `object`. An event has these keys only if it used
  * resources, was caused by another order, had optional effects that were refused, or was sent by
- * a principal for another actor. */
+ * a principal for another actor. `order` is for consumers with `include`. */
 static void
 set_optional_keys(json_t *object, const struct qo_event *event)
 {
-    static const char *const keys[] = {"cause", "resources", "not_done", "principal"};
+    static const char *const keys[] = {"cause", "resources", "not_done", "principal", "order"};
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct qo_value value;
         if (qo_event_value(event, keys[i], &value)) {

@@ -2,8 +2,8 @@
 # usual programs, and only the target archive_programs builds them.
 #
 # quorderd and quorderctl start themselves again through /proc/self/exe, which would name the loader
-# if a bundled loader had started them. So all programs are static, except for the gateway: Debian
-# has no static versions of some libraries that libcurl needs.
+# if a bundled loader had started them. So all programs are static, except for the gateway and the
+# relay: Debian has no static versions of some libraries that libcurl and librdkafka need.
 add_custom_target(archive_programs)
 
 # RocksDB's pkg-config file does not list the libraries that it needs.
@@ -69,6 +69,10 @@ foreach(program quorderd quorderctl quorder-bench quorder-replay)
         "LINKER:-Map=${CMAKE_CURRENT_BINARY_DIR}/${program}.map")
 endforeach()
 
-add_archive_program(quorder-gate)
-get_target_property(libraries quorder-gate LINK_LIBRARIES)
-target_link_libraries(archive_quorder-gate PRIVATE ${libraries})
+foreach(program quorder-gate quorder-relay)
+    if(TARGET ${program})
+        add_archive_program(${program})
+        get_target_property(libraries ${program} LINK_LIBRARIES)
+        target_link_libraries(archive_${program} PRIVATE ${libraries})
+    endif()
+endforeach()

@@ -1,0 +1,374 @@
+#!/usr/bin/python3
+"""
+Goal: with a real broker, every event arrives, the first copies of an order's events arrive in sequence, and
+every incoming message takes effect exactly once or goes to --refused.
+Method: run relays between a cluster and Kafka or RabbitMQ. Kill the relays, the broker and the leader in
+turn. Each class starts its broker once, and once more after the kill.
+
+    brokers_test.py Kafka|RabbitMQ[.test_name]
+"""
+
+import collections
+import json
+import signal
+import time
+
+import brokers
+import relay
+from relay import TRACE, Message, archived_seq, eventually, quorder, read_archive
+
+
+def line(order, event=None, **more):
+    operation = {"op": "transition", "event": event} if event else {"op": "create", "machine": "parcel"}
+    return json.dumps({**operation, "id": order, **more}).encode()
+
+
+class Common:
+    """The tests that apply to both brokers."""
+
+    nodes = 3
+    flags = ("--election-ms", "1000")
+
+    @classmethod
+    def setUpClass(cls):
+        cls.make_broker.install()  # May skip the test, so it comes before any process is started.
+        super().setUpClass()
+        cls.broker = cls.make_broker(cls.cluster.directory / "broker")
+        cls.addClassCleanup(cls.broker.end)
+        cls.broker.start()
+
+    def out(self, name, *options, to=None, **more):
+        return self.relay("out", name, "--to", to or self.broker.to(name), *options, **more)
+
+    def into(self, name, *options, source=None, **more):
+        return self.relay("in", name, "--from", source or self.broker.source(name), "--refused",
+                          f"{name}.refused", *(options or self.options_of_in()), **more)
+
+    def options_of_in(self):
+        return ()
+
+    def consumer(self, name):
+        return self.call("consumer.list", name=name)["consumers"][0]
+
+    def wait_until_done(self, name):
+        def is_done():
+            state = self.consumer(name)
+            self.assertEqual(state["dead"], 0)
+            return not (state["lag"] or state["parked"] or state["leases"])
+        eventually(is_done, what=f"the consumer {name} is done")
+
+    def check_delivery(self, name, events):
+        """Checks that the first copies in the broker are `events`, in the sequence of each order."""
+        self.wait_until_done(name)
+        found, expected, seen = collections.defaultdict(list), collections.defaultdict(list), set()
+        for message in self.broker.read(name):
+            data = json.loads(message.body)["data"]
+            self.assertEqual(message.id, f"{data['epoch']}-{data['seq']}")
+            if message.id not in seen:
+                seen.add(message.id)
+                found[data["id"]].append(data)
+        for event in events:
+            expected[event["id"]].append(event)
+        self.assertEqual(found, expected)
+
+    def send(self, name, *bodies):
+        self.broker.send(name, [Message(body, b"key", {}, f"{name}-{self.rng.random()}") for body in bodies])
+
+    def wait_for_order(self, order, version=1):
+        def found():
+            (one,) = self.as_root("order.get_many", ids=[order])["orders"]
+            return one if one and one["version"] >= version else None
+        return eventually(found, what=f"version {version} of {order}")
+
+    def wait_for_refusals(self, name, count):
+        eventually(lambda: len(self.broker.read(f"{name}.refused")) >= count, what="the refused messages")
+        return self.broker.read(f"{name}.refused")
+
+    # -- Out -------------------------------------------------------------------------------------------
+
+    def test_out_creates_the_consumer_and_waits_for_the_destination(self):
+        self.create("o-1", attributes={"note": "Grüße", "weight": 19.99}, trace=TRACE)
+        self.create("o-2", trace="not a traceparent")
+        running = self.out("all")
+        running.says("waiting for the")
+        self.assertFalse(self.broker.exists("all"))
+        self.broker.create("all")
+        self.check_delivery("all", self.feed())
+        running.stop()
+        messages = {json.loads(one.body)["data"]["id"]: one for one in self.broker.read("all")}
+        body = json.loads(messages["o-1"].body)
+        self.assertEqual((list(body), body["type"]), (["type", "timestamp", "data"], "parcel.create"))
+        self.assertEqual(messages["o-1"].headers["traceparent"], TRACE)
+        self.assertNotIn("traceparent", messages["o-2"].headers)
+        self.check_envelope(messages["o-1"], body)
+
+    def test_out_obeys_the_consumer(self):
+        self.broker.create("sent")
+        self.call("consumer.put", name="sent", enters=["SENT"], include=["note", "to"])
+        self.call("consumer.stop", name="sent", reason="restored")
+        running = self.out("sent")
+        running.says("is stopped (restored)")
+        self.create("p-1", attributes={"note": "fragile", "to": "Eva"})
+        self.call("order.transition", id="p-1", event="send", actor="eva")
+        self.call("order.forget", id="p-1", reason="request 7")
+        self.call("consumer.start", name="sent")
+        order = {"state": "SENT", "version": 3, "attributes": {"note": "fragile"}}
+        self.check_delivery("sent", [dict(self.feed(ids=["p-1"])[1], order=order)])
+        self.call("consumer.remove", name="sent")
+        running.fails("not_found")
+        self.call("consumer.put", name="hook", url="http://127.0.0.1:1/")
+        self.out("hook", to=self.broker.to("sent")).fails("has a url")
+
+    def test_out_keeps_its_leases_while_the_broker_hangs(self):
+        self.broker.create("slow")
+        self.call("consumer.put", name="slow", lease_ms=3000, retry_ms=[])
+        seq = self.create("s-1")
+        running = self.out("slow")
+        self.wait_until_done("slow")
+        self.broker.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.broker.process.send_signal, signal.SIGCONT)
+        self.create("s-2")
+        (first,) = eventually(lambda: self.consumer("slow")["leases"])
+        eventually(lambda: self.consumer("slow")["leases"][0]["until"] > first["until"], what="a renewal")
+        running.stop()
+        state = self.consumer("slow")
+        self.assertEqual((state["leases"], state["lag"], state["dead"]), ([], 1, 0))
+        self.broker.process.send_signal(signal.SIGCONT)
+        running.start()
+        self.check_delivery("slow", self.feed()[seq - 1:])
+
+    # -- In --------------------------------------------------------------------------------------------
+
+    def test_in_applies_or_refuses(self):
+        good = [line("i-1", attributes={"due": "2030-01-01T00:00:00Z"}) + b"\r\n",
+                line("i-1", "edit", request_id="own", attributes={"due": "2030-01-02"}),
+                line("i-1", "edit", request_id="own", attributes={"due": "2030-01-02"}), line("i-2")]
+        bad = {line("i-3", "send"): "not_found", line("i-1", "fly"): "invalid_transition",
+               b"\xff\x00{": "bad_request", b"[]": "bad_request", line("x" * 200): "bad_request",
+               line("i-4", color=1): "bad_request", line("i-5", attributes={"due": "soon"}): "bad_request",
+               line("i-6", reason="x" * 400000): "bad_request"}
+        running = self.into("lines")
+        running.says("waiting for the")
+        self.assertFalse(self.broker.exists("lines"))
+        self.broker.create("lines")
+        self.broker.send("lines", [Message(body, b"key", {"from": "shop", "quorder-code": "old"}, f"m-{n}")
+                                   for n, body in enumerate([*good, *bad, line("i-3")])])
+        running.says("'lines.refused'")
+        self.assertFalse(self.broker.exists("lines.refused"))
+        self.broker.create("lines.refused")
+        self.assertEqual(self.wait_for_order("i-3")["state"], "OPEN")
+        refused = self.wait_for_refusals("lines", len(bad))
+        running.stop()
+        self.assertEqual([(one.body, one.headers["quorder-code"]) for one in refused], list(bad.items()))
+        self.assertTrue(all(one.headers["quorder-error"] and one.headers["from"] == "shop" for one in refused))
+        self.assertEqual([event["attributes"]["due"] for event in self.feed(ids=["i-1"])],
+                         [1893456000 * 10**6, 1893542400 * 10**6])
+        self.assertEqual(self.broker.unread("lines", "lines"), 0)
+
+    # -- Both directions -------------------------------------------------------------------------------
+
+    def test_rights(self):
+        for name in "guarded", "guarded.refused", "watched":
+            self.broker.create(name)
+        self.create("r-0", "toggle")
+        self.create("r-1")
+        self.call("consumer.put", name="watched")
+        token = self.principal("reader", "read")
+        self.turn_access_on()
+        self.out("new", to=self.broker.to("watched"), token_file=token).fails("forbidden")
+        self.out("watched", token_file=token)
+        self.send("guarded", line("r-0", "go", attributes={"note": "a"}),
+                  line("r-1", "edit", attributes={"due": "2030-01-01"}), line("r-2", actor="eva"), line("r-3"))
+        late = self.file("late.token", "wrong-token-0123456789abcdef")
+        running = self.into("guarded", token_file=late)
+        running.says("unauthorized")
+        late.write_text(self.principal("shop", "read", machines=["parcel"]).read_text())
+        running.says("forbidden")
+        self.assertEqual(self.broker.read("guarded.refused"), [])
+        self.principal("shop", "read", "write", machines=["parcel"])
+        self.wait_for_order("r-3")
+        self.wait_for_order("r-1", 2)
+        self.assertEqual([(json.loads(one.body)["id"], one.headers["quorder-code"])
+                          for one in self.wait_for_refusals("guarded", 2)],
+                         [("r-0", "forbidden"), ("r-2", "forbidden")])
+        eventually(lambda: len(self.broker.read("watched")) >= 2)
+
+    def test_tls_and_login(self):
+        for name in "secure", "secure.in":
+            self.broker.create(name)
+        self.call("consumer.put", name="secure")
+        self.send("secure.in", line("t-1"))
+        for host, authority, password, problem in (
+                ("127.0.0.1", "stranger", brokers.PASSWORD, "certificate"),
+                ("localhost", "authority", brokers.PASSWORD, "certificate"),
+                ("127.0.0.1", "authority", "wrong", self.wrong_password)):
+            address, options = self.secured("secure", host, authority, password)
+            running = self.out("secure", *options, to=address)
+            running.says(problem)
+            running.kill()
+        address, options = self.secured("secure", "127.0.0.1", "authority", brokers.PASSWORD)
+        relays = [self.out("secure", *options, to=address),
+                  self.into("secure.in", *options, source=address.replace("exchange", "queue") + ".in")]
+        self.wait_for_order("t-1")
+        self.check_delivery("secure", self.feed(ids=["t-1"]))
+        for running in relays:
+            running.stop()
+            self.assertNotIn("sesame", running.log())
+
+    def test_z_kills(self):
+        """Messages come in through two relays, and their events go out through two, and into files."""
+        orders, steps, sent = [f"k-{n}" for n in range(20)], 8, 0
+        for name in "commands", "commands.refused", "events":
+            self.broker.create(name)
+        seq = self.create("k-first")
+        self.call("consumer.put", name="events", lease_ms=2000, from_seq=seq)
+        path = self.cluster.directory / "archive"
+        relays = [self.into("commands"), self.out("events"),
+                  self.relay("out", "files", "--to", f"dir:{path}", "--file-seconds", 1),
+                  self.into("commands"), self.out("events")]
+
+        def kill_relays():
+            for running in relays:
+                running.restart()
+
+        def kill_broker():
+            self.broker.kill()
+            self.create("k-outage")
+            self.broker.start()
+
+        def body(order, version):
+            """`go` and `back` must alternate, so a repeat or a swap would be refused."""
+            return line(order, quorder.toggle_event(version)) if version > 1 else line(order, machine="toggle")
+
+        for fault in kill_relays, kill_broker, self.kill_leader, kill_relays:
+            versions = range(sent + 1, sent + steps + 1)
+            self.broker.send("commands", [Message(body(order, n), order.encode(), {}, f"{order}/{n}")
+                                          for n in versions for order in orders])
+            self.wait_for_event(orders[0], sent + 1)
+            fault()
+            sent += steps
+        self.assertEqual([self.wait_for_order(order, sent)["version"] for order in orders], [sent] * 20)
+        eventually(lambda: self.broker.unread("commands", "commands") == 0)
+        events = self.feed()
+        self.assertEqual(len(events), seq + 1 + sent * len(orders))
+        self.check_delivery("events", events[seq - 1:])
+        eventually(lambda: archived_seq(path) == len(events))
+        for running in relays:
+            running.stop()
+        self.assertEqual(read_archive(path), events)
+        self.assertEqual((self.feed(), self.broker.read("commands.refused")), (events, []))
+
+    def wait_for_event(self, order, version):
+        """Returns at once when the event exists, so that a fault meets the messages that follow it."""
+        seq, deadline = 1, time.monotonic() + quorder.HANG
+        while time.monotonic() < deadline:
+            page = self.call("feed.read", from_seq=seq, ids=[order], wait_ms=10000)
+            if any(event["version"] >= version for event in page["events"]):
+                return
+            seq = page["next_seq"]
+        self.fail(f"{order} does not reach version {version}")
+
+
+class Kafka(Common, relay.Test):
+    make_broker = brokers.Kafka
+    wrong_password = "Authentication failed"
+
+    def options_of_in(self):
+        """A short session, so that the group does not wait long for a killed relay."""
+        return "--kafka-config", self.file("in.conf", "session.timeout.ms=3000\nheartbeat.interval.ms=300\n"
+                                                      "topic.metadata.refresh.interval.ms=500\n")
+
+    def secured(self, name, host, authority, password):
+        settings = self.file("tls.conf", f"""security.protocol=sasl_ssl
+            ssl.ca.location={self.broker.certificates.cert(authority)}
+            broker.address.family=v4
+            sasl.mechanism=PLAIN
+            sasl.username={brokers.USER}
+            sasl.password={password}""")
+        return f"kafka://{host}:{self.broker.tls_port}/{name}", ("--kafka-config", settings)
+
+    def check_envelope(self, message, body):
+        self.assertEqual(message.key, b"o-1")
+        self.assertEqual(message.headers, {
+            "ce_specversion": "1.0", "ce_id": message.id, "ce_type": "parcel.create", "ce_subject": "o-1",
+            "ce_source": f"/quorder/{self.call('hello')['cluster_id']}", "ce_time": body["timestamp"],
+            "content-type": "application/json", "traceparent": TRACE})
+
+    def test_rejected_event_is_not_overtaken(self):
+        self.broker.create("small", **{"max.message.bytes": "3000"})
+        self.call("consumer.put", name="small")
+        self.create("l-1", attributes={"note": "x" * 5000})
+        self.call("order.transition", id="l-1", event="edit")
+        running = self.out("small", "--kafka-config", self.file("weak.conf", "acks=0\n"))
+        running.says("ignoring acks")
+        running.says("too large")
+        running.stop()
+        self.assertEqual((self.broker.read("small"), self.consumer("small")["lag"]), ([], 2))
+
+    def test_other_group_repeats_without_an_effect(self):
+        name = "long." * 20 + "topic"  # Too long for a request id.
+        for topic in name, "first.refused", "second.refused":
+            self.broker.create(topic, 1)
+        self.send(name, line("g-1"), line("g-1", "edit", attributes={"due": "in 2h"}), line("g-1", "edit"))
+        for group in "first", "second":
+            running = self.into(group, source=self.broker.source(name))
+            eventually(lambda group=group: self.broker.unread(name, group) == 0)
+            running.stop()
+            self.assertEqual(self.broker.read(f"{group}.refused"), [])
+        self.assertEqual(len(self.feed(ids=["g-1"])), 3)
+
+
+class RabbitMQ(Common, relay.Test):
+    make_broker = brokers.RabbitMQ
+    wrong_password = "ACCESS_REFUSED"
+
+    def secured(self, name, host, authority, password):
+        return (f"amqps://{brokers.USER}@{host}:{self.broker.tls_port}/%2F?exchange={name}",
+                ("--password-file", self.file("password", password + "\n"),
+                 "--amqp-ca-file", self.broker.certificates.cert(authority)))
+
+    def check_envelope(self, message, _body):
+        self.assertEqual(message.key, b"parcel.create")
+
+    def test_rejected_event_is_not_overtaken(self):
+        self.broker.create("full", **{"x-max-length": 2, "x-overflow": "reject-publish"})
+        self.call("consumer.put", name="full")
+        self.create("l-1")
+        for _ in range(3):
+            self.call("order.transition", id="l-1", event="edit")
+        self.out("full").says("it rejects messages")
+        eventually(lambda: len(self.broker.read("full")) == 4)
+        self.check_delivery("full", self.feed(ids=["l-1"]))
+
+    def test_message_ids(self):
+        for name in "ids", "ids.refused":
+            self.broker.create(name)
+        long = "\n" + "x" * 200
+        self.broker.send("ids", [
+            Message(line("m-1"), id="a"), Message(line("m-1", "edit"), id=long),
+            Message(line("m-1", "edit"), id=long), Message(line("m-1", "edit", request_id="b")),
+            Message(line("m-1", "send"))])
+        self.into("ids")
+        (refused,) = self.wait_for_refusals("ids", 1)
+        self.assertEqual((refused.body, refused.headers["quorder-code"]), (line("m-1", "send"), "bad_request"))
+        self.assertEqual([event["request_id"] for event in self.feed(ids=["m-1"])][::2], ["a", "b"])
+        self.assertEqual(self.wait_for_order("m-1")["version"], 3)
+
+    def test_recipe(self):
+        page = (relay.ROOT / "docs/recipes/payments-from-a-queue.md").read_text()
+        self.assertTrue(relay.check_page(self.file("recipe.md", page.replace("5672", str(self.broker.port)))))
+
+    def test_one_relay_reads_a_queue(self):
+        for kind in "classic", "quorum":
+            self.broker.create(kind, **{"x-queue-type": kind})
+            first = self.into(kind)
+            self.send(kind, line(kind))
+            self.wait_for_order(kind)
+            self.into(kind).says("another consumer reads")
+            first.stop()
+            self.send(kind, line(kind, "send"))
+            self.wait_for_order(kind, 2)
+
+
+if __name__ == "__main__":
+    quorder.main()

@@ -1,0 +1,212 @@
+"""Helpers for the tests of quorder-relay."""
+
+import collections
+import gzip
+import hashlib
+import hmac
+import itertools
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+
+import pki  # noqa: E402, F401
+import quorder  # noqa: E402
+from quorder import BUILD, HANG, ROOT  # noqa: E402
+
+# QO_RELAY selects the relay of another build, such as one with sanitizers.
+PROGRAM = ROOT / os.environ.get("QO_RELAY", BUILD / "tools/relay/quorder-relay")
+QUORDERD, QUORDERCTL = BUILD / "src/server/quorderd", BUILD / "tools/ctl/quorderctl"
+TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+
+PARCEL = """
+machine: parcel
+version: 1
+initial: OPEN
+attributes:
+  to: {type: string, personal: true}
+  note: {type: string}
+  due: {type: timestamp}
+  weight: {type: number}
+states: {OPEN: {}, SENT: {final: true}}
+events:
+  edit: {from: OPEN, accepts: [note, due]}
+  send: {from: OPEN, to: SENT}
+"""
+
+# `key` is the key in Kafka or the routing key, and `id` the header ce_id or the message_id.
+Message = collections.namedtuple("Message", "body key headers id", defaults=(None, None, None))
+
+
+def eventually(check, what="the expected state"):
+    """Like quorder.eventually(), but fails at once if a relay has crashed."""
+    def checked():
+        for relay in Relay.running:
+            assert (relay.process.poll() or 0) >= 0 and not quorder.FAULTS.search(relay.log()), relay.log()
+        return check()
+    return quorder.eventually(checked, int(os.environ.get("QUORDER_WAIT", HANG)), what)
+
+
+def dying_with_parent(line):
+    return ["setpriv", "--pdeathsig", "KILL", *map(str, line)]
+
+
+class Relay:
+    """A process of quorder-relay. It can be started again with the same arguments."""
+
+    numbers = itertools.count(1)
+    running = set()
+
+    def __init__(self, cluster, *arguments, token_file=""):
+        self.line = dying_with_parent([PROGRAM, *arguments])
+        self.environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(cluster.addresses()),
+                                QUORDER_TOKEN_FILE=str(token_file))
+        self.path = cluster.directory / f"relay-{next(self.numbers)}.log"
+        self.start()
+
+    def start(self):
+        with open(self.path, "a", encoding="utf-8") as log:
+            self.process = subprocess.Popen(self.line, env=self.environment, stdout=log, stderr=log)
+        self.running.add(self)
+
+    def log(self):
+        return self.path.read_text(errors="replace")
+
+    def says(self, text):
+        """Waits for a line of the log."""
+        def check():
+            ended = self.process.poll() is not None
+            assert not ended or text in self.log(), f"the relay ended without {text!r}:\n{self.log()}"
+            return text in self.log()
+        eventually(check, what=f"{text!r} in {self.path}")
+
+    def fails(self, text, status=1):
+        assert self.process.wait(HANG) == status and text in self.log(), self.log()
+
+    def stop(self):
+        self.process.send_signal(signal.SIGTERM)
+        assert self.process.wait(HANG) == 0, self.log()
+
+    def kill(self):
+        self.running.discard(self)
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self):
+        assert self.process.poll() is None, self.log()
+        self.kill()
+        self.start()
+
+    def end(self):
+        self.kill()
+        assert not quorder.FAULTS.search(self.log()), self.log()
+
+
+def archive_files(path):
+    return sorted(path.glob("*/*.jsonl.gz"), key=lambda file: file.name)
+
+
+def read_archive(path):
+    """Returns the events of all files, after checking their names."""
+    events = []
+    for file in archive_files(path):
+        lines = [json.loads(line) for line in gzip.decompress(file.read_bytes()).splitlines()]
+        day = time.strftime("%Y-%m-%d", time.gmtime(lines[0]["at"] // 10**6))
+        assert file == path / day / f"{lines[0]['seq']:020}-{lines[-1]['seq']:020}.jsonl.gz", file
+        events += lines
+    return events
+
+
+def archived_seq(path):
+    return max((int(re.split("[-.]", file.name)[1]) for file in archive_files(path)), default=0)
+
+
+def check_page(path):
+    """Runs a page of the manual. Returns whether it has no faults."""
+    return subprocess.run([sys.executable, ROOT / "tests/manual/manual_test.py", path],
+                          check=False).returncode == 0
+
+
+class SecretCluster(quorder.Cluster):
+    def run(self, *words, **options):
+        if "--nodes" in words:
+            words = (words[0], "--secret", *words[1:])
+        return super().run(*words, **options)
+
+
+class Test(quorder.Test):
+    """Has a cluster with a secret, so that a test can turn access control on."""
+
+    make_cluster = SecretCluster
+    nodes = 1
+    machines = (quorder.TOGGLE, PARCEL)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.client = cls.cluster.client(cls.rng)
+
+    def call(self, method, **params):
+        return self.client.call(method, **params)
+
+    def relay(self, *arguments, **options):
+        relay = Relay(self.cluster, *arguments, **options)
+        self.addCleanup(relay.end)
+        return relay
+
+    def file(self, name, text):
+        path = self.cluster.directory / name
+        path.write_text(text)
+        return path
+
+    def feed(self, **params):
+        """Returns all events that have been acknowledged."""
+        return self.cluster.feed(self.cluster.leader(), **params)
+
+    def create(self, order, machine="parcel", **params):
+        return self.call("order.create", id=order, machine=machine, **params)["seq"]
+
+    def kill_leader(self):
+        """Kills the leader, and starts it again when another member leads."""
+        leader = self.cluster.leader()
+        self.cluster.kill(leader)
+        self.cluster.leader(self.cluster.others(leader))
+        self.cluster.restart(leader)
+
+    def as_root(self, method, **params):
+        at = int(time.time())
+        secret = (self.cluster.directory / "secret").read_bytes().removesuffix(b"\n")
+        proof = hmac.new(secret, f"quorder root {at}".encode(), "sha256").hexdigest()
+        with self.cluster.connect(self.cluster.leader()) as connection:
+            connection.call("hello", token=f"root.{at}.{proof}")
+            return connection.call(method, **params)
+
+    def principal(self, name, *may, **params):
+        """Creates or changes a principal. Returns the file with its token."""
+        token = f"token-of-{name}-0123456789abcdef"
+        self.as_root("access.put", name=name, may=may, tokens=[hashlib.sha256(token.encode()).hexdigest()],
+                     **params)
+        return self.file(f"{name}.token", token + "\n")
+
+    def turn_access_on(self):
+        self.principal("administrator", "admin")
+        self.as_root("access.set", enabled=True)
+        self.addCleanup(self.as_root, "access.set", enabled=False)
+
+    def restore(self):
+        """Replaces a cluster of one node by a restored backup, at the same address."""
+        backup, data = self.cluster.directory / "backup.tar", self.cluster.directory / "restored"
+        subprocess.run([QUORDERCTL, "-e", self.cluster.address(1), "backup", "create", backup], check=True,
+                       capture_output=True)
+        self.cluster.stop()
+        subprocess.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+                        f"--member=1={self.cluster.address(1)}"], check=True, capture_output=True)
+        self.cluster.data(1).rename(self.cluster.directory / "original")
+        data.rename(self.cluster.data(1))
+        self.cluster.start()

@@ -1,0 +1,105 @@
+/* See personal.h. Thread: the worker. */
+#include "archive/personal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "machines.h"
+#include "tools/json.h"
+#include "tools/options.h"
+
+static void
+add_names(struct personal_names *names, const char *name, const struct machine *machine)
+{
+    json_t *marked = json_object_get(names->by_machine, name);
+    if (marked == NULL) {
+        marked = json_object();
+        json_set(names->by_machine, name, marked);
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        char attribute[QO_NAME_MAX + 1];
+        if (machine_attribute_personal(machine, i)) {
+            (void)snprintf(attribute, sizeof attribute, "%.*s",
+                           BYTES_FORMAT(machine_attribute_name(machine, i)));
+            json_set(marked, attribute, json_true());
+        }
+    }
+}
+
+static bool
+read_version(struct personal_names *names, struct relay *relay, const struct qo_machine *listed)
+{
+    char key[2 * QO_NAME_MAX];
+    (void)snprintf(key, sizeof key, "%s@%llu", listed->machine,
+                   (unsigned long long)listed->version);
+    if (json_object_get(names->versions, key) != NULL) {
+        return true;
+    }
+    struct machines machines = {.count = 0};
+    const struct machine *machine =
+        machines_get(&machines, relay, listed->machine, listed->version);
+    bool is_read = machine != NULL;
+    if (is_read) {
+        add_names(names, listed->machine, machine);
+        json_set(names->versions, key, json_true());
+    } else if (!relay_is_stopping(relay)) {
+        relay_log("cannot read the personal attributes of the machine %s; the relay may be older "
+                  "than the cluster",
+                  key);
+    }
+    machines_clear(&machines);
+    return is_read;
+}
+
+bool
+personal_update(struct personal_names *names, struct relay *relay, int *status)
+{
+    if (names->versions == NULL) {
+        *names = (struct personal_names){.by_machine = json_object(), .versions = json_object()};
+    }
+    const struct qo_request list = {.method = QO_METHOD_MACHINE_LIST};
+    struct qo_result *result = relay_try(relay, &list);
+    if (result == NULL) {
+        return false;
+    }
+    bool is_read = qo_result_code(result) == QO_CODE_OK;
+    if (!is_read) {
+        *status = relay_fail(relay, "read the machines for", result);
+    }
+    size_t count = 0;
+    const struct qo_machine *listed = qo_result_machines(result, &count);
+    for (size_t i = 0; is_read && i < count; i++) {
+        is_read = read_version(names, relay, &listed[i]);
+    }
+    if (!is_read && !relay_is_stopping(relay)) {
+        *status = EXIT_ERROR;
+    }
+    qo_result_free(result);
+    return is_read;
+}
+
+void
+personal_omit(const struct personal_names *names, const struct qo_event *event, json_t *object)
+{
+    if (strcmp(event->event, "@forget") == 0) {
+        return; /* It has no personal values, and its nulls make readers erase theirs. */
+    }
+    json_t *marked = json_object_get(names->by_machine, event->machine);
+    for (size_t i = 0; i < event->attributes_count; i++) {
+        if (json_object_get(marked, event->attributes[i].name) != NULL) {
+            (void)json_object_del(json_object_get(object, "attributes"), event->attributes[i].name);
+        }
+    }
+    if (event->actor != NULL && strcmp(event->actor, "timer") != 0) {
+        json_set(object, "actor", json_null());
+    }
+    json_set(object, "reason", json_null());
+    json_set(object, "trace", json_null());
+}
+
+void
+personal_free(struct personal_names *names)
+{
+    json_decref(names->by_machine);
+    json_decref(names->versions);
+}

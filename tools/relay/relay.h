@@ -1,0 +1,71 @@
+/*
+ * relay: the state that all parts of quorder-relay share, its log, and its calls to the cluster.
+ *
+ * Threads: the worker runs one of out_run(), in_run() and archive_run(), with blocking calls. Main
+ * waits for signals and renews leases. libquorder and librdkafka have threads of their own.
+ */
+#ifndef RELAY_RELAY_H
+#define RELAY_RELAY_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "address.h"
+#include "quorder.h"
+#include "relay_limits.h"
+
+struct leases;
+
+struct relay {
+    /* From the command line; read-only once the worker runs. */
+    const char *name; /* Of the consumer, the hold or the Kafka consumer group. */
+    struct address address;
+    const char *refused;
+    const char *kafka_config, *password_file, *amqp_ca_file; /* Each may be NULL. */
+    bool without_personal;
+    uint32_t file_seconds;
+
+    struct qo_client *client;
+    struct leases *leases;
+    _Atomic int64_t signal_us; /* When SIGTERM or SIGINT arrived, or 0. */
+
+    /* Only the worker uses the following fields. */
+    void *connection; /* The open sink or source (broker.h), or NULL. */
+    /* Keeps `connection` open while the worker waits for the cluster. May be NULL. */
+    void (*keep_alive)(void *connection);
+};
+
+/* Reports whether the worker must begin no new work. */
+bool relay_is_stopping(const struct relay *relay);
+/* Reports whether the worker must also stop waiting for a broker. */
+bool relay_is_overdue(const struct relay *relay);
+/* Sleeps, but not beyond a signal. */
+void relay_pause(const struct relay *relay, int64_t ms);
+
+/* -- The log, on standard error. Thread: any. -------------------------------------------------- */
+
+void relay_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* Each subject has its own limit on the rate of lines. */
+enum subject { SUBJECT_CLUSTER, SUBJECT_CONSUMER, SUBJECT_BROKER, SUBJECT_LIBRARY, SUBJECT_COUNT };
+
+/* Logs a problem that the relay waits out, unless it was logged recently. */
+void relay_problem(enum subject subject, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Logs `text` if the subject had a problem. */
+void relay_resolved(enum subject subject, const char *text);
+
+/* -- Calls. Thread: the worker. ---------------------------------------------------------------- */
+
+/* Returns `result` if it is a success or a final refusal. If the cluster is unavailable or rejects
+ * the token, logs this, frees the result and returns NULL. */
+struct qo_result *relay_keep_final(struct qo_result *result);
+/* Makes one call. Returns NULL like relay_keep_final(), after a pause. */
+struct qo_result *relay_try(struct relay *relay, const struct qo_request *request);
+/* Repeats relay_try() until it has a result. Returns NULL only if the relay is stopping. */
+struct qo_result *relay_call(struct relay *relay, const struct qo_request *request);
+/* Logs a refusal that ends the relay, as "cannot ACTION 'NAME': ...". Returns EXIT_ERROR. */
+int relay_fail(const struct relay *relay, const char *action, const struct qo_result *result);
+
+#endif

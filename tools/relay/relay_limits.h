@@ -1,0 +1,43 @@
+/* relay_limits: the sizes and times of quorder-relay. docs/reference/relay.md lists those that
+ * users notice. */
+#ifndef RELAY_LIMITS_H
+#define RELAY_LIMITS_H
+
+/* Time limit of one call to the cluster, and of one request to a broker. */
+#define RELAY_CALL_MS 5000
+/* Longest wait for events or messages, and so the delay until a signal is noticed. */
+#define RELAY_WAIT_MS 1000
+#define RELAY_RETRY_MS 1000 /* Pause after a failure. */
+#define RELAY_TICK_MS 100   /* Period of the main thread, and of polls for confirmations. */
+
+/* After a signal, the relay waits RELAY_DRAIN_MS for a broker's confirmations. If a library still
+ * blocks the worker after RELAY_STOP_MS, the process ends without it. */
+#define RELAY_DRAIN_MS 3000
+#define RELAY_STOP_MS 15000
+
+/* A problem that lasts is logged again after the first time, a different one after the second. */
+#define RELAY_LOG_SAME_MS 60000
+#define RELAY_LOG_OTHER_MS 2000
+#define RELAY_LOG_SIZE 768
+
+/* Events in memory. Each lease is also limited to one message of the protocol, 1 MiB. */
+#define RELAY_LEASES_MAX 8
+#define RELAY_LEASE_EVENTS_MAX 500
+/* `lease_ms` of a consumer that the relay creates: the delay after a relay was killed. */
+#define RELAY_LEASE_MS 10000
+#define RELAY_DEFINITION_MS 2000 /* Between reads of the consumer's definition. */
+
+/* Incoming messages that are not acknowledged yet. */
+#define RELAY_INCOMING_MAX 256
+
+#define RELAY_HEARTBEAT_S 15 /* AMQP. A connection is dead after two periods without data. */
+#define RELAY_SETTINGS_BYTES_MAX 1048576 /* --kafka-config and --password-file. */
+
+#define RELAY_FILE_BYTES_MAX 67108864 /* Before compression. */
+#define RELAY_FILE_SECONDS 60
+#define RELAY_FILE_SECONDS_MAX 86400
+#define RELAY_PAGE_EVENTS_MAX 1000
+/* Pause of an archive that has caught up, so that the next page has several events. */
+#define RELAY_PAGE_PAUSE_MS 20
+
+#endif

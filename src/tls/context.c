@@ -198,6 +198,18 @@ tls_trust_directory(void *ssl_context, const char *directory)
 }
 
 bool
+tls_trust_file(void *ssl_context, const char *path)
+{
+    X509_STORE *own = ssl_context == NULL ? X509_STORE_new() : NULL;
+    X509_STORE *store = ssl_context == NULL ? own : SSL_CTX_get_cert_store(ssl_context);
+    bool is_loaded = store != NULL && X509_STORE_load_file(store, path) == 1 &&
+                     X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN) == 1;
+    X509_STORE_free(own);
+    ERR_clear_error();
+    return is_loaded;
+}
+
+bool
 tls_expect_server(void *ssl_context, const char *host, const char *ca_file)
 {
     X509_VERIFY_PARAM *checks = SSL_CTX_get0_param(ssl_context);

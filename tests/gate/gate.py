@@ -40,11 +40,11 @@ class Gate:
     """One process of quorder-gate. `port` is an offset from the first port of the test's
     cluster."""
 
-    def __init__(self, cluster, *options, port=10, environment=None):
+    def __init__(self, cluster, *options, port=10, environment=None, launcher=()):
         self.cluster = cluster
         self.port = cluster.base + port
         self.listen = f"127.0.0.1:{self.port}"
-        self.options = options
+        self.options, self.launcher = options, launcher
         self.environment = {**os.environ, **environment} if environment else None
         self.log = cluster.directory / f"gate-{port}.log"
         self.process = None
@@ -52,8 +52,8 @@ class Gate:
 
     def start(self):
         program = quorder.BUILD / "tools" / "gate" / "quorder-gate"
-        line = [program, "--listen", self.listen, "--endpoints", ",".join(self.cluster.addresses()),
-                *self.options]
+        line = [*self.launcher, program, "--listen", self.listen,
+                "--endpoints", ",".join(self.cluster.addresses()), *self.options]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(line, stdout=log, stderr=log, env=self.environment)
         quorder.eventually(self.is_up, what="the first response of the gateway")

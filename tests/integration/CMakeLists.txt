@@ -1,6 +1,6 @@
 # Tests of whole clusters with faults. To run one file:
 # QUORDER_BUILD=build/dev tests/integration/orders/once_test.py [Class.test_name]
-foreach(library lost_writes failing_writes wrong_clock simulated_clock)
+foreach(library lost_writes failing_writes wrong_clock simulated_clock hanging_lookup)
     add_library(qo_${library} MODULE ../support/${library}.c)
     target_compile_definitions(qo_${library} PRIVATE _GNU_SOURCE)
     target_link_libraries(qo_${library} PRIVATE qo_flags ${CMAKE_DL_LIBS})

@@ -33,7 +33,8 @@ add_library(qo_gate STATIC
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/keys.c oidc/oidc.c oidc/provider.c
     oidc/settings.c oidc/user.c
     page/page.c
-    webhooks/post.c webhooks/targets.c webhooks/webhooks.c)
+    webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c
+    webhooks/targets.c webhooks/webhooks.c)
 target_include_directories(qo_gate
     PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
@@ -43,5 +44,5 @@ target_link_libraries(qo_gate
     PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE Threads::Threads qo_flags)
 
 add_executable(quorder-gate main.c)
-target_link_libraries(quorder-gate PRIVATE qo_gate qo_flags)
+target_link_libraries(quorder-gate PRIVATE qo_gate qo_tls qo_flags)
 install(TARGETS quorder-gate)

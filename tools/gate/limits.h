@@ -114,10 +114,13 @@
 #define GATE_WEBHOOK_ANSWER_MAX QO_KIB(64u) /* The size of a response, which is discarded. */
 /* The longest delay before a retry that the receiver of a webhook can request (Retry-After). */
 #define GATE_WEBHOOK_RETRY_AFTER_S (24 * 3600)
-/* A lease gives the gateway the next events of a consumer for a limited time (webhooks.h). This is
- * the limit of leases that the gateway holds at once. Each has one POST in flight. The value is an
- * estimate. */
-#define GATE_WEBHOOK_LEASES_MAX 256u
+/* The requests in progress that all consumers share equally. Beyond its share, a consumer gets no
+ * new lease, and each of its leases has one request. */
+#define GATE_WEBHOOK_POSTS_MAX 16384u
+/* A lease gives the gateway the next events of a consumer for a limited time (webhooks.h). It asks
+ * for this many events, or for this many times `concurrency` if that is more. */
+#define GATE_WEBHOOK_LEASE_EVENTS 100u
+#define GATE_WEBHOOK_LEASE_ROUNDS 4u
 #define GATE_WEBHOOK_LIST_MS 2000 /* Between two requests for the list of consumers. */
 /* The time limit of such a request. Problems such as an empty token file are reported after it. */
 #define GATE_WEBHOOK_LIST_DEADLINE_MS 5000

@@ -24,6 +24,7 @@
 #include "oidc/oidc.h"
 #include "page/page.h"
 #include "routes.h"
+#include "tls/context.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
 #include "waiting.h"
@@ -44,6 +45,8 @@ enum {
     KEY_SERVER_NAME,
     KEY_WEBHOOK_KEY,
     KEY_WEBHOOK_ALLOW,
+    KEY_WEBHOOK_PROXY,
+    KEY_WEBHOOK_CA_FILE,
     KEY_OIDC_ISSUER,
     KEY_OIDC_AUDIENCE,
     KEY_OIDC_MAP,
@@ -86,6 +89,10 @@ static const struct option_spec specs[] = {
      "deliver to this origin, such as https://shop.example, or\nto all public hosts with "
      "https://*; "
      "repeatable"},
+    {KEY_WEBHOOK_PROXY, 0, "webhook-proxy", "URL",
+     "deliver through this HTTP proxy, such as\nhttp://proxy.example:3128"},
+    {KEY_WEBHOOK_CA_FILE, 0, "webhook-ca-file", "FILE",
+     "also trust these authorities for the receivers"},
     {KEY_OIDC_ISSUER, 0, "oidc-issuer", "URL", "accept JWTs of this OpenID Connect provider"},
     {KEY_OIDC_AUDIENCE, 0, "oidc-audience", "NAME", "the value that their claim `aud` must have"},
     {KEY_OIDC_MAP, 0, "oidc-map", "CLAIM:VALUE=FILE",
@@ -159,16 +166,31 @@ add_origin(struct gate *gate, const char *value)
     return true;
 }
 
+/* Returns false if the option is invalid. Ignores options of other kinds. */
 static bool
-allow_webhooks(struct targets *targets, const char *value)
+read_webhook_option(struct line *line, int key, const char *value)
 {
-    if (!targets_add(targets, value)) {
+    if (key == KEY_WEBHOOK_ALLOW && !targets_add(&line->targets, value)) {
         fprintf(stderr,
                 "quorder-gate: --webhook-allow needs an origin without a path, such as "
                 "https://shop.example, at most %u times; not '%s'\n",
                 GATE_WEBHOOK_ORIGINS_MAX, value);
         return false;
     }
+    if (key == KEY_WEBHOOK_PROXY && !targets_set_proxy(&line->targets, value)) {
+        /* The value is not printed, because it may contain a password. */
+        fprintf(stderr,
+                "quorder-gate: --webhook-proxy needs a URL such as http://proxy.example:3128\n");
+        return false;
+    }
+    if (key == KEY_WEBHOOK_CA_FILE && !tls_trust_file(NULL, value)) {
+        fprintf(stderr,
+                "quorder-gate: --webhook-ca-file: cannot read a certificate (PEM) from %s\n",
+                value);
+        return false;
+    }
+    line->targets.ca_file = key == KEY_WEBHOOK_CA_FILE ? value : line->targets.ca_file;
+    line->webhook_key = key == KEY_WEBHOOK_KEY ? value : line->webhook_key;
     return true;
 }
 
@@ -237,14 +259,9 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
     case KEY_SERVER_NAME:
         options_use_tls(3, value);
         break;
-    case KEY_WEBHOOK_KEY:
-        line->webhook_key = value;
-        break;
-    case KEY_WEBHOOK_ALLOW:
-        valid = allow_webhooks(&line->targets, value);
-        break;
     default:
-        valid = valid && read_oidc_option(&line->oidc, key, value);
+        valid = valid && read_webhook_option(line, key, value) &&
+                read_oidc_option(&line->oidc, key, value);
         break;
     }
     return valid ? EXIT_OK : EXIT_USAGE;

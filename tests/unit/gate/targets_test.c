@@ -137,12 +137,41 @@ special_addresses_are_not_public(void **state)
     assert_false(address_is_public(&other));
 }
 
+static void
+with_a_proxy_the_url_must_look_public(void **state)
+{
+    static const char *const refused[] = {
+        "https://localhost/",   "https://LOCALHOST./",           "https://a.localhost:8443/",
+        "https://127.0.0.1/",   "https://127.0.0.1./",           "https://127.1/",
+        "https://0x7f000001/",  "https://2130706433/",           "https://10.0.0.1/",
+        "https://[::1]/",       "https://[::ffff:10.0.0.1]/",    "https://[fe80::1%25lo]/",
+        "https://%6cocalhost/", "https://\xef\xbd\x8cocalhost/", "https://localhost../",
+        "https://1.2.3.4.5/",
+    };
+    struct targets targets = {0};
+    (void)state;
+    assert_false(targets_set_proxy(&targets, "socks5://proxy.example"));
+    assert_true(targets_set_proxy(&targets, "http://proxy.example:3128"));
+    assert_true(targets_add(&targets, "https://*"));
+    assert_true(targets_add(&targets, "https://10.0.0.2"));
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
+        if (targets_find(&targets, refused[i]) != TARGET_REFUSED) {
+            fail_msg("%s", refused[i]);
+        }
+    }
+    assert_int_equal(targets_find(&targets, "https://1shop.example./"), TARGET_PUBLIC);
+    assert_int_equal(targets_find(&targets, "https://1.1.1.1/"), TARGET_PUBLIC);
+    assert_int_equal(targets_find(&targets, "https://[2600::1]/"), TARGET_PUBLIC);
+    assert_int_equal(targets_find(&targets, "https://10.0.0.2/"), TARGET_ALLOWED);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_allowed_origins_are_targets),
         cmocka_unit_test(invalid_origins_are_rejected),
+        cmocka_unit_test(with_a_proxy_the_url_must_look_public),
         cmocka_unit_test(special_addresses_are_not_public),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* See post.h. Thread: the one that delivers webhooks (webhooks.c). */
+/* See post.h. Thread: the one that delivers webhooks (webhooks.h). */
 #include "webhooks/post.h"
 
 #include <stdio.h>
@@ -15,8 +15,9 @@ struct post {
     CURL *curl;
     struct curl_slist *headers;
     char *body;
+    const char *ca_directory, *ca_file; /* Further authorities, or NULL. */
     void *context;
-    enum target target;
+    bool needs_public;  /* The address that libcurl dials must be public. */
     bool not_public;    /* open_socket() has rejected an address of the host. */
     size_t answer_size; /* Bytes of the response, which are discarded. */
 };
@@ -26,15 +27,21 @@ struct post {
 static void
 add_header(struct post *post, const char *name, const char *value)
 {
-    char line[SIGNATURES_SIZE + 64];
-    int size = snprintf(line, sizeof line, "%s: %s", name, value);
-    QO_ASSERT(size > 0 && (size_t)size < sizeof line);
-    post->headers = curl_slist_append(post->headers, line);
+    struct buf line = {0};
+    bool is_empty = value[strspn(value, " \t")] == '\0';
+    buf_append(&line, name, strlen(name));
+    buf_append(&line, is_empty ? ";" : ": ", is_empty ? 1 : 2); /* libcurl drops `NAME:`. */
+    buf_append(&line, value, is_empty ? 0 : strlen(value));
+    buf_put_u8(&line, 0);
+    post->headers = curl_slist_append(post->headers, (const char *)line.data);
+    buf_free(&line);
 }
 
 static void
-add_headers(struct post *post, const struct post_options *options, const char *id)
+add_headers(struct post *post, const struct post_options *options, const struct notice *notice)
 {
+    const char *id = notice->id, *name = NULL;
+    const json_t *value = NULL;
     char seconds[32], signatures[SIGNATURES_SIZE];
     int64_t now_s = time(NULL); /* NOLINT: the receiver compares it with its clock. */
     (void)snprintf(seconds, sizeof seconds, "%lld", (long long)now_s);
@@ -44,6 +51,15 @@ add_headers(struct post *post, const struct post_options *options, const char *i
     add_header(post, "webhook-id", id);
     add_header(post, "webhook-timestamp", seconds);
     add_header(post, "webhook-signature", signatures);
+    if (notice->traceparent != NULL) {
+        add_header(post, "traceparent", notice->traceparent);
+    }
+    json_object_foreach(options->headers, name, value)
+    {
+        if (json_is_string(value)) {
+            add_header(post, name, json_string_value(value));
+        }
+    }
     /* Removes the header `Expect`, with which libcurl would ask the receiver whether it wants a
      * large body, and wait for the answer. */
     post->headers = curl_slist_append(post->headers, "Expect:");
@@ -56,7 +72,7 @@ open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct post *post = context;
     if (purpose != CURLSOCKTYPE_IPCXN ||
-        (post->target != TARGET_ALLOWED && !address_is_public(&address->addr))) {
+        (post->needs_public && !address_is_public(&address->addr))) {
         post->not_public = true;
         return CURL_SOCKET_BAD;
     }
@@ -74,34 +90,40 @@ discard_answer(char *data, size_t size, size_t count, void *context)
     return post->answer_size <= GATE_WEBHOOK_ANSWER_MAX ? size * count : 0;
 }
 
-/* Lets OpenSSL also search libcurl's default directory of authorities, which it reads on demand. */
 static CURLcode
-add_authority_directory(CURL *curl, void *ssl_context, void *directory)
+add_authorities(CURL *curl, void *ssl_context, void *context)
 {
+    const struct post *post = context;
     (void)curl;
-    tls_trust_directory(ssl_context, directory);
-    return CURLE_OK;
+    if (post->ca_directory != NULL) {
+        tls_trust_directory(ssl_context, post->ca_directory);
+    }
+    return post->ca_file == NULL || tls_trust_file(ssl_context, post->ca_file)
+               ? CURLE_OK
+               : CURLE_SSL_CACERT_BADFILE;
 }
 
 /* If libcurl knows of a directory of authorities, as on Debian, it turns its cache off and parses
  * the whole file of authorities for each connection. So the directory is given to OpenSSL directly.
  */
 static void
-cache_authorities(CURL *curl)
+set_authorities(struct post *post)
 {
-    char *directory = NULL; /* A static string. */
-    (void)curl_easy_getinfo(curl, CURLINFO_CAPATH, &directory);
+    CURL *curl = post->curl;
     const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
-    if (directory != NULL && library != NULL && strncmp(library, "OpenSSL/", 8) == 0 &&
-        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, add_authority_directory) == CURLE_OK) {
-        (void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, directory);
+    if (library != NULL && strncmp(library, "OpenSSL/", 8) == 0 &&
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, add_authorities) == CURLE_OK) {
+        (void)curl_easy_getinfo(curl, CURLINFO_CAPATH, &post->ca_directory); /* A static string. */
+        (void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, post);
         (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+    } else if (post->ca_file != NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, post->ca_file);
     }
     (void)curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, (long)GATE_WEBHOOK_AUTHORITIES_S);
 }
 
 static void
-set_options(struct post *post, const char *url)
+set_options(struct post *post, const char *url, const char *proxy)
 {
     CURL *curl = post->curl;
     bool valid =
@@ -109,8 +131,13 @@ set_options(struct post *post, const char *url)
         curl_easy_setopt(curl, CURLOPT_PRIVATE, post) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L) == CURLE_OK &&
-        /* A proxy would resolve the host itself, without the check in open_socket(). */
-        curl_easy_setopt(curl, CURLOPT_PROXY, "") == CURLE_OK &&
+        /* The environment must neither add a proxy nor bypass one: either would evade the check of
+         * the address. */
+        curl_easy_setopt(curl, CURLOPT_PROXY, proxy != NULL ? proxy : "") == CURLE_OK &&
+        curl_easy_setopt(curl, CURLOPT_NOPROXY, "") == CURLE_OK &&
+        /* Otherwise, the end of a request waits for its name lookup, and so does the whole thread.
+         */
+        curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, post) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, discard_answer) == CURLE_OK &&
@@ -137,12 +164,13 @@ post_start(CURLM *multi, const struct post_options *options, const struct qo_eve
     post->curl = curl_easy_init();
     QO_ASSERT(post->curl != NULL);
     post->context = context;
-    post->target = options->target;
+    post->needs_public = options->target != TARGET_ALLOWED && options->targets->proxy == NULL;
+    post->ca_file = options->targets->ca_file;
     struct notice notice = notice_make(event);
     post->body = notice.body;
-    add_headers(post, options, notice.id);
-    set_options(post, options->url);
-    cache_authorities(post->curl);
+    add_headers(post, options, &notice);
+    set_options(post, options->url, options->targets->proxy);
+    set_authorities(post);
     CURLMcode code = curl_multi_add_handle(multi, post->curl);
     QO_ASSERT(code == CURLM_OK);
     return post;
@@ -162,13 +190,15 @@ static struct post_result
 read_result(const struct post *post, CURLcode code)
 {
     struct post_result result = {0};
-    long status = 0;
+    long status = 0, proxy_status = 0;
     curl_off_t retry_after_s = 0;
     (void)curl_easy_getinfo(post->curl, CURLINFO_RESPONSE_CODE, &status);
     (void)curl_easy_getinfo(post->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    (void)curl_easy_getinfo(post->curl, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
     bool answered = status >= 200; /* Only the status counts, even if the body is broken. */
     result.done = answered && status >= 200 && status < 300;
     result.gone = answered && status == 410;
+    result.busy = status == 429 || status == 503;
     if (answered && retry_after_s > 0) {
         result.retry_after_ms = retry_after_s < GATE_WEBHOOK_RETRY_AFTER_S
                                     ? (uint64_t)retry_after_s * 1000
@@ -176,6 +206,8 @@ read_result(const struct post *post, CURLcode code)
     }
     if (answered) {
         (void)snprintf(result.error, sizeof result.error, "status %ld", status);
+    } else if (proxy_status >= 300) {
+        (void)snprintf(result.error, sizeof result.error, "status %ld of the proxy", proxy_status);
     } else if (post->not_public && code == CURLE_COULDNT_CONNECT) {
         (void)snprintf(result.error, sizeof result.error, "the host has no public address");
     } else {

@@ -3,9 +3,11 @@
 
 #include <ctype.h>
 #include <curl/curl.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/bytes.h"
 #include "http/origins.h"
@@ -54,6 +56,53 @@ targets_add(struct targets *targets, const char *origin)
     return true;
 }
 
+bool
+targets_set_proxy(struct targets *targets, const char *url)
+{
+    char origin[ORIGIN_SIZE];
+    targets->proxy = url;
+    return read_origin(url, origin);
+}
+
+/* `host` has no brackets and no final dot. */
+static bool
+host_may_be_public(const char *host)
+{
+    const struct addrinfo numeric = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    if (getaddrinfo(host, NULL, &numeric, &found) == 0) {
+        bool is_public = address_is_public(found->ai_addr);
+        freeaddrinfo(found);
+        return is_public;
+    }
+    /* No top-level domain begins with a digit, so a proxy might read such a name as an address. */
+    const char *dot = strrchr(host, '.');
+    const char *last = dot != NULL ? dot + 1 : host;
+    return isalpha((unsigned char)last[0]) != 0 && strcasecmp(last, "localhost") != 0 &&
+           strchr(host, ':') == NULL;
+}
+
+/* Checks the host in the form in which libcurl passes it to a proxy. */
+static bool
+url_may_be_public(const char *url)
+{
+    char *host = NULL;
+    CURLU *parsed = curl_url();
+    bool may = curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
+               curl_url_get(parsed, CURLUPART_HOST, &host, CURLU_PUNYCODE) == CURLUE_OK &&
+               host[0] != '\0';
+    if (may) {
+        char *last = host + strlen(host) - 1;
+        if (*last == ']' || *last == '.') {
+            *last = '\0';
+        }
+        may = host_may_be_public(host + (host[0] == '['));
+    }
+    curl_free(host);
+    curl_url_cleanup(parsed);
+    return may;
+}
+
 enum target
 targets_find(const struct targets *targets, const char *url)
 {
@@ -67,7 +116,9 @@ targets_find(const struct targets *targets, const char *url)
         }
     }
     bool encrypted = strncmp(origin, "https:", 6) == 0;
-    return targets->public_https && encrypted ? TARGET_PUBLIC : TARGET_REFUSED;
+    return targets->public_https && encrypted && (targets->proxy == NULL || url_may_be_public(url))
+               ? TARGET_PUBLIC
+               : TARGET_REFUSED;
 }
 
 /* -- Addresses ------------------------------------------------------------------------------- */

@@ -3,7 +3,8 @@
  *
  * With --webhook-allow, the operator allows single origins (scheme, host and port), or uses a
  * wildcard to allow HTTPS to every host with a public address. Whether an address is public is
- * checked for each connection, because a host name can resolve to another address at any time.
+ * checked for each connection, because a host name can resolve to another address at any time. A
+ * proxy resolves names itself, so with a proxy, the gateway can only check the URL.
  *
  * Thread: any, after the last targets_add().
  */
@@ -22,6 +23,8 @@ struct targets {
     char origins[GATE_WEBHOOK_ORIGINS_MAX][ORIGIN_SIZE]; /* Each as scheme://host:port. */
     uint32_t count;
     bool public_https;
+    const char *proxy;   /* The URL of --webhook-proxy, or NULL. */
+    const char *ca_file; /* --webhook-ca-file, or NULL. */
 };
 
 enum target {
@@ -33,6 +36,8 @@ enum target {
 /* Adds the value of --webhook-allow. Returns false if the value is neither an origin nor the
  * wildcard for HTTPS, or if `origins` is full. */
 bool targets_add(struct targets *targets, const char *origin);
+/* Sets `proxy`. Returns false if the value is not an http or https URL. */
+bool targets_set_proxy(struct targets *targets, const char *url);
 enum target targets_find(const struct targets *targets, const char *url);
 
 /* Reports whether an address belongs to a host on the internet: not to the local host, a private

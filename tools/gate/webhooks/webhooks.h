@@ -3,12 +3,15 @@
  * events, whose progress the cluster tracks.
  *
  * The gateway uses the same protocol as any other worker of a consumer. It takes leases, each of
- * which gives it the next events of a consumer for a limited time. For each lease, it sends one
- * event at a time, and then reports the results. Because the cluster assigns the leases and
- * schedules retries, any number of gateways can share the work. For each consumer, the gateway
- * always keeps one request for a lease pending at a node (a long poll). As soon as this request
- * returns a lease, the gateway sends the next request, so it can hold several leases of a busy
- * consumer at once.
+ * which gives it the next events of a consumer for a limited time. For each lease, it sends up to
+ * `concurrency` events at a time, and then reports the results. Because the cluster assigns the
+ * leases and schedules retries, any number of gateways can share the work. For each consumer, the
+ * gateway always keeps one request for a lease pending at a node (a long poll). As soon as this
+ * request returns a lease, the gateway sends the next request, so it can hold several leases of a
+ * busy consumer at once.
+ *
+ * Each consumer gets an equal share of the requests that the gateway can have in progress, so a
+ * receiver that hangs delays no other consumer.
  *
  * Thread: any, unless stated otherwise. A separate thread does the work.
  */

@@ -53,6 +53,9 @@ void tls_context_export(const struct tls_context *context, struct tls_pair *pair
 /* Makes an SSL_CTX of another library, such as libcurl, also trust the authorities in a directory
  * that `openssl rehash` has prepared. They are read on demand. */
 void tls_trust_directory(void *ssl_context, const char *directory);
+/* Likewise for the authorities in a file, which need not be roots. Returns false if it has none.
+ * With NULL for `ssl_context`, only checks the file. */
+bool tls_trust_file(void *ssl_context, const char *path);
 
 /* Makes a client's SSL_CTX of another library accept only certificates for `host`, a name or an IP
  * address, from the authorities in `ca_file`, or from those of the system if it is NULL. Returns

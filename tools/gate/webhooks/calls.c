@@ -1,0 +1,69 @@
+/* See webhooks_state.h. Calls the cluster, and passes the results to the webhook thread. */
+#include "webhooks/webhooks_state.h"
+
+struct reply {
+    struct reply *next;
+    struct webhooks *webhooks;
+    reply_fn then;
+    void *subject;
+    struct qo_result *result;
+};
+
+/* Thread: libquorder's. */
+static void
+hand_over(struct qo_result *result, void *context)
+{
+    struct reply *reply = context;
+    struct webhooks *webhooks = reply->webhooks;
+    reply->result = result;
+    pthread_mutex_lock(&webhooks->mutex);
+    reply->next = webhooks->replies;
+    webhooks->replies = reply;
+    pthread_mutex_unlock(&webhooks->mutex);
+    (void)curl_multi_wakeup(webhooks->multi);
+}
+
+bool
+calls_send(struct webhooks *webhooks, struct qo_request *request, reply_fn then, void *subject)
+{
+    struct reply *reply = mem_alloc(sizeof *reply);
+    *reply = (struct reply){.webhooks = webhooks, .then = then, .subject = subject};
+    bool sent = qo_call_async(webhooks->client, request, hand_over, reply) == QO_CODE_OK;
+    qo_request_free(request);
+    if (!sent) {
+        mem_free(reply);
+    }
+    return sent;
+}
+
+void
+calls_receive(struct webhooks *webhooks)
+{
+    pthread_mutex_lock(&webhooks->mutex);
+    struct reply *latest = webhooks->replies, *first = NULL;
+    webhooks->replies = NULL;
+    pthread_mutex_unlock(&webhooks->mutex);
+    while (latest != NULL) { /* Reverses the list. */
+        struct reply *next = latest->next;
+        latest->next = first;
+        first = latest;
+        latest = next;
+    }
+    while (first != NULL) {
+        struct reply *next = first->next;
+        first->then(webhooks, first->subject, first->result);
+        mem_free(first);
+        first = next;
+    }
+}
+
+void
+calls_discard(struct webhooks *webhooks)
+{
+    while (webhooks->replies != NULL) {
+        struct reply *reply = webhooks->replies;
+        webhooks->replies = reply->next;
+        qo_result_free(reply->result);
+        mem_free(reply);
+    }
+}

@@ -9,6 +9,7 @@
 
 #include "common/assert.h"
 #include "headers.h"
+#include "read_json.h"
 #include "route.h"
 #include "tools/json.h"
 #include "tools/times.h"
@@ -467,8 +468,11 @@ read_body(struct exchange *exchange, struct param_error *error)
     if (blanks == body.size) {
         return true; /* Path and headers may contain all required parameters. */
     }
-    json_t *object = json_loadb((const char *)body.data, body.size,
-                                JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &problem);
+    json_t *object = read_simple_json(body);
+    if (object == NULL) {
+        object = json_loadb((const char *)body.data, body.size,
+                            JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &problem);
+    }
     bool valid = false;
     if (object == NULL) {
         valid = param_fail(error, "body", "The body is not JSON: line %d, column %d: %.120s.",

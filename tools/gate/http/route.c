@@ -41,7 +41,11 @@ add_method(char methods[METHODS_SIZE], const char *method)
     size_t used = strlen(methods);
     size_t size = strlen(method) + 1;
     if (used + strlen(", ") + size <= METHODS_SIZE) {
-        memcpy(used > 0 ? stpcpy(methods + used, ", ") : methods, method, size);
+        if (used > 0) {
+            methods[used++] = ',';
+            methods[used++] = ' ';
+        }
+        memcpy(methods + used, method, size);
     }
 }
 

@@ -1,0 +1,18 @@
+/*
+ * read_json: parses the usual bodies of requests faster than jansson, which calls a function for
+ * each byte. Thread: any.
+ */
+#ifndef GATE_HTTP_READ_JSON_H
+#define GATE_HTTP_READ_JSON_H
+
+#include <jansson.h>
+
+#include "common/bytes.h"
+
+/* Returns the same value as json_loadb() with JSON_REJECT_DUPLICATES and JSON_DECODE_ANY, or NULL.
+ * The result is NULL for invalid JSON, but also for escapes, fractions, long numbers and deep
+ * nesting. The caller then uses json_loadb(), so only jansson rejects a body and describes the
+ * error. */
+json_t *read_simple_json(struct bytes text);
+
+#endif

@@ -26,6 +26,27 @@ read_jobs_open(void)
     return mem_zalloc(sizeof(struct read_jobs));
 }
 
+struct read_job *
+read_job_pop(struct list *jobs)
+{
+    enum { CACHE_LINE = 64 };
+    struct read_job *job = LIST_ITEM(list_pop(jobs), struct read_job, link);
+    const struct read_job *next = LIST_ITEM(jobs->first, struct read_job, link);
+    if (next != NULL && next->link.next != NULL) {
+        const char *later = (const char *)LIST_ITEM(next->link.next, struct read_job, link);
+        __builtin_prefetch(next->message.data);
+        __builtin_prefetch(next->request);
+        for (size_t at = 0; at < offsetof(struct read_job, wire); at += CACHE_LINE) {
+            __builtin_prefetch(later + at);
+            if (at < next->out.capacity) {
+                __builtin_prefetch(next->out.data + at);
+            }
+        }
+        __builtin_prefetch(later + offsetof(struct read_job, link));
+    }
+    return job;
+}
+
 /* Like read_job_new(), but leaves `wire` undefined. */
 static struct read_job *
 take_job(struct node *node, struct request *request, size_t bytes)
@@ -40,7 +61,7 @@ take_job(struct node *node, struct request *request, size_t bytes)
     }
     jobs->count++;
     jobs->bytes += bytes;
-    struct read_job *job = LIST_ITEM(list_pop(&jobs->pool), struct read_job, link);
+    struct read_job *job = read_job_pop(&jobs->pool);
     job = job != NULL ? job : mem_zalloc(sizeof *job);
     struct buf message = job->message;
     struct buf out = job->out;

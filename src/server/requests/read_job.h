@@ -52,6 +52,11 @@ struct read_job {
     struct wire_request wire; /* Must be the last field: see take_job() in read_job.c. */
 };
 
+/* Removes and returns the first job of a list, or NULL. Jobs move between threads, so they are
+ * rarely in the processor's cache. This function therefore prefetches the buffers of the next job,
+ * and the job after that. Thread: the owner of the list. */
+struct read_job *read_job_pop(struct list *jobs);
+
 struct read_jobs *read_jobs_open(void);
 
 /* Returns a job with empty buffers. `bytes` is the size of the request's data that the caller will

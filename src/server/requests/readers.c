@@ -32,12 +32,6 @@ struct readers {
     struct list submitted; /* Jobs that were submitted in this loop iteration. */
 };
 
-static struct read_job *
-queue_pop(struct list *queue)
-{
-    return LIST_ITEM(list_pop(queue), struct read_job, link);
-}
-
 static uint32_t
 queues_count(const struct list queues[QUEUES])
 {
@@ -122,7 +116,7 @@ run_chunk(struct readers *readers, struct list *chunk)
     int64_t begun_us = clock_monotonic_us();
     struct store_view *view = store_view_begin(readers->store);
     struct read_job *job;
-    while ((job = queue_pop(chunk)) != NULL) {
+    while ((job = read_job_pop(chunk)) != NULL) {
         reading_run(job, readers->store, view);
         list_append(&done, &job->link);
         bytes += job->out.size;
@@ -176,7 +170,7 @@ handle_finished_jobs(uv_async_t *async)
     }
     readers->finished_bytes = 0;
     pthread_mutex_unlock(&readers->lock);
-    while ((job = queue_pop(&done)) != NULL) {
+    while ((job = read_job_pop(&done)) != NULL) {
         job->done(readers->node, job);
     }
 }
@@ -235,7 +229,7 @@ readers_flush(struct node *node)
     }
     /* The queues are chosen only now, after all input of this loop iteration was read. Otherwise,
      * if a client sent a thousand requests at once, the first ones would go to QUEUE_FEW. */
-    while ((job = queue_pop(&readers->submitted)) != NULL) {
+    while ((job = read_job_pop(&readers->submitted)) != NULL) {
         list_append(&queues[queue_of_job(node, job)], &job->link);
     }
     pthread_mutex_lock(&readers->lock);
@@ -263,7 +257,7 @@ drop_unwanted_jobs(struct node *node, struct list *queue)
         list_move(&all, queue);
     }
     pthread_mutex_unlock(&readers->lock);
-    while ((job = queue_pop(&all)) != NULL) {
+    while ((job = read_job_pop(&all)) != NULL) {
         bool gone = job->request != NULL && !request_awaited(node, job->request);
         list_append(gone ? &unwanted : &wanted, &job->link);
     }
@@ -273,7 +267,7 @@ drop_unwanted_jobs(struct node *node, struct list *queue)
         pthread_cond_broadcast(&readers->work);
         pthread_mutex_unlock(&readers->lock);
     }
-    while ((job = queue_pop(&unwanted)) != NULL) {
+    while ((job = read_job_pop(&unwanted)) != NULL) {
         read_job_drop(node, job);
     }
 }

@@ -48,8 +48,10 @@ class Files(Base):
 
         running = self.archive("plain", seconds=3600)
         running.says("archiving from")
+        audit = self.as_root("audit.read")
         seq = self.create("a-3")
         running.stop()
+        self.assertEqual(self.as_root("audit.read")["records"], audit["records"])
         self.assertEqual((read_archive(self.path), self.hold("plain")), (self.feed(), seq))
 
     def test_position_is_the_later_of_hold_and_files(self):

@@ -160,7 +160,8 @@ class Common:
         refused = self.wait_for_refusals("lines", len(bad))
         running.stop()
         self.assertEqual([(one.body, one.headers["quorder-code"]) for one in refused], list(bad.items()))
-        self.assertTrue(all(one.headers["quorder-error"] and one.headers["from"] == "shop" for one in refused))
+        for one in refused:
+            self.assertTrue(one.headers["quorder-error"] and one.headers["from"] == "shop", one.headers)
         self.assertEqual([event["attributes"]["due"] for event in self.feed(ids=["i-1"])],
                          [1893456000 * 10**6, 1893542400 * 10**6])
         self.assertEqual(self.broker.unread("lines", "lines"), 0)
@@ -178,7 +179,8 @@ class Common:
         self.out("new", to=self.broker.to("watched"), token_file=token).fails("forbidden")
         self.out("watched", token_file=token)
         self.send("guarded", line("r-0", "go", attributes={"note": "a"}),
-                  line("r-1", "edit", attributes={"due": "2030-01-01"}), line("r-2", actor="eva"), line("r-3"))
+                  line("r-1", "edit", attributes={"due": "2030-01-01"}), line("r-2", actor="eva"),
+                  line("r-3"))
         late = self.file("late.token", "wrong-token-0123456789abcdef")
         running = self.into("guarded", token_file=late)
         running.says("unauthorized")
@@ -234,11 +236,16 @@ class Common:
         def kill_broker():
             self.broker.kill()
             self.create("k-outage")
+            for running in relays[:2]:
+                running.stop()
+                running.start()
             self.broker.start()
 
         def body(order, version):
             """`go` and `back` must alternate, so a repeat or a swap would be refused."""
-            return line(order, quorder.toggle_event(version)) if version > 1 else line(order, machine="toggle")
+            if version == 1:
+                return line(order, machine="toggle")
+            return line(order, quorder.toggle_event(version))
 
         for fault in kill_relays, kill_broker, self.kill_leader, kill_relays:
             versions = range(sent + 1, sent + steps + 1)
@@ -350,9 +357,30 @@ class RabbitMQ(Common, relay.Test):
             Message(line("m-1", "send"))])
         self.into("ids")
         (refused,) = self.wait_for_refusals("ids", 1)
-        self.assertEqual((refused.body, refused.headers["quorder-code"]), (line("m-1", "send"), "bad_request"))
+        self.assertEqual(refused.body, line("m-1", "send"))
+        self.assertEqual(refused.headers["quorder-code"], "bad_request")
         self.assertEqual([event["request_id"] for event in self.feed(ids=["m-1"])][::2], ["a", "b"])
         self.assertEqual(self.wait_for_order("m-1")["version"], 3)
+
+    def test_deleted_exchange_and_queue(self):
+        self.broker.create("gone")
+        self.broker.create("gone.in")
+        self.call("consumer.put", name="gone")
+        relays = [self.out("gone"), self.into("gone.in")]
+        self.send("gone.in", line("d-1"))
+        self.wait_for_order("d-1")
+        self.wait_until_done("gone")
+        with self.broker.channel() as channel:
+            channel.exchange_delete("gone")
+            channel.queue_delete("gone.in")
+        self.create("d-2")
+        for running in relays:
+            running.says("NOT_FOUND")
+        self.broker.create("gone")
+        self.broker.create("gone.in")
+        self.send("gone.in", line("d-3"))
+        self.wait_for_order("d-3")
+        self.check_delivery("gone", self.feed(ids=["d-1", "d-2", "d-3"]))
 
     def test_recipe(self):
         page = (relay.ROOT / "docs/recipes/payments-from-a-queue.md").read_text()

@@ -164,6 +164,21 @@ clear_batch(struct in *in)
 
 /* -- Applying -------------------------------------------------------------------------------- */
 
+/* `indexes` has the line of each operation of the request. */
+static void
+store_refusals(struct in *in, const struct qo_result *result, const uint32_t *indexes, size_t count)
+{
+    size_t items_count = 0;
+    const struct qo_item *items = qo_result_items(result, &items_count);
+    for (size_t i = 0; i < count; i++) {
+        const struct qo_failure *failure =
+            i < items_count ? items[i].failure : qo_result_failure(result);
+        if (failure != NULL) {
+            set_refusal(in, indexes[i], failure->code, failure->message);
+        }
+    }
+}
+
 /* Sends the valid lines, and stores their refusals. Returns false if the relay is stopping. */
 static bool
 apply_batch(struct in *in)
@@ -185,18 +200,10 @@ apply_batch(struct in *in)
             return false;
         }
         relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
-        const struct qo_failure *shared = qo_result_failure(result);
-        if (shared != NULL && size > 1) {
+        if (qo_result_failure(result) != NULL && size > 1) {
             size /= 2; /* One operation can make a node reject the whole request. */
         } else {
-            size_t items_count = 0;
-            const struct qo_item *items = qo_result_items(result, &items_count);
-            for (size_t i = 0; i < size; i++) {
-                const struct qo_failure *failure = i < items_count ? items[i].failure : shared;
-                if (failure != NULL) {
-                    set_refusal(in, indexes[done + i], failure->code, failure->message);
-                }
-            }
+            store_refusals(in, result, indexes + done, size);
             done += size;
             size = count - done;
         }

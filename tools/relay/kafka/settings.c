@@ -76,7 +76,7 @@ trim_spaces(char *text)
     return text + strspn(text, " \t");
 }
 
-/* Returns false and fills `why` if the line is invalid. Never quotes a value of its own accord,
+/* Returns false and fills `why` if the line is invalid. Does not quote the line,
  * because it may be a password. */
 static bool
 apply_line(rd_kafka_conf_t *conf, char *line, bool warns, char why[RELAY_LOG_SIZE])

@@ -397,18 +397,25 @@ forget_execute(struct apply *apply, uint32_t number, const struct command *comma
     trail_refusal(apply, number, 0, outcome);
 }
 
-bool
-forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq)
+static bool
+is_erased_by_entry(const struct apply *apply, struct bytes id)
 {
-    struct store_forgotten forgotten;
-    struct store_waiting waiting;
     for (const struct erased_order *order = apply->erased > 0 ? apply->erased_orders : NULL;
          order != NULL; order = order->next) {
         if (bytes_equal(order->id, id)) {
             return true;
         }
     }
-    return (store_get_forgotten(apply->store, id, &forgotten) && seq < forgotten.seq) ||
+    return false;
+}
+
+bool
+forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq)
+{
+    struct store_forgotten forgotten;
+    struct store_waiting waiting;
+    return is_erased_by_entry(apply, id) ||
+           (store_get_forgotten(apply->store, id, &forgotten) && seq < forgotten.seq) ||
            (store_get_waiting(apply->store, id, &apply->fetched, &waiting) &&
             waiting.next_version > 1);
 }
@@ -439,10 +446,10 @@ forget_order_of_event(struct apply *apply, uint64_t seq, uint64_t *seq_out)
     if (!machine_state_final(forgetting.definition->machine, apply->record.state)) {
         return FORGET_DONE; /* An amendment has moved it to a version in which it is live. */
     }
-    uint32_t erased = apply->erased;
     enum forget_progress progress = forget_order(apply, &forgetting, seq_out);
     /* No client repeats this command, so the leader must find the order among the waiting ones. */
-    if (progress == FORGET_CONTINUES && apply->erased == erased && !forgetting.waits) {
+    if (progress == FORGET_CONTINUES && !forgetting.waits &&
+        !is_erased_by_entry(apply, forgetting.id)) {
         const struct store_waiting waiting = {.next_version = 1, .actor = forgetting.actor};
         store_put_waiting(apply->store, forgetting.id, &waiting);
     }

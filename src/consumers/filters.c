@@ -72,5 +72,5 @@ consumer_state_selects(struct consumer_state *state, const struct event_record *
     }
     state->compared++;
     return consumer_read_order(state->view, event, &state->scratch, &record) &&
-           consumer_matches(&state->filters, record.attributes);
+           consumer_matches(&state->filters, registry, REGISTRY_PUBLISHED, &record);
 }

@@ -449,13 +449,16 @@ consumer_accepts(const struct consumer_filters *filters, const struct registry *
 }
 
 bool
-consumer_matches(const struct consumer_filters *filters, struct bytes attributes)
+consumer_matches(const struct consumer_filters *filters, const struct registry *registry,
+                 enum registry_view view, const struct order_record *record)
 {
+    const struct definition *definition = registry_get(registry, view, record->definition);
+    QO_ASSERT(definition != NULL);
     struct attributes_iterator match = attributes_begin(filters->match);
     struct attribute wanted, found;
     uint8_t number[9];
     while (attributes_next(&match, &wanted)) {
-        if (!attributes_find(attributes, wanted.name, &found)) {
+        if (!attributes_find(record->attributes, wanted.name, &found)) {
             return false;
         }
         /* A request has 2.0 as an integer, but an attribute of the type `number` has a float. */
@@ -463,7 +466,8 @@ consumer_matches(const struct consumer_filters *filters, struct bytes attributes
             value_put_number(number, (double)value_integer(wanted.value));
             wanted.value = bytes_make(number, sizeof number);
         }
-        if (!bytes_equal(found.value, wanted.value)) {
+        if (!indexes_match_one(definition->indexes, registry_count(registry, view),
+                               record->attributes, &wanted)) {
             return false;
         }
     }

@@ -279,25 +279,35 @@ needs_index(const struct machine_indexes *indexes, const struct machine *machine
 }
 
 bool
+indexes_match_one(const struct machine_indexes *indexes, uint32_t definitions,
+                  struct bytes attributes, const struct attribute *wanted)
+{
+    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
+    struct attribute held;
+    bool found =
+        attributes_find(attributes, wanted->name, &held) && bytes_equal(held.value, wanted->value);
+    for (uint32_t i = 0; !found && i < count; i++) {
+        const struct machine_index *index = &indexes->items[i];
+        if (index->form != 0 && index->since < definitions &&
+            bytes_equal(index->name, wanted->name)) {
+            struct buf key = {0};
+            found = match_finds(index->form, attributes, wanted->name,
+                                match_key(index->form, wanted, &key));
+            buf_free(&key);
+        }
+    }
+    return found;
+}
+
+bool
 indexes_match(const struct machine_indexes *indexes, uint32_t definitions, struct bytes attributes,
               struct bytes wanted)
 {
-    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     struct attributes_iterator iterator = attributes_begin(wanted);
-    struct attribute one, held;
+    struct attribute one;
     bool found = true;
     while (found && attributes_next(&iterator, &one)) {
-        found = attributes_find(attributes, one.name, &held) && bytes_equal(held.value, one.value);
-        for (uint32_t i = 0; !found && i < count; i++) {
-            const struct machine_index *index = &indexes->items[i];
-            if (index->form != 0 && index->since < definitions &&
-                bytes_equal(index->name, one.name)) {
-                struct buf key = {0};
-                found = match_finds(index->form, attributes, one.name,
-                                    match_key(index->form, &one, &key));
-                buf_free(&key);
-            }
-        }
+        found = indexes_match_one(indexes, definitions, attributes, &one);
     }
     return found;
 }

@@ -7,6 +7,7 @@
 #include "checks/truth.h"
 #include "common/assert.h"
 #include "common/bytes.h"
+#include "common/level.h"
 #include "events.h"
 #include "feed/feed.h"
 #include "member.h"
@@ -63,6 +64,7 @@ static const uint32_t some_shards[] = {1, 4, 5, 8, 11, 14};
 static unsigned count;
 static int64_t think_us_max;
 static bool stopping, defined, forgets, guards;
+static bool upgrades_first;
 static uint32_t requests_count, loss_permille;
 static struct {
     unsigned member;
@@ -249,10 +251,11 @@ begin_request(struct client *client)
         /* The new target may be a deposed leader that still believes it leads. */
         try_elsewhere(client);
     }
-    if (client->number == 0 && !defined) {
+    bool may_define = !upgrades_first || model_level() == LEVEL_NEWEST;
+    if (client->number == 0 && !defined && may_define) {
         defined = true;
         client->request.kind = REQUEST_DEFINE;
-    } else if (client->number == 0 && chance_permille(10)) {
+    } else if (client->number == 0 && (!may_define || chance_permille(10))) {
         client->request.kind = REQUEST_UPGRADE;
     } else if (forgets && !client->reads_at_one && chance_permille(40)) {
         client->request.kind = REQUEST_FORGET;
@@ -473,6 +476,12 @@ void
 clients_guard(void)
 {
     guards = true;
+}
+
+void
+clients_upgrade_first(void)
+{
+    upgrades_first = true;
 }
 
 void

@@ -24,6 +24,8 @@ void clients_start(unsigned count, int64_t think_us);
 void clients_stop(void);
 /* From now on, some requests of clients are order.forget. */
 void clients_forget(void);
+/* Makes the clients raise the level of the cluster before they define the machine. */
+void clients_upgrade_first(void);
 /* From now on, some requests of clients change access control (model_guards()). */
 void clients_guard(void);
 /* Makes the first client send this write, in place of any request that it still repeats. */

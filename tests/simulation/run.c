@@ -287,6 +287,10 @@ run_seed(uint64_t seed, const struct run_options *given)
         (long long)climate.faults_us / 1000000);
     members_create(members);
     weather_start(&climate);
+    model_start(seed);
+    if (model_needs_level_6(seed)) {
+        clients_upgrade_first();
+    }
     if (model_forgets(seed)) {
         clients_forget();
     }

@@ -40,7 +40,7 @@ order_matches(struct apply *apply, const struct consumer_filters *filters,
     struct bytes id = bytes_make(copy, event->id.size);
     struct prepared_operation prepared = order_prepare(apply, id);
     return order_peek(apply, id, &prepared, &record) && version <= record.version &&
-           consumer_matches(filters, record.attributes) &&
+           consumer_matches(filters, apply->registry, REGISTRY_STATE, &record) &&
            event_of_version(apply, id, &record, version, &own) && own.seq == seq;
 }
 

@@ -156,7 +156,7 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_fil
         order_definition(apply, &record)->machine_number != machine) {
         return false;
     }
-    bool matches = consumer_matches(filters, record.attributes);
+    bool matches = consumer_matches(filters, apply->registry, REGISTRY_STATE, &record);
     /* Each version of an order belongs to one event. If `order->resumes` is set, the consumer has
      * finished with the event of order->version, and the check begins after it. Otherwise that
      * event is the next one to deliver. It cannot be a failed event, because pass_failed_events()

@@ -32,6 +32,43 @@
     "  finish: {from: PAID, to: DONE}\n"                                                           \
     "  expire: {from: NEW, to: EXPIRED}\n"
 
+static const char source_of_level_6[] =
+    "machine: shop\n"
+    "version: 1\n"
+    "forget: 2s\n"
+    "initial: NEW\n"
+    "attributes:\n"
+    "  key: {type: string, required: true, immutable: true, unique: true, indexed: loose}\n"
+    "  note: {type: integer, indexed: true, personal: true}\n"
+    "  keys: {type: list, indexed: true}\n"
+    "  cents: {type: integer}\n"
+    "states:\n"
+    "  NEW: {timeouts: [{after: 4s, event: expire}, {after: 2s, event: touch}]}\n"
+    "  PAID: {}\n"
+    "  DONE: {final: true}\n"
+    "  EXPIRED: {final: true}\n"
+    "events:\n"
+    "  pay: {from: NEW, to: PAID, accepts: [note], set: {keys: keys + key + id}}\n"
+    "  touch: {from: [NEW, PAID], accepts: [note], set: {cents: size(keys) * 950 / 3}}\n"
+    "  renew: {from: NEW, restart: true}\n"
+    "  reopen: {from: PAID, to: NEW, set: {keys: keys - key - id}}\n"
+    "  finish: {from: PAID, to: DONE}\n"
+    "  expire: {from: NEW, to: EXPIRED}\n";
+enum { REMINDER_US = 2000000, FORGET_US = 2000000 };
+static bool uses_level_6; /* The run has this definition. */
+
+bool
+model_needs_level_6(uint64_t seed)
+{
+    return seed % 16 == 13;
+}
+
+void
+model_start(uint64_t seed)
+{
+    uses_level_6 = model_needs_level_6(seed);
+}
+
 const char *
 model_source(uint64_t seed)
 {
@@ -41,7 +78,7 @@ model_source(uint64_t seed)
         SOURCE(", indexed: true", "keep: 3s\n"),
         SOURCE("", ""),
     };
-    return sources[seed % 4];
+    return model_needs_level_6(seed) ? source_of_level_6 : sources[seed % 4];
 }
 
 bool
@@ -69,6 +106,8 @@ struct order {
     enum model_state state;
     uint64_t version, seq, entered_version, entered_seq;
     int64_t deadline; /* 0 if the order has no deadline. */
+    /* If the reminder is pending, the time at which the order expires after it. Otherwise 0. */
+    int64_t expires_at;
     uint32_t key, note;
     /* order.forget was accepted, but has not erased the personal data of all versions yet. */
     bool waits;
@@ -251,7 +290,11 @@ move(uint32_t number, enum model_event_kind event, enum model_state to, uint32_t
         order->entered_seq = order->seq;
     }
     if (enters || event == EVENT_RENEW) {
-        order->deadline = to == STATE_NEW ? now + model_timeout_us : 0;
+        bool reminds = uses_level_6 && to == STATE_NEW;
+        order->expires_at = reminds ? now + model_timeout_us : 0;
+        order->deadline = reminds           ? now + REMINDER_US
+                          : to == STATE_NEW ? now + model_timeout_us
+                                            : 0;
     }
     event_add((struct model_event){.order = number,
                                    .request = request,
@@ -430,11 +473,17 @@ static void
 timer(const struct command *command, struct model_result *result)
 {
     uint32_t number = model_number_of(command->timer_id);
-    const struct order *order = &orders[number];
+    struct order *order = &orders[number];
     if (order->exists && order->deadline != 0 && order->deadline == command->timer_deadline &&
         order->entered_version == command->timer_entered_version && now >= order->deadline) {
         result->count = 1;
-        result->outcomes[0] = move(number, EVENT_EXPIRE, STATE_EXPIRED, 0);
+        if (order->expires_at == 0) {
+            result->outcomes[0] = move(number, EVENT_EXPIRE, STATE_EXPIRED, 0);
+        } else {
+            result->outcomes[0] = move(number, EVENT_TOUCH, STATE_NEW, 0);
+            order->deadline = order->expires_at > now ? order->expires_at : now;
+            order->expires_at = 0;
+        }
     }
 }
 
@@ -528,6 +577,27 @@ forget(const struct command *command, size_t events_before, struct model_result 
     }
 }
 
+static bool
+awaits_forgetting(const struct order *order)
+{
+    return order->exists && !live(order) && events[order->seq - 1].event != EVENT_FORGET;
+}
+
+/* Forgets the order that has ended with the event `seq`, because its period is over. */
+static void
+forget_ended(uint64_t seq, size_t events_before)
+{
+    uint32_t number = events[seq - 1].order;
+    struct order *order = &orders[number];
+    EXPECT(!live(order) && seq == order->entered_seq && now >= events[seq - 1].at + FORGET_US,
+           "entry %llu forgets order %u too early", (unsigned long long)index_now, number);
+    if (awaits_forgetting(order) && erase(number, events_before, true) == FORGET_CONTINUES &&
+        !order->waits) {
+        order->waits = true;
+        order->next_version = 1;
+    }
+}
+
 /* Removes the events with a seq below `end`, and the ended orders whose last event is one of them.
  */
 static void
@@ -588,6 +658,19 @@ removal_end(const struct keep *keep, uint64_t last_seq, uint64_t earlier_end)
 {
     EXPECT(earlier_end == 0, "entry %llu has two removals", (unsigned long long)index_now);
     return keep->seq <= last_seq + 1 ? keep->seq : last_seq + 1;
+}
+
+/* A removal happens after the other commands of its entry, so only `removes_to` is set. */
+static void
+keep(const struct keep *command, size_t events_before, uint64_t *removes_to,
+     struct model_result *result)
+{
+    result->count = 1;
+    if (command->action != KEEP_FORGET) {
+        *removes_to = removal_end(command, events_before, *removes_to);
+    } else if (command->from != 0) {
+        forget_ended(command->from, events_before);
+    }
 }
 
 static void
@@ -653,9 +736,8 @@ model_execute(uint64_t index, struct bytes entry)
             case COMMAND_FORGET:
                 forget(&command, events_before, result);
                 break;
-            case COMMAND_KEEP: /* The removal happens after the other commands. */
-                result->count = 1;
-                removes_to = removal_end(command.keep, events_before, removes_to);
+            case COMMAND_KEEP:
+                keep(command.keep, events_before, &removes_to, result);
                 break;
             }
         }
@@ -720,6 +802,8 @@ model_overdue(int64_t time)
     for (uint32_t i = 0; i < MODEL_ORDERS; i++) {
         count += orders[i].exists && orders[i].deadline != 0 && orders[i].deadline <= time;
         count += orders[i].waits && !live(&orders[i]) && level >= LEVEL_5;
+        count += uses_level_6 && awaits_forgetting(&orders[i]) &&
+                 events[orders[i].entered_seq - 1].at + FORGET_US <= time;
     }
     return count;
 }

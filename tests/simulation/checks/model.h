@@ -41,6 +41,11 @@ enum model_event_kind {
  * orders are removed after three seconds. */
 const char *model_source(uint64_t seed);
 bool model_forgets(uint64_t seed);
+/* Returns true for one in four of the runs that forget. Their definition needs level 6: it has
+ * `forget`, a loose index, an indexed list, arithmetic, and a reminder under `timeouts`. */
+bool model_needs_level_6(uint64_t seed);
+/* Prepares the model for the definition of this run. */
+void model_start(uint64_t seed);
 /* Returns true for one seed in four. In these runs, clients turn access control on and off. They
  * also add and remove the principal (user) MODEL_GUEST, which sends all creations and
  * transitions. */

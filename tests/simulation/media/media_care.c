@@ -4,8 +4,8 @@
 
 #include "common/arena.h"
 #include "common/assert.h"
-#include "common/attributes.h"
 #include "events.h"
+#include "machine/match.h"
 #include "member.h"
 #include "store/index.h"
 #include "store/keep.h"
@@ -61,14 +61,17 @@ look_for_order(struct store_view *view, const struct definition *definition, str
 {
     const struct machine_indexes *indexes = definition->indexes;
     for (uint32_t i = 0; i < indexes->count; i++) {
-        struct attribute attribute;
-        if (attributes_find(record->attributes, indexes->items[i].name, &attribute)) {
-            const struct store_indexed index = {.machine = definition->machine_number,
-                                                .attribute = indexes->items[i].number,
-                                                .value = attribute.value};
-            EXPECT(is_found(view, &index, id), "order %.*s is not found by `%.*s`",
-                   BYTES_FORMAT(id), BYTES_FORMAT(attribute.name));
+        const struct machine_index *index = &indexes->items[i];
+        struct match_values values;
+        match_values_read(index->form, record->attributes, index->name, &values);
+        for (uint32_t v = 0; v < values.count; v++) {
+            const struct store_indexed row = {.machine = definition->machine_number,
+                                              .attribute = index->number,
+                                              .value = values.of[v]};
+            EXPECT(is_found(view, &row, id), "order %.*s is not found by `%.*s`", BYTES_FORMAT(id),
+                   BYTES_FORMAT(index->name));
         }
+        match_values_free(&values);
     }
 }
 

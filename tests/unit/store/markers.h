@@ -62,15 +62,27 @@ random_letters(uint64_t *seed, char *out)
     out[MARKER_SIZE] = '\0';
 }
 
+/* Adds a marker. If `lower` is set, it has no capital letters, so a loose index keeps it as it is.
+ */
 static inline struct marker *
-marker_add(struct markers *markers, uint64_t *seed, uint32_t order, const char *field)
+marker_add_cased(struct markers *markers, uint64_t *seed, uint32_t order, const char *field,
+                 bool lower)
 {
     assert_true(markers->count < MARKERS_MAX);
     struct marker *marker = &markers->list[markers->count++];
     *marker = (struct marker){.field = field, .order = order};
     random_letters(seed, marker->text);
+    for (size_t i = 0; lower && i < MARKER_SIZE; i++) {
+        marker->text[i] |= 'a' - 'A';
+    }
     *marker_slot(markers, marker->text + MARKER_MIDDLE) = marker;
     return marker;
+}
+
+static inline struct marker *
+marker_add(struct markers *markers, uint64_t *seed, uint32_t order, const char *field)
+{
+    return marker_add_cased(markers, seed, order, field, false);
 }
 
 static inline void

@@ -668,6 +668,82 @@ create_parcels(void)
     }
 }
 
+/* Version 1 has a plain index and collects the values. Version 2 adds the other indexes. */
+#define CONTACT(version, value, values)                                                            \
+    "machine: contact\nversion: " version "\nkeep: 10s\ninitial: OPEN\n"                           \
+    "attributes:\n"                                                                                \
+    "  value: {type: string, personal: true, indexed: " value "}\n"                                \
+    "  values: {type: list, personal: true, indexed: " values "}\n"                                \
+    "states: {OPEN: {}, DONE: {final: true}}\n"                                                    \
+    "events:\n"                                                                                    \
+    "  add: {from: OPEN, requires: [value], set: {values: values + value}}\n"                      \
+    "  drop: {from: OPEN, set: {values: values - value}}\n"                                        \
+    "  end: {from: OPEN, to: DONE}\n"
+
+/* The suffix makes the loose form differ from the value. Both contain the marker. */
+static void
+add_contact_value(struct order *order)
+{
+    struct arena arena = {0};
+    char words[32];
+    const struct marker *marker = marker_add_cased(
+        &test.markers, &test.seed, (uint32_t)(order - test.orders), "loose value or item", true);
+    (void)snprintf(words, sizeof words, "value=%s-X", marker->text);
+    struct operation add = transition_of(order->id, "add", list_of(&arena, words));
+    assert_applied(submit_group(&test.world, &add, 1, NULL).outcomes);
+    arena_free(&arena);
+}
+
+static struct order *
+create_contact(void)
+{
+    struct order *order = &test.orders[test.orders_count];
+    (void)snprintf(order->id, sizeof order->id, "o-%u", test.orders_count++);
+    write_order(order, create_of("", "contact", BYTES_NONE), false);
+    add_contact_value(order);
+    add_contact_value(order);
+    write_order(order, transition_of("", "drop", BYTES_NONE), false);
+    add_contact_value(order);
+    return order;
+}
+
+/* Erasure and retention delete the rows of loose and list indexes: those that were filled in, those
+ * that are written, and those whose write is still delayed. */
+static void
+erase_contacts(void)
+{
+    assert_true(world_define(&test.world, CONTACT("1", "true", "false"))->changed);
+    struct order *contacts[6] = {create_contact(), create_contact()};
+    assert_true(world_define(&test.world, CONTACT("2", "loose", "true"))->changed);
+    store_fill_indexes(test.world.store, UINT32_MAX);
+    contacts[2] = create_contact();
+    contacts[3] = create_contact();
+    create_parcels(); /* Enough events for the delayed rows to be written. */
+    contacts[4] = create_contact();
+    contacts[5] = create_contact();
+    for (size_t i = 0; i < 6; i++) {
+        write_order(contacts[i], transition_of("", "end", BYTES_NONE), false);
+        contacts[i]->ended = true;
+    }
+    for (size_t i = 0; i < 6; i += 2) {
+        assert_int_equal(forget(&test.world, contacts[i]->id, "request").forget, FORGET_DONE);
+        erase_markers_of(contacts[i]);
+    }
+    markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
+    while (!store_clean(test.world.store, is_of_removed)) {
+    }
+    finish_cleaning();
+    test.world.time += 11 * SECOND;
+    assert_true(remove_old(&test.world, "contact"));
+    for (size_t i = 0; i < 6; i++) {
+        assert_false(exists(&test.world, contacts[i]->id));
+        contacts[i]->removed = true;
+        erase_markers_of(contacts[i]);
+    }
+    kill_node();
+    clean_files();
+}
+
 static void
 create_store(void)
 {
@@ -731,6 +807,7 @@ erased_data_is_in_no_file(void **state)
     clean_on_full_disk();
     clean_files();
     check_coverage();
+    erase_contacts();
     world_close(&test.world);
     buf_free(&test.log);
 }

@@ -218,8 +218,10 @@ bool consumer_filters_decode(struct bytes encoded, struct arena *arena,
  * definitions in `view`. */
 bool consumer_accepts(const struct consumer_filters *filters, const struct registry *registry,
                       enum registry_view view, const struct event_record *event);
-/* Reports whether an order with these attributes passes the filter `match`. */
-bool consumer_matches(const struct consumer_filters *filters, struct bytes attributes);
+/* Reports whether the order passes the filter `match`. `registry` must have its definition in
+ * `view`. */
+bool consumer_matches(const struct consumer_filters *filters, const struct registry *registry,
+                      enum registry_view view, const struct order_record *record);
 
 /* The parts of a definition that exist from LEVEL_6 on and select no events. They have their own
  * row, because they may be large, and struct consumer_record is written after each failure. */

@@ -47,6 +47,10 @@ struct machine_indexes {
  * that one of the first `definitions` in the registry has added. */
 bool indexes_match(const struct machine_indexes *indexes, uint32_t definitions,
                    struct bytes attributes, struct bytes wanted);
+/* The same for one of the wanted values. */
+struct attribute;
+bool indexes_match_one(const struct machine_indexes *indexes, uint32_t definitions,
+                       struct bytes attributes, const struct attribute *wanted);
 
 struct definition {
     uint16_t number;

@@ -262,6 +262,7 @@
 #define DONE_OPERATIONS                                                                            \
     KEY("operations", TYPE_TO(OPERATIONS, 0, QO_OPERATIONS_MAX), REQUEST(operations),              \
         "An atomic batch, executed with the end of the lease.")
+#define PARKED_ID KEY("id", TEXT(1, QO_ID_MAX), REQUEST(id), "Only events of this order.")
 #define DEAD KEY("dead", TYPE(BOOLEAN), REQUEST(dead), "Only dead letters.")
 #define SEQS                                                                                       \
     KEY("seqs", TYPE_TO(SEQS, 0, QO_CONSUMER_LETTERS_MAX), REQUEST(seqs),                          \
@@ -308,7 +309,9 @@
         "The SHA-256 digests of the tokens, in hex.")
 #define ENABLED                                                                                    \
     KEY("enabled", TYPE(BOOLEAN), REQUEST(enabled), "Whether the cluster checks its clients.")
-#define FROM KEY("from", TYPE(NATURAL), REQUEST_HAS(from), "The first record; default: 1.")
+#define FROM                                                                                       \
+    KEY("from", TYPE(NATURAL), REQUEST_HAS(from),                                                  \
+        "The first record; default: the oldest, or the newest if `descending`.")
 
 /* Backups. */
 #define BACKUP KEY("backup", TYPE(NATURAL), REQUEST(backup), "A number that the client has chosen.")

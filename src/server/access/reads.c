@@ -94,23 +94,52 @@ put_record(struct buf *out, uint64_t number, const struct audit *audit)
     wire_put_text(out, audit->target);
 }
 
+/* Returns the number of the newest record, or 0, by a binary search. */
+static uint64_t
+find_newest_record(struct reading *reading)
+{
+    uint64_t newest = 0, found;
+    for (uint64_t bit = UINT64_C(1) << 63; bit != 0; bit >>= 1) {
+        buf_clear(&reading->record);
+        if (store_view_get_audit(reading->view, newest | bit, &found, &reading->record)) {
+            newest |= bit;
+        }
+    }
+    return newest;
+}
+
+static uint64_t
+find_first_record(struct reading *reading)
+{
+    const struct wire_request *wire = reading->wire;
+    if (!wire->descending) {
+        return wire->has_from && wire->from > 0 ? wire->from : 1;
+    }
+    uint64_t newest = find_newest_record(reading);
+    return wire->has_from && wire->from < newest ? wire->from : newest;
+}
+
 static void
 read_audit(struct reading *reading)
 {
     const struct wire_request *wire = reading->wire;
     struct buf items = {0};
-    uint64_t next = wire->has_from && wire->from > 0 ? wire->from : 1, number;
+    uint64_t next = find_first_record(reading), number;
     uint32_t count = 0;
     buf_clear(&reading->record);
     while (count < wire->limit && items.size < QO_MESSAGE_MAX - 2 * PAGE_END_ROOM &&
            store_view_get_audit(reading->view, next, &number, &reading->record)) {
         struct audit audit;
+        if (wire->descending && number != next) {
+            next = 0; /* The numbers have no gaps, so no older record exists. */
+            break;
+        }
         if (!audit_decode(buf_bytes(&reading->record), &audit)) {
             qo_fatal(FATAL_CORRUPT, "audit record %llu is corrupt", (unsigned long long)number);
         }
         put_record(&items, number, &audit);
         buf_clear(&reading->record);
-        next = number + 1;
+        next = wire->descending ? number - 1 : number + 1;
         count++;
     }
     wire_put_result(reading->out, wire->msgid);

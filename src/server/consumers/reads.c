@@ -4,6 +4,7 @@
 #include "consumers/state.h"
 #include "consumers/url.h"
 #include "consumers/waiting.h"
+#include "feed/feed.h"
 #include "machine/machine.h"
 #include "requests/handler.h"
 #include "requests/reading.h"
@@ -236,15 +237,79 @@ append_parked(struct reading *reading, uint64_t seq, struct bytes value, struct 
     return true;
 }
 
+/* Appends the failed events from `*seq` on. Returns true if more follow, and sets `*seq` to the
+ * next one. */
+static bool
+append_all(struct reading *reading, uint32_t consumer, struct wire_list *list, uint64_t *seq)
+{
+    struct consumer_key prefix = consumer_key_of(CONSUMER_FAILED, consumer),
+                        from = consumer_key_number(CONSUMER_FAILED, consumer, *seq);
+    struct bytes key, value;
+    struct consumer_rows *rows =
+        store_consumer_rows_begin(reading->store, reading->view, &prefix, &from);
+    bool more = store_consumer_rows_next(rows, &key, &value);
+    while (more) {
+        *seq = get_be64(key.data);
+        if (list->count == reading->wire->limit || !append_parked(reading, *seq, value, list)) {
+            break;
+        }
+        more = store_consumer_rows_next(rows, &key, &value);
+    }
+    store_consumer_rows_end(rows);
+    return more;
+}
+
+struct order_search {
+    struct reading *reading;
+    struct wire_list *list;
+    uint32_t consumer;
+    uint64_t version; /* The next version to look up. */
+    struct buf row;
+};
+
+static bool
+append_if_failed(void *context, const struct event_record *event,
+                 const struct definition *definition)
+{
+    struct order_search *search = context;
+    struct reading *reading = search->reading;
+    struct consumer_key key = consumer_key_number(CONSUMER_FAILED, search->consumer, event->seq);
+    (void)definition;
+    search->version = event->version;
+    buf_clear(&search->row);
+    if (store_view_get_consumer_row(reading->view, &key, &search->row) &&
+        (search->list->count == reading->wire->limit ||
+         !append_parked(reading, event->seq, buf_bytes(&search->row), search->list))) {
+        return false;
+    }
+    search->version++;
+    return true;
+}
+
+/* Like append_all(), but for one order, and with a version as the position. It looks up each event
+ * of the order, so its cost does not depend on the failures of other orders. */
+static bool
+append_of_order(struct reading *reading, uint32_t consumer, struct wire_list *list,
+                uint64_t *version)
+{
+    const struct feed_history history = {
+        .id = reading->wire->id, .from_version = *version, .limit = QO_LIMIT_MAX};
+    struct order_search search = {.reading = reading, .list = list, .consumer = consumer};
+    struct feed_history_page page;
+    (void)feed_read_history(reading->view, &history, append_if_failed, &search, &page);
+    buf_free(&search.row);
+    *version = search.version;
+    return page.more;
+}
+
 static void
 read_parked(struct reading *reading)
 {
     const struct wire_request *wire = reading->wire;
     struct consumer_state state;
-    struct bytes key, value;
-    uint64_t seq = 0;
+    uint64_t position = 0;
     char cursor[QO_CURSOR_MAX + 1];
-    if (wire->cursor.data != NULL && !cursor_read(wire->cursor, &seq)) {
+    if (wire->cursor.data != NULL && !cursor_read(wire->cursor, &position)) {
         reading_fail_field(reading, "cursor",
                            "`cursor` must come from a consumer.parked response.");
         return;
@@ -253,8 +318,7 @@ read_parked(struct reading *reading)
         reading_fail_not_found(reading, "consumer");
         return;
     }
-    struct consumer_key prefix = consumer_key_of(CONSUMER_FAILED, state.record.number),
-                        from = consumer_key_number(CONSUMER_FAILED, state.record.number, seq);
+    uint32_t consumer = state.record.number;
     consumer_state_end(&state);
     const struct principal *principal = reading->job->principal;
     if (principal != NULL && !consumer_is_covered(&state.filters, principal)) {
@@ -262,20 +326,14 @@ read_parked(struct reading *reading)
         reading_fail(reading, &failure);
         return;
     }
+    if (wire->id.data != NULL && !reading_admits_order(reading, wire->id)) {
+        return;
+    }
     wire_put_result(reading->out, wire->msgid);
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_PARKED);
-    struct consumer_rows *rows =
-        store_consumer_rows_begin(reading->store, reading->view, &prefix, &from);
-    bool more = store_consumer_rows_next(rows, &key, &value);
-    while (more) {
-        seq = get_be64(key.data);
-        if (list.count == wire->limit || !append_parked(reading, seq, value, &list)) {
-            break;
-        }
-        more = store_consumer_rows_next(rows, &key, &value);
-    }
-    store_consumer_rows_end(rows);
-    cursor_write(seq, cursor);
+    bool more = wire->id.data != NULL ? append_of_order(reading, consumer, &list, &position)
+                                      : append_all(reading, consumer, &list, &position);
+    cursor_write(position, cursor);
     wire_end_list(&list, (struct wire_page){.cursor = more ? bytes_text(cursor) : BYTES_NONE});
 }
 

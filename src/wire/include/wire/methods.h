@@ -136,7 +136,7 @@ enum wire_class {
       PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {COUNT}, {FAILED},                           \
              {PAUSE_MS, FROM_LEVEL(6)}, {DONE_OPERATIONS}))                                        \
     X(WIRE_CONSUMER_PARKED, "consumer.parked", LINEARIZABLE, 5, READ, SILENT,                      \
-      PARAMS({CONSUMER, REQUIRED}, {DEAD}, {LIMIT}, {CURSOR}, READ))                               \
+      PARAMS({CONSUMER, REQUIRED}, {DEAD}, {LIMIT}, {CURSOR}, {PARKED_ID, FROM_LEVEL(6)}, READ))   \
     X(WIRE_CONSUMER_RETRY, "consumer.retry", WRITE, 5, OPERATE, RECORDED_6,                        \
       PARAMS({CONSUMER, REQUIRED}, {SEQS}, {AGAIN, FROM_LEVEL(6)}))                                \
     X(WIRE_CONSUMER_SKIP, "consumer.skip", WRITE, 5, OPERATE, RECORDED_6,                          \
@@ -163,7 +163,8 @@ enum wire_class {
       PARAMS({PRINCIPAL, REQUIRED}))                                                               \
     X(WIRE_ACCESS_LIST, "access.list", LINEARIZABLE, 5, ADMIN, SILENT, PARAMS({LIMIT}, {CURSOR}))  \
     X(WIRE_ACCESS_SET, "access.set", WRITE, 5, ADMIN, RECORDED, PARAMS({ENABLED, REQUIRED}))       \
-    X(WIRE_AUDIT_READ, "audit.read", LINEARIZABLE, 5, ADMIN, SILENT, PARAMS({FROM}, {LIMIT}))      \
+    X(WIRE_AUDIT_READ, "audit.read", LINEARIZABLE, 5, ADMIN, SILENT,                               \
+      PARAMS({FROM}, {LIMIT}, {DESCENDING, FROM_LEVEL(6)}))                                        \
     X(WIRE_BACKUP_POINT, "backup.point", LINEARIZABLE, 1, OPERATE, SILENT, NO_PARAMS)              \
     X(WIRE_BACKUP_BEGIN, "backup.begin", LOCAL, 1, OPERATE, RECORDED,                              \
       PARAMS({BACKUP, REQUIRED}, {BACKUP_INDEX}))                                                  \

@@ -44,7 +44,8 @@ function readAddress() {
   if (differs('machine', 'state', 'match', 'sort', 'time')) listOrders().catch(showError);
   if (differs('order')) {
     drawOrder().then(() => {
-      if (order && matchMedia('(max-width: 680px)').matches) $('#order').scrollIntoView();
+      // An order that the page has selected by itself must not move the search field off the screen.
+      if (order && !first && matchMedia('(max-width: 680px)').matches) $('#order').scrollIntoView();
     }).catch(showError);
   }
   markPicture();

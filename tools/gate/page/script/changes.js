@@ -48,29 +48,36 @@ function newRequestId() {
   return [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
+const changeHeaders = () => ({ 'Content-Type': 'application/json', ...(!loggedIn() && { 'Quorder-Actor': 'web page' }) });
+
+/* Returns the editor (see maps.js) for a field of a dialog. A field with `map` is edited value by value. */
+function fieldEditor(field) {
+  if (field.map) return mapEditor(field.attribute, field.map);
+  const label = formField(field);
+  return { nodes: [label], read: () => (label.lastChild.value === '' ? null : fieldToJson(field.attribute, label.lastChild.value)) };
+}
+
 /* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. `attributes` is a JSON object with
  * the values of all fields that are not empty. If `corrects` is set (a manual correction), `attributes` contains only
  * the changed fields, and null for a field that was emptied. A field marked `own` is not an attribute of the order, so
  * it is omitted, and `send` reads it from the form. */
 function confirmChange({ title, text, fields, verb, send, corrects }) {
-  const dialog = $('#ask');
-  const form = dialog.querySelector('form');
   const key = newRequestId();
   const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
   const button = element('button', { className: 'main', value: 'send' }, verb);
-  form.replaceChildren(element('h2', { id: 'ask-title', className: 'whole' }, title), element('p', { className: 'soft' }, text),
-    ...fields.map(formField), problem,
-    element('div', { className: 'buttons' }, element('button', { type: 'button', onclick: () => dialog.close() }, 'Close'), button));
-  const valueOf = ({ attribute }) => form.elements.namedItem(attribute.name).value; // Not elements[name]: an attribute may be called `length`.
-  const before = new Map(fields.map((field) => [field, corrects ? valueOf(field) : '']));
+  const editors = fields.map(fieldEditor);
+  const before = editors.map(({ read }) => (corrects ? read() : null));
+  const form = showDialog(title, element('p', { className: 'soft' }, text), ...editors.flatMap(({ nodes }) => nodes), problem, closeButtons(button));
   form.onsubmit = async (event) => {
     event.preventDefault();
-    const given = fields.filter((field) => !field.attribute.own && valueOf(field) !== before.get(field)).map((field) =>
-      `${JSON.stringify(field.attribute.name)}:${valueOf(field) === '' ? 'null' : fieldToJson(field.attribute, valueOf(field))}`);
+    const given = fields.flatMap(({ attribute }, place) => {
+      const json = editors[place].read();
+      return attribute.own || json === before[place] ? [] : [`${JSON.stringify(attribute.name)}:${json}`];
+    });
     button.disabled = true;
     try {
-      await send(`{${given.join(',')}}`, { 'Idempotency-Key': key, 'Content-Type': 'application/json', ...(!loggedIn() && { 'Quorder-Actor': 'web page' }) }, form);
-      dialog.close();
+      await send(`{${given.join(',')}}`, { 'Idempotency-Key': key, ...changeHeaders() }, form);
+      $('#ask').close();
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
       problem.hidden = false;
@@ -80,7 +87,6 @@ function confirmChange({ title, text, fields, verb, send, corrects }) {
     }
     button.disabled = false;
   };
-  dialog.showModal();
 }
 
 /* Describes the states that an event can lead to, with their conditions. */
@@ -116,11 +122,16 @@ function confirmCorrection(outline) {
   const { id, version, state, attributes } = order;
   const reason = { name: 'reason for the correction', type: 'string', own: true };
   const place = { name: 'state of the order', type: 'enum', own: true, values: outline.states.map(({ name }) => name) };
+  const field = (attribute) => {
+    const value = Object.hasOwn(attributes, attribute.name) ? attributes[attribute.name] : null;
+    return ['map', 'counts', 'amounts'].includes(attribute.type) ? { attribute, map: value || {} }
+      : { attribute, needed: false, text: valueToField(attribute, value) };
+  };
   confirmChange({
     title: `Correct ${id}?`,
-    text: 'This sets the state and the values directly, whatever the machine allows. Effects of earlier events are not reverted.',
+    text: 'This sets the state and the values directly, whatever the machine allows. Effects of earlier events are not reverted. To remove a value, empty its field.',
     fields: [{ attribute: reason, needed: true }, { attribute: place, needed: true, text: state },
-      ...outline.attributes.map((attribute) => ({ attribute, needed: false, text: valueToField(attribute, attributes[attribute.name]) }))],
+      ...outline.attributes.map(field)],
     verb: 'Correct order',
     corrects: true,
     send: async (changes, headers, form) => {

@@ -16,10 +16,17 @@ function element(tag, properties, ...children) {
   return created;
 }
 
-/* A reviver for JSON.parse() that keeps integers beyond 2^53 exact. */
-const parseExact = (key, value, context) =>
-  typeof value === 'number' && !Number.isSafeInteger(value) && context && /^-?\d+$/.test(context.source)
-    ? BigInt(context.source) : value;
+/* JavaScript does not distinguish 2.0 from 2, but the cluster does. This maps each list or map that has such numbers
+ * to their JSON, by key. */
+const wholeFloats = new WeakMap();
+
+/* A reviver for JSON.parse() that keeps integers beyond 2^53 exact, and fills `wholeFloats`. */
+function parseExact(key, value, context) {
+  if (typeof value !== 'number' || !context) return value;
+  if (/^-?\d+$/.test(context.source)) return Number.isSafeInteger(value) ? value : BigInt(context.source);
+  if (Number.isInteger(value)) wholeFloats.set(this, (wholeFloats.get(this) || new Map()).set(key, context.source));
+  return value;
+}
 
 class Problem extends Error {
   constructor(status, body) {
@@ -46,19 +53,30 @@ const number = (value) => value.toLocaleString('en');
 const count = (value, one) => `${number(value)} ${one}${value === 1 ? '' : 's'}`;
 const path = (...parts) => parts.map(encodeURIComponent).join('/');
 
-function formatValue(value) {
-  if (typeof value === 'string') return value;
-  return JSON.stringify(value, (key, inner) => (typeof inner === 'bigint' ? JSON.rawJSON(String(inner)) : inner));
+const isNumber = (value) => typeof value === 'number' || typeof value === 'bigint';
+const isMap = (value) => value !== null && typeof value === 'object' && !Array.isArray(value);
+
+/* A replacer for JSON.stringify() that reverses parseExact(). */
+function printExact(key, value) {
+  const source = typeof value === 'bigint' ? String(value) : wholeFloats.get(this)?.get(key);
+  return source ? JSON.rawJSON(source) : value;
 }
 
-/* Formats a value for people: {"mug": 2} becomes `2 mug`, ["a", "b"] becomes `a, b`, and {"city": "Leeds"} becomes
- * `city: Leeds`. */
-function describeValue(value) {
+/* Returns the JSON of `holder[key]`. */
+const jsonOf = (holder, key) => JSON.stringify(printExact.call(holder, key, holder[key]), printExact);
+const formatValue = (value) => (typeof value === 'string' ? value : JSON.stringify(value, printExact));
+
+const typeOf = (outline, attribute) => outline?.attributes.find(({ name }) => name === attribute)?.type;
+
+/* Formats a value for people: the counts {"mug": 2} become `2 mug`, ["a", "b"] becomes `a, b`, and {"city": "Leeds"}
+ * becomes `city: Leeds`. `type` is the type of the attribute, if it is known. */
+function describeValue(value, type) {
+  if (type === 'timestamp' && isNumber(value)) return new Date(Number(value) / 1000).toLocaleString();
   const parts = value !== null && typeof value === 'object' ? Object.entries(value) : [];
-  const isNumber = (part) => typeof part === 'number' || typeof part === 'bigint';
-  if (parts.length === 0 || parts.some(([, part]) => !isNumber(part) && typeof part !== 'string')) return formatValue(value);
-  if (Array.isArray(value)) return value.join(', ');
-  return parts.map(([name, part]) => (parts.every(([, one]) => isNumber(one)) ? `${part} ${name}` : `${name}: ${part}`)).join(', ');
+  if (parts.length > 0 && Array.isArray(value) && value.every(isMap)) return value.map((item) => describeValue(item)).join('; ');
+  if (parts.length === 0 || parts.some(([, part]) => part !== null && typeof part === 'object')) return formatValue(value);
+  if (Array.isArray(value)) return value.map(String).join(', ');
+  return parts.map(([name, part]) => (type === 'counts' ? `${part} ${name}` : `${name}: ${part}`)).join(', ');
 }
 
 function formatDuration(seconds) {
@@ -107,6 +125,20 @@ function saveFile(name, type, text) {
   element('a', { href: url, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(url), 60000); // The browser still reads the URL after the click.
 }
+
+/* Shows the dialog, or replaces its content. Returns its form. */
+function showDialog(title, ...content) {
+  const dialog = $('#ask');
+  const form = dialog.querySelector('form');
+  form.replaceChildren(element('h2', { id: 'ask-title', className: 'whole' }, title), ...content);
+  form.onsubmit = null;
+  if (dialog.open) form.querySelector('button').focus(); else dialog.showModal();
+  return form;
+}
+
+/* Returns the last row of a dialog. */
+const closeButtons = (...others) => element('div', { className: 'buttons' },
+  element('button', { type: 'button', onclick: () => $('#ask').close() }, 'Close'), ...others);
 
 // -- Keyboard: the tab key stops once per list, arrow keys move inside it -----------------------
 

@@ -1,18 +1,47 @@
-// Consumers of events: how far behind they are, and the events that failed.
+// Consumers of events: their filters and workers, why they wait, and the events that failed.
 
 const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
 let openConsumer = null; // The name of the consumer whose failed events are shown.
 
+// -- Why a consumer makes no progress, in the words of tools/ctl/consumers/reasons.c ------------
+
+const STOPS = new Map([
+  ['position_lost', 'It is stopped, because retention has removed events that it needed: run `consumer reset`, then `consumer start`.'],
+  ['restored', 'It is stopped, because the cluster was restored from a backup: run `consumer start` once the original cluster is off.']]);
+
+const hasLevel6 = (one) => 'waiting' in one;
+const workingLeases = (one) => one.leases.filter(({ until }) => until / 1000 > Date.now());
+
+/* Below level 6, workers that wait for events are not listed. So a worker is known to be missing only if events wait. */
+const lacksWorker = (one) => !one.waiting?.length && workingLeases(one).length === 0 && (hasLevel6(one) || one.lag > 0);
+
+function explainWaiting(one) {
+  if (one.stopped !== null) return STOPS.get(one.stopped) || 'It is stopped: `consumer start` continues it.';
+  return [
+    one.paused_until ? `The receiver asked for a pause until ${new Date(one.paused_until / 1000).toLocaleString()}: \`consumer start\` ends it earlier.`
+      : lacksWorker(one) && (one.url === null ? 'It has no worker: start one, such as `consumer run`.'
+        : 'It has no gateway that allows its URL: run quorder-gate with --webhook-key, --webhook-allow and the right `operate`.'),
+    one.blocked && 'It is blocked after too many failures, until an event succeeds.',
+    one.dead > 0 && !one.skip_dead && 'Orders with a dead letter wait for `consumer retry` or `consumer skip`.',
+  ].filter(Boolean).join(' ');
+}
+
+/* Returns the content that shows a sentence, with the parts between backticks as code. */
+const withCode = (text) => text.split('`').map((part, place) => (place % 2 === 1 ? element('code', {}, part) : part));
+
+// -- The list of consumers ----------------------------------------------------------------------
+
 function describeConsumer(one) {
   if (one.stopped !== null) return ['bad', `stopped: ${one.stopped}`];
   if (one.blocked) return ['bad', 'blocked by failures'];
-  if (one.lag === 0) return ['soft', 'up to date'];
-  return ['soft', `${one.lag >= 10000 ? 'over ' : ''}${count(one.lag, 'event')} behind`];
+  const lag = one.lag > 0 && `${one.lag >= 10000 ? 'over ' : ''}${count(one.lag, 'event')} behind`;
+  const reason = one.paused_until ? 'paused' : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
+  return [reason ? 'warn' : 'soft', [reason, lag].filter(Boolean).join(', ') || 'up to date'];
 }
 
 async function changeConsumer(name, verb, body) {
   await callGateway(`/consumers/${path(name)}/${verb}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-  await drawConsumers();
+  await Promise.all([drawConsumers(), drawFailures()]);
 }
 
 const consumerButton = (name, text, verb, body) => element('button', { type: 'button', className: 'quiet',
@@ -28,9 +57,9 @@ function confirmSkip(name, { seq, id }) {
   });
 }
 
-function failedItem(name, one) {
+function failedItem(name, one, title) {
   return element('li', {},
-    element('div', { className: 'pair' }, linkTo(one.id), element('span', { className: 'soft small' },
+    element('div', { className: 'pair' }, title, element('span', { className: 'soft small' },
       ...(one.retry_at === null ? ['gave up'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry ', timeElement(one.retry_at)]))),
     element('div', { className: 'small whole' }, one.error || 'failed'),
     element('div', { className: 'soft small' }, `event ${one.seq}, ${count(one.attempts, 'attempt')}`),
@@ -38,24 +67,43 @@ function failedItem(name, one) {
       element('button', { type: 'button', className: 'quiet', onclick: () => confirmSkip(name, one) }, 'Skip…')));
 }
 
+/* Returns the filters, options and workers of a consumer, as pairs of a label and its content. */
+function consumerFacts(one) {
+  const names = (list) => list && (list.join(', ') || 'none');
+  const workers = [...new Set([...workingLeases(one).map(({ actor }) => actor), ...(one.waiting || [])].map((actor) => actor || 'unnamed'))];
+  const filters = [['machines', names(one.machines)], ['states', names(one.states)], ['enters', names(one.enters)], ['events', names(one.events)],
+    ['match', one.match && describeValue(one.match)], ['imports', one.skip_imported && 'skipped']].filter(([, content]) => content);
+  return [['sends to', one.url], ...(filters.length > 0 ? filters : [['events', 'all']]),
+    ['includes', one.include?.includes('*') ? 'all attributes' : names(one.include)],
+    ['workers', workers.length > 0 && names(workers)], ['allowed workers', names(one.workers)],
+    ['concurrency', one.concurrency > 1 && String(one.concurrency)],
+    ['oldest open event', one.oldest_at !== null && timeElement(one.oldest_at)],
+    ['lost', one.lost > 0 && `${count(one.lost, 'failed event')}, removed by retention`]].filter(([, content]) => content);
+}
+
+const mayReadFailures = (one) => !rights.machines?.length || (hasLevel6(one) && !!one.machines?.every(covers));
+
 async function consumerDetail(one) {
-  const { parked, cursor: next } = rights.machines?.length ? { parked: [], cursor: null }
-    : await callGateway(`/consumers/${path(one.name)}/parked?limit=${PARKED_ROWS}`);
-  const workers = one.leases.map(({ actor }) => actor || 'unnamed');
+  const { parked, cursor: next } = mayReadFailures(one) ? await callGateway(`/consumers/${path(one.name)}/parked?limit=${PARKED_ROWS}`)
+    : { parked: [], cursor: null };
+  const reason = explainWaiting(one);
   return element('div', { className: 'inner' },
-    element('p', { className: 'soft small whole' }, one.url ? `Sends events to ${one.url}.` : workers.length > 0 ? `Workers: ${[...new Set(workers)].join(', ')}.` : 'No worker is processing events.',
-      one.oldest_at !== null && ' The oldest open event is from ', one.oldest_at !== null && timeElement(one.oldest_at), one.oldest_at !== null && '.'),
-    element('ol', { className: 'lines' }, ...parked.map((event) => failedItem(one.name, event))),
+    reason && element('p', { className: 'say small whole' }, ...withCode(reason)),
+    element('dl', { className: 'small' }, ...consumerFacts(one).flatMap(([label, content]) =>
+      [element('dt', {}, label), element('dd', { className: 'whole' }, content)])),
+    element('ol', { className: 'lines' }, ...parked.map((event) => failedItem(one.name, event, linkTo(event.id)))),
     next !== null && element('p', { className: 'soft small' }, `The first ${PARKED_ROWS} failed events.`),
     can('operate') && element('div', { className: 'buttons' },
       parked.length > 1 && consumerButton(one.name, 'Retry all now', 'retry', {}),
+      one.stopped === null && !!one.paused_until && consumerButton(one.name, 'End the pause', 'start', {}),
       one.stopped === null ? consumerButton(one.name, 'Stop', 'stop', {}) : consumerButton(one.name, 'Start', 'start', {})));
 }
 
 async function consumerItem(one) {
   const isOpen = openConsumer === one.name;
   const [look, state] = describeConsumer(one);
-  const failed = [one.parked > 0 && `${count(one.parked, 'order')} waiting for a retry`, one.dead > 0 && `${count(one.dead, 'event')} given up`].filter(Boolean);
+  const failed = [one.parked > 0 && `${count(one.parked, 'order')} waiting for a retry`, one.dead > 0 && `${count(one.dead, 'event')} given up`,
+    one.lost > 0 && `${count(one.lost, 'event')} lost`].filter(Boolean);
   const toggle = () => {
     openConsumer = isOpen ? null : one.name;
     drawConsumers().catch(showError);
@@ -78,3 +126,38 @@ function markConsumers(consumers) {
   $('#view-consumers').hidden = consumers.length === 0;
   $('#view-consumers').classList.toggle('alert', consumers.some((one) => one.stopped !== null || one.blocked || one.dead > 0));
 }
+
+// -- The failed deliveries of the selected order ------------------------------------------------
+
+/* Returns a consumer's failed events for an order: all of them, or at least PARKED_ROWS with `more` set. */
+async function findFailures(name, id) {
+  const events = [];
+  let next = null;
+  do {
+    const page = await callGateway(`/consumers/${path(name)}/parked?${new URLSearchParams({ id, limit: PARKED_ROWS, ...(next && { cursor: next }) })}`);
+    events.push(...page.parked);
+    next = page.cursor;
+  } while (next !== null && events.length < PARKED_ROWS);
+  return { name, events, more: next !== null };
+}
+
+async function drawFailures() {
+  const id = order?.id;
+  if (!id) return;
+  const consumers = await listConsumers();
+  const failing = consumers.filter((one) => one.parked + one.dead > 0 && hasLevel6(one) && mayReadFailures(one));
+  const found = await Promise.all(failing.map(({ name }) => findFailures(name, id)));
+  if (id !== order?.id) return;
+  const items = found.flatMap(({ name, events }) => events.map((one) => failedItem(name, one,
+    element('span', { className: 'whole' }, element('b', {}, eventNames.get(one.seq) || 'an earlier event'), ` to ${name}`))));
+  replaceContent($('#failures'), ...(items.length === 0 ? [] : [element('h3', { className: 'warn' }, 'Failed deliveries'),
+    element('ol', { className: 'lines' }, ...items),
+    found.some(({ more }) => more) && element('p', { className: 'soft small' }, 'Only the oldest failed events are shown.')]));
+}
+const refreshFailures = throttle(drawFailures, 200);
+
+/* Returns no consumers if the cluster is too old to have any, or if the user has no right to list them. */
+const listConsumers = () => callGateway('/consumers').then((page) => page.consumers, (error) => {
+  if (error.status !== 403 && error.body?.reason !== 'level') throw error;
+  return [];
+});

@@ -65,6 +65,7 @@ async function drawMachine() {
   if (!name) return;
   if (!await machineExists(name)) {
     if (machines.size === 0 || name !== chosen.machine) return;
+    $('#definition').hidden = true;
     $('#about').textContent = `Unknown machine “${name}”. Select one above.`;
     $('#picture').replaceChildren();
     return;
@@ -80,6 +81,8 @@ async function drawMachine() {
   if (name !== chosen.machine || direction !== wanted()) return;
   drawTabs();
   drawFilters();
+  $('#definition').hidden = false;
+  $('#definition').textContent = `Version ${machine.version}`;
   const plain = picture.replace(/<style>[^]*?<\/style>/, ''); // The page has its own style.
   const svg = document.importNode(new DOMParser().parseFromString(plain, 'image/svg+xml').documentElement, true);
   for (const state of svg.querySelectorAll('.state')) {
@@ -101,6 +104,27 @@ async function drawMachine() {
   $('#about').textContent = `${about ? `${about}. ` : ''}${kept ? `Ended orders are kept for ${kept}. ` : ''}${forgets ? `Personal data is erased ${forgets} after an order has ended. ` : ''}Boxes are states with their number of orders; arrows are events. Select a state to list its orders.`;
   markPicture();
   scrollToOrder();
+}
+
+/* Shows the source of a machine's definition. Without `version`, shows the latest one. */
+async function showDefinition(name, version) {
+  const { versions } = (await callGateway('/machines')).machines.find(({ machine }) => machine === name);
+  const newestFirst = versions.toSorted((a, b) => (a.version < b.version ? 1 : -1));
+  const choice = element('select', { name: 'version', 'aria-label': 'Version' }, ...newestFirst.map((one) =>
+    element('option', { value: String(one.version) }, `Version ${one.version}, stored ${new Date(one.at / 1000).toLocaleString()}`)));
+  const text = element('pre', { id: 'source', tabIndex: 0 });
+  const read = async () => {
+    const wanted = choice.value;
+    const definition = await callGateway(`/machines/${path(name)}?version=${wanted}`);
+    if (wanted === choice.value) text.textContent = definition.source;
+  };
+  choice.value = String(version ?? newestFirst[0].version);
+  choice.onchange = () => {
+    text.textContent = '';
+    read().catch(showError);
+  };
+  await read();
+  showDialog(`Definition of “${name}”`, element('p', {}, choice), text, closeButtons());
 }
 
 /* Updates the number of orders in each state of the picture. Highlights the selected state, and the state of the

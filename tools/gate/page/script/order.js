@@ -1,6 +1,7 @@
 // Shows the selected order: its state, attributes, related orders and history.
 
 let order = null;
+let eventNames = new Map(); // The labels of the order's latest events, by seq.
 
 /* Reports whether `quorderctl order import` has sent the event. Such an event has the time of the import, not the time
  * at which it originally happened. */
@@ -13,7 +14,7 @@ const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'p
 const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.attributes).length
   ? 'forgotten, but no attribute is marked as personal' : OWN_EVENTS[event.event] || event.event);
 
-function historyItem(event) {
+function historyItem(event, outline) {
   const facts = Object.entries(event.attributes);
   const freed = Object.entries(event.resources || {}).flatMap(([kind, names]) =>
     Object.entries(names).map(([name, more]) => `${kind}/${name} ${more < 0 ? 'held' : 'released'}${Math.abs(more) === 1 ? '' : `: ${Math.abs(more)}`}`));
@@ -25,7 +26,7 @@ function historyItem(event) {
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
     event.reason && element('div', { className: 'small whole' }, `“${event.reason}”`),
     facts.length ? element('div', { className: 'soft small whole' },
-      facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeValue(value)}`).join(' · ')) : null,
+      facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeValue(value, typeOf(outline, name))}`).join(' · ')) : null,
     freed.length ? element('div', { className: 'soft small whole' }, freed.join(' · ')) : null,
     ...(event.not_done || []).map((effect) => element('div', { className: 'small whole' }, `${effect.event} was refused for `, linkTo(effect.order), `: ${effect.code}`)));
 }
@@ -61,7 +62,9 @@ async function findReferring({ id }) {
     searchable(outline).filter(({ type }) => type === 'string' || type === 'list').map(({ name }) => ({ machine, name })));
   const pages = await Promise.all(places.slice(0, REFERRING_MAX).map(async ({ machine, name }) => {
     const query = new URLSearchParams({ machine, match: `${name}=${id}`, descending: true, limit: 5, consistency: 'local' });
-    return (await callGateway(`/orders?${query}`)).orders.map((one) => ({ ...one, name }));
+    const { orders } = await callGateway(`/orders?${query}`);
+    // A loose index also finds similar ids.
+    return orders.filter((one) => stringsIn(one.attributes[name]).includes(id)).map((one) => ({ ...one, name }));
   }));
   return pages.flat().filter((one) => one.id !== id);
 }
@@ -76,17 +79,6 @@ async function findRelated(one) {
   };
   const [mentioned, referring] = await Promise.all([findMentioned(one).catch(orNone(new Map())), findReferring(one).catch(orNone([]))]);
   return { id: one.id, mentioned, referring: referring.filter(({ id }) => !mentioned.has(id)) };
-}
-
-const stateOf = (one) => element('span', { className: 'soft' }, ` ${one.machine} · ${one.state}`);
-
-/* Shows a value. If it is the id of an order, or a list of them, links to the orders. */
-function valueElement(value, mentioned) {
-  const parts = Array.isArray(value) && value.some((one) => mentioned.has(one)) ? value : [value];
-  return element('dd', { className: 'whole' }, ...parts.flatMap((part, place) => {
-    const other = mentioned.get(part);
-    return [place > 0 && ', ', ...(other ? [linkTo(other.id, other.machine), stateOf(other)] : [describeValue(part)])];
-  }));
 }
 
 function referringItem(one) {
@@ -116,6 +108,7 @@ function showMessage(title, text) {
   $('#order-title').textContent = title;
   $('#correct').hidden = true;
   $('#place').textContent = text;
+  $('#failures').replaceChildren();
   $('#facts').replaceChildren();
   markOrder();
 }
@@ -132,12 +125,16 @@ function drawDetail(history, outline) {
     events.length > 0 && element('h3', {}, 'Next events'),
     element('div', { id: 'events' }, ...events.map((event) => element('button', { type: 'button', 'data-key': event, onclick: () => confirmEvent(event, outline) }, event))),
     attributes.length > 0 && element('h3', {}, 'Attributes'),
-    element('dl', {}, ...attributes.flatMap(([name, value]) => [element('dt', {}, name), valueElement(value, mentioned)])),
+    element('dl', {}, ...attributes.flatMap(([name, value]) => attributeElements(name, value, typeOf(outline, name), mentioned))),
     referring.length > 0 && element('h3', {}, 'Orders that refer to this one'),
     element('ul', { id: 'referring' }, ...referring.map(referringItem)),
     element('h3', {}, 'History'),
-    element('ol', { id: 'line' }, ...history.events.map(historyItem)),
-    history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.'));
+    element('ol', { id: 'line' }, ...history.events.map((event) => historyItem(event, outline))),
+    history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.'),
+    element('div', { id: 'rest', className: 'buttons' },
+      element('button', { type: 'button', className: 'quiet', onclick: () => showDefinition(order.machine, order.machine_version).catch(showError) },
+        `Definition, version ${order.machine_version}`),
+      can('amend') && element('button', { id: 'forget', type: 'button', className: 'quiet', onclick: () => confirmForgetting(outline) }, 'Forget person…')));
 }
 
 async function drawOrder() {
@@ -155,8 +152,11 @@ async function drawOrder() {
   }
   const outline = await outlineOf(found);
   if (id !== chosen.order) return undefined;
+  if (order?.id !== id) $('#failures').replaceChildren();
   order = found;
-  if (order.machine !== chosen.machine) return choose({ machine: order.machine, state: null });
+  eventNames = new Map(history.events.map((event) => [event.seq, eventLabel(event)]));
+  if (order.machine !== chosen.machine) choose({ machine: order.machine, state: null });
+  refreshFailures();
   drawDetail(history, outline);
   markOrder();
   const others = await findRelated(found);

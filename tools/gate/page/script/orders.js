@@ -111,7 +111,7 @@ function sortAttributes({ machine, attributes }) {
 }
 
 function listItem(one) {
-  const attributes = sortAttributes(one).map(([name, value]) => element('span', { className: 'cut' }, `${name} ${describeValue(value)}`));
+  const attributes = sortAttributes(one).map(([name, value]) => element('span', { className: 'cut' }, `${name} ${describeValue(value, typeOf(machines.get(one.machine)?.outline, name))}`));
   return element('li', {}, element('button', { type: 'button', 'data-key': one.id,
     onclick: () => choose({ order: one.id }) },
   element('span', { className: 'pair' }, element('b', { className: 'cut' }, one.id),

@@ -20,6 +20,7 @@ async function start() {
   try {
     await readLogin();
     await readRights();
+    $('#view-audit').hidden = !can('admin');
     await findMachines();
     // During a rolling update, the cluster may not support the search for the newest order yet. In that case, no order
     // is selected.
@@ -42,8 +43,8 @@ async function start() {
 
 // -- The views next to the order ----------------------------------------------------------------
 
-const VIEWS = { feed: () => Promise.resolve(), refusals: drawRefusals, resources: drawResources, consumers: drawConsumers };
-const shown = () => (chosen.show in VIEWS ? chosen.show : 'feed');
+const VIEWS = { feed: () => Promise.resolve(), refusals: drawRefusals, resources: drawResources, consumers: drawConsumers, audit: drawAudit };
+const shown = () => (Object.hasOwn(VIEWS, chosen.show) && (chosen.show !== 'audit' || can('admin')) ? chosen.show : 'feed');
 
 function showView() {
   for (const name of Object.keys(VIEWS)) {
@@ -88,6 +89,11 @@ $('#skip').onclick = (event) => {
   $('#order-title').focus();
 };
 $('#new').onclick = () => confirmNewOrder().catch(showError);
+$('#definition').onclick = () => showDefinition(chosen.machine).catch(showError);
+$('#unfold').onclick = ({ target }) => {
+  target.setAttribute('aria-expanded', String($('#map').classList.toggle('unfolded')));
+  scrollToOrder();
+};
 $('#more').onclick = () => listOrders(true).catch(showError);
 $('#export').onclick = () => exportOrders().catch(showError);
 $('#orders ul').onmouseleave = () => outdated && relist();
@@ -124,6 +130,7 @@ function repeat(action, pauseMs) {
 readLogin().catch(showError).then(() => repeat(drawCluster, 2000)); // A 401 needs to know how to log in.
 setInterval(() => document.hidden || drawView(), 5000);
 setInterval(() => document.hidden || findViews().catch(showError), 30000);
+setInterval(() => $('#view-consumers').hidden || refreshFailures(), 10000); // A failure is not an event of the feed.
 setInterval(drawFeed, 300);
 setInterval(watchRate, 1000);
 setInterval(refreshAges, 1000);

@@ -1,0 +1,98 @@
+// The dialog that forgets a person. It shows the result of a dry run, and after the confirmation the real result.
+
+const FORGET_ORDERS_MAX = 1000; // A value that more orders have is unlikely to identify one person.
+const WAITING_ROWS = 10;        // The maximum number of live orders that the dialog names.
+
+/* Returns the selections that the user can forget: the order, or all orders that share an indexed string with it. */
+function forgetScopes({ id, machine, attributes }, outline) {
+  const shared = searchable(outline).filter(({ name, type }) => (type === 'string' || type === 'integer') && Object.hasOwn(attributes, name));
+  return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name }) => (
+    { label: `All with ${name} ${attributes[name]}`, selects: { machine, match: { [name]: attributes[name] } } }))];
+}
+
+const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [] });
+
+/* Calls order.forget page by page, and adds the results to `sum`, which stays valid if a call fails. Returns false if a
+ * dry run has found too many orders. */
+async function forgetOrders(parameters, sum) {
+  let next = null;
+  do {
+    const page = await callGateway('/forget', { method: 'POST', headers: changeHeaders(), body: formatValue({ ...parameters, ...(next && { cursor: next }) }) });
+    for (const key of ['forgotten', 'waiting']) sum[key] += page[key];
+    for (const key of ['erased', 'personal', 'waiting_orders']) sum[key] = [...new Set([...sum[key], ...page[key]])];
+    if (parameters.dry_run && sum.forgotten + sum.waiting > FORGET_ORDERS_MAX) return false;
+    next = page.cursor;
+  } while (next !== null);
+  return true;
+}
+
+/* Describes the result of a dry run, or of the real call if `isDone`. */
+function describeForgetting({ forgotten, waiting, erased, personal, waiting_orders: live }, isDone) {
+  if (forgotten + waiting === 0) return [element('p', {}, 'No order matches, so nothing is erased.')];
+  const named = live.slice(0, WAITING_ROWS).map(({ id, state }) => `${id} (${state})`).join(', ');
+  return [
+    personal.length === 0 && element('p', { className: 'warn' }, 'The definition marks no attribute as personal, so all attributes remain.'),
+    forgotten > 0 && element('p', {}, element('b', {}, `${isDone ? 'Erased' : 'Will be erased now'} in ${count(forgotten, 'ended order')}: `),
+      erased.length > 0 ? `${erased.join(', ')}, also in the history, and` : 'no attribute, only',
+      ' the actors and reasons of the events.'),
+    waiting > 0 && element('p', {}, element('b', { className: 'warn' }, `${isDone ? 'Not erased yet' : 'Will wait'}: ${count(waiting, 'live order')}. `),
+      `${named}${waiting > WAITING_ROWS ? ' and others' : ''}. A live order keeps all its data until it ends.`,
+      personal.length > 0 && ` Then these attributes are erased: ${personal.join(', ')}.`),
+    element('p', { className: 'soft small' }, 'Other attributes, ids, orders of other machines, and copies outside Quorder remain.'),
+  ].filter(Boolean);
+}
+
+function confirmForgetting(outline) {
+  const scopes = forgetScopes(order, outline);
+  const scope = element('select', { name: 'scope' }, ...scopes.map(({ label }, place) => element('option', { value: String(place) }, label)));
+  const reason = element('input', { name: 'reason', required: true, autocomplete: 'off' });
+  const preview = element('div', { className: 'whole', role: 'status' });
+  const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
+  const button = element('button', { className: 'main danger' }, 'Forget');
+  const form = showDialog('Forget this person?', element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
+    element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope), preview,
+    element('label', {}, element('span', {}, 'Reason (stays in the history, so do not name the person)'), reason),
+    problem, closeButtons(button));
+  const showProblem = (error, text) => {
+    if (!(error instanceof Problem)) throw error;
+    problem.hidden = false;
+    problem.textContent = text;
+  };
+  let latest = null; // The sum of the latest dry run. The results of earlier ones are ignored.
+  scope.onchange = () => {
+    const sum = noneForgotten();
+    latest = sum;
+    button.disabled = true;
+    problem.hidden = true;
+    preview.replaceChildren(element('p', { className: 'soft' }, 'Checking what would be erased…'));
+    forgetOrders({ ...scopes[scope.value].selects, reason: 'dry run', dry_run: true }, sum).then((isComplete) => {
+      if (sum !== latest) return;
+      preview.replaceChildren(...(isComplete ? describeForgetting(sum, false)
+        : [element('p', {}, `More than ${count(FORGET_ORDERS_MAX, 'order')} match. To forget them, use \`quorderctl order forget\`.`)]));
+      button.disabled = !isComplete || sum.forgotten + sum.waiting === 0;
+    }, (error) => {
+      if (sum !== latest) return;
+      preview.replaceChildren();
+      showProblem(error, error.message);
+    });
+  };
+  form.onsubmit = async (event) => {
+    event.preventDefault();
+    const sum = noneForgotten();
+    button.disabled = true;
+    scope.disabled = true;
+    try {
+      await forgetOrders({ ...scopes[scope.value].selects, reason: reason.value }, sum);
+      showDialog(sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased',
+        element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
+    } catch (error) {
+      const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
+      showProblem(error, `${error.body?.applied === false ? error.message : 'The outcome is unknown. Press the button again; a repeat is harmless.'}${done}`);
+      button.disabled = false;
+      scope.disabled = false;
+    }
+    redraw();
+    relist();
+  };
+  scope.onchange();
+}

@@ -1,0 +1,43 @@
+// Shows the values of an order's attributes. Lists of items become tables.
+
+const COLUMNS_MAX = 32; // A list whose items have more different fields than this is shown as text.
+
+const stateOf = (one) => element('span', { className: 'soft' }, ` ${one.machine} · ${one.state}`);
+
+/* Returns the content that shows a value. If it is the id of an order, or a list of them, links to the orders.
+ * `mentioned` maps ids to orders. */
+function valueContent(value, type, mentioned) {
+  const parts = Array.isArray(value) && value.some((one) => mentioned.has(one)) ? value : [value];
+  return parts.flatMap((part, place) => {
+    const other = mentioned.get(part);
+    return [place > 0 && ', ', ...(other ? [linkTo(other.id, other.machine), stateOf(other)] : [describeValue(part, type)])];
+  });
+}
+
+/* Returns the titles and rows of the table that shows a value, or null if the value has no items. */
+function tabulate(value, type) {
+  if ((type === 'counts' || type === 'amounts') && Object.keys(value).length > 0) {
+    return { titles: ['item', type === 'counts' ? 'quantity' : 'amount'], rows: Object.entries(value) };
+  }
+  if (!Array.isArray(value) || !value.every(isMap)) return null;
+  const titles = [...new Set(value.flatMap(Object.keys))];
+  if (titles.length === 0 || titles.length > COLUMNS_MAX) return null;
+  return { titles, rows: value.map((item) => titles.map((title) => (Object.hasOwn(item, title) ? item[title] : null))) };
+}
+
+function tableElement(name, { titles, rows }, mentioned) {
+  const looks = titles.map((_, column) => (rows.every((row) => row[column] === null || isNumber(row[column])) ? 'number' : ''));
+  const cell = (value, column) => element('td', { className: looks[column] }, ...(value === null ? [] : valueContent(value, 'map', mentioned)));
+  return element('table', { 'aria-label': name },
+    element('thead', {}, element('tr', {}, ...titles.map((title, column) => element('th', { scope: 'col', className: looks[column] }, title)))),
+    element('tbody', {}, ...rows.map((row) => element('tr', {}, ...row.map(cell)))));
+}
+
+/* Returns the `dt` and the `dd` of an attribute. */
+function attributeElements(name, value, type, mentioned) {
+  const table = tabulate(value, type);
+  if (table) return [element('dt', { className: 'items' }, name), element('dd', { className: 'items' }, tableElement(name, table, mentioned))];
+  const lines = isMap(value) ? Object.entries(value).map(([key, part]) =>
+    element('div', {}, element('span', { className: 'soft' }, `${key}: `), ...valueContent(part, 'map', mentioned))) : [];
+  return [element('dt', {}, name), element('dd', { className: 'whole' }, ...(lines.length > 0 ? lines : valueContent(value, type, mentioned)))];
+}

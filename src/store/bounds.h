@@ -32,7 +32,7 @@ enum {
     REPLACED_MAX = QO_FORGET_EVENTS_MAX,
     CENSUS_EVERY = 4096, /* Events between two writes of the counters in lists/census.h. */
     CLEAN_EVENTS = QO_CLEAN_EVENTS,
-    /* The memory for resources (resources/table.h): about 100,000 with short names. The table may
+    /* The memory for resources (resources/table.h): over 100,000 with short names. The table may
      * exceed it by the resources that one entry uses. */
     RESOURCE_CACHE_BYTES = 16 * 1024 * 1024,
     RESOURCE_CACHE_BUCKETS_MAX = 128 * 1024,

@@ -191,7 +191,7 @@ store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct
     return found;
 }
 
-/* Encodes the changes since the last commit as a row of the journal, and forgets them. */
+/* Encodes the changes since the last commit as a row of the journal, and clears their list. */
 static void
 take_changes(struct resource_table *table, struct buf *row)
 {

@@ -5,12 +5,9 @@
 #include "common/assert.h"
 #include "common/hash.h"
 
-/* A lookup mostly waits for memory. So there are few buckets, and a record shares the allocation of
- * its key. */
-enum {
-    BUCKETS_MIN = 4,
-    ALLOCATION_OVERHEAD = 16, /* An estimate of the memory that malloc() adds. */
-};
+/* A lookup mostly waits for memory. So there are few buckets, the resources lie close together in
+ * an arena, and each has room for a record without holders right after its key. */
+enum { BUCKETS_MIN = 4, RECORD_CAPACITY_MIN = 8 + 8 + 1 };
 
 static uint32_t
 hash_of_key(struct bytes key)
@@ -52,33 +49,10 @@ resource_table_open(struct resource_table *table, uint64_t index)
     QO_ASSERT(failed == 0);
 }
 
-static void
-free_record(struct cached_resource *resource)
-{
-    if (resource->has_own_allocation) {
-        mem_free(resource->record);
-    }
-}
-
-static void
-free_cached(struct resource_table *table, struct cached_resource *resource)
-{
-    table->bytes -= resource->bytes;
-    table->count--;
-    free_record(resource);
-    mem_free(resource);
-}
-
 void
 resource_table_close(struct resource_table *table)
 {
-    for (uint32_t i = 0; i < table->buckets_count; i++) {
-        while (table->buckets[i] != NULL) {
-            struct cached_resource *resource = table->buckets[i];
-            table->buckets[i] = resource->next;
-            free_cached(table, resource);
-        }
-    }
+    arena_free(&table->arena);
     mem_free(table->buckets);
     pthread_mutex_destroy(&table->lock);
 }
@@ -100,59 +74,61 @@ resource_table_find(const struct resource_table *table, struct bytes key)
     return find_cached(table, key, hash_of_key(key));
 }
 
+static void *
+allocate_in_table(struct resource_table *table, size_t size)
+{
+    table->bytes += size + sizeof(uint64_t) - 1; /* The arena aligns each allocation. */
+    return arena_alloc(&table->arena, size);
+}
+
 static struct cached_resource *
-add_cached(struct resource_table *table, struct bytes key, uint32_t hash, size_t record_size)
+add_cached(struct resource_table *table, struct bytes key, uint32_t hash)
 {
     QO_PRE(key.size <= UINT8_MAX);
     if (++table->count > table->buckets_count / 2 &&
         table->buckets_count < RESOURCE_CACHE_BUCKETS_MAX) {
         resize_buckets(table, 2 * table->buckets_count);
     }
-    size_t size = sizeof(struct cached_resource) + key.size + record_size;
-    struct cached_resource *resource = mem_alloc(size), **bucket = bucket_of(table, hash);
+    struct cached_resource **bucket = bucket_of(table, hash);
+    struct cached_resource *resource =
+        allocate_in_table(table, sizeof *resource + key.size + RECORD_CAPACITY_MIN);
     *resource = (struct cached_resource){.next = *bucket,
                                          .hash = hash,
-                                         .bytes = (uint32_t)size + ALLOCATION_OVERHEAD,
-                                         .record_capacity = (uint16_t)record_size,
+                                         .record_capacity = RECORD_CAPACITY_MIN,
                                          .key_size = (uint8_t)key.size};
     memcpy(resource->key, key.data, key.size);
     resource->record = resource->key + key.size;
-    table->bytes += resource->bytes;
     *bucket = resource;
     return resource;
 }
 
 static void
-enlarge_record(struct resource_table *table, struct cached_resource *resource, uint16_t size)
-{
-    uint32_t more = resource->has_own_allocation ? (uint32_t)(size - resource->record_capacity)
-                                                 : (uint32_t)size + ALLOCATION_OVERHEAD;
-    free_record(resource);
-    resource->record = mem_alloc(size);
-    resource->record_capacity = size;
-    resource->has_own_allocation = true;
-    resource->bytes += more;
-    table->bytes += more;
-}
-
-struct cached_resource *
-resource_table_put(struct resource_table *table, struct bytes key, struct bytes record,
-                   uint64_t since)
+set_cached_record(struct resource_table *table, struct cached_resource *resource,
+                  struct bytes record, uint64_t since)
 {
     QO_PRE(record.size <= UINT16_MAX);
-    uint32_t hash = hash_of_key(key);
-    struct cached_resource *resource = find_cached(table, key, hash);
-    pthread_mutex_lock(&table->lock);
-    if (resource == NULL) {
-        resource = add_cached(table, key, hash, record.size);
-    } else if (record.size > resource->record_capacity) {
-        enlarge_record(table, resource, (uint16_t)record.size);
+    if (record.size > resource->record_capacity) {
+        resource->record = allocate_in_table(table, record.size);
+        resource->record_capacity = (uint16_t)record.size;
     }
     if (record.size > 0) {
         memcpy(resource->record, record.data, record.size);
     }
     resource->record_size = (uint16_t)record.size;
     resource->since = since;
+}
+
+struct cached_resource *
+resource_table_put(struct resource_table *table, struct bytes key, struct bytes record,
+                   uint64_t since)
+{
+    uint32_t hash = hash_of_key(key);
+    struct cached_resource *resource = find_cached(table, key, hash);
+    pthread_mutex_lock(&table->lock);
+    if (resource == NULL) {
+        resource = add_cached(table, key, hash);
+    }
+    set_cached_record(table, resource, record, since);
     pthread_mutex_unlock(&table->lock);
     return resource;
 }
@@ -180,26 +156,29 @@ resource_table_merged(struct resource_table *table, uint64_t index)
     pthread_mutex_unlock(&table->lock);
 }
 
-/* Evicts at random. A frequently used resource is usually dirty, and otherwise costs one read. */
+/* A frequently used resource is usually dirty, and otherwise costs one read to load again. */
 void
 resource_table_trim(struct resource_table *table)
 {
     QO_PRE(table->changed == NULL);
-    for (uint32_t i = 0; table->bytes > RESOURCE_CACHE_BYTES && i < table->buckets_count; i++) {
-        struct cached_resource **link = &table->buckets[table->hand];
-        table->hand = (table->hand + 1) % table->buckets_count;
-        pthread_mutex_lock(&table->lock);
-        while (*link != NULL) {
-            struct cached_resource *resource = *link;
-            if (resource->is_dirty) {
-                link = &resource->next;
-            } else {
-                *link = resource->next;
-                free_cached(table, resource);
-            }
-        }
-        pthread_mutex_unlock(&table->lock);
+    if (table->bytes <= RESOURCE_CACHE_BYTES) {
+        return;
     }
+    struct arena old = table->arena;
+    const struct cached_resource *dirty = table->dirty;
+    pthread_mutex_lock(&table->lock);
+    table->arena = (struct arena){0};
+    table->dirty = NULL;
+    table->count = table->dirty_count = 0;
+    table->bytes = table->buckets_count * sizeof(struct cached_resource *);
+    memset(table->buckets, 0, table->bytes);
+    for (; dirty != NULL; dirty = dirty->next_dirty) {
+        struct cached_resource *copy = add_cached(table, cached_key(dirty), dirty->hash);
+        set_cached_record(table, copy, cached_record(dirty), dirty->since);
+        resource_table_mark_dirty(table, copy);
+    }
+    pthread_mutex_unlock(&table->lock);
+    arena_free(&old);
 }
 
 enum resource_place

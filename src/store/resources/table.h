@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/arena.h"
 #include "common/bytes.h"
 
 struct cached_resource {
@@ -22,9 +23,7 @@ struct cached_resource {
     uint8_t *record;              /* Follows the key, unless it has outgrown that place. */
     struct cached_resource *next; /* In its bucket. */
     uint32_t hash;
-    uint32_t bytes; /* The memory of this resource. */
     uint16_t record_size, record_capacity;
-    bool has_own_allocation; /* For `record`. */
     bool is_dirty;
     bool is_changed; /* The record has changed since the last commit. */
     uint8_t key_size;
@@ -34,11 +33,11 @@ struct cached_resource {
 struct resource_table {
     /* Held for each change of `buckets`, `merged_index` and the records, and by other threads. */
     pthread_mutex_t lock;
+    struct arena arena;
     struct cached_resource **buckets;
     uint32_t buckets_count, count;           /* A power of two, and the number of records. */
     struct cached_resource *dirty, *changed; /* Lists. */
     uint32_t dirty_count;
-    uint32_t hand;         /* The next bucket to evict from. */
     uint64_t bytes;        /* The memory of all records and buckets. */
     uint64_t merged_index; /* The log index of the last merge. */
 };
@@ -68,7 +67,7 @@ void resource_table_mark_dirty(struct resource_table *table, struct cached_resou
 /* Records that the write with this log index contains all dirty records. Call it before the write.
  */
 void resource_table_merged(struct resource_table *table, uint64_t index);
-/* Evicts records until the table is within RESOURCE_CACHE_BYTES, or has only dirty ones. */
+/* If the table exceeds RESOURCE_CACHE_BYTES, evicts all records that are not dirty. */
 void resource_table_trim(struct resource_table *table);
 
 enum resource_place {

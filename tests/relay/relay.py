@@ -72,6 +72,7 @@ class Relay:
 
     def start(self):
         with open(self.path, "a", encoding="utf-8") as log:
+            self.size_at_start = log.tell()
             self.process = subprocess.Popen(self.line, env=self.environment, stdout=log, stderr=log)
         self.running.add(self)
 
@@ -90,6 +91,7 @@ class Relay:
         assert self.process.wait(HANG) == status and text in self.log(), self.log()
 
     def stop(self):
+        eventually(lambda: self.path.stat().st_size > self.size_at_start, what="the relay handles signals")
         self.process.send_signal(signal.SIGTERM)
         assert self.process.wait(HANG) == 0, self.log()
 

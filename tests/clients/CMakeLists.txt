@@ -46,6 +46,7 @@ endforeach()
 
 set(scenarios "${CMAKE_CURRENT_SOURCE_DIR}/scenarios_test.py")
 set(player_py "${CMAKE_CURRENT_SOURCE_DIR}/player.py")
+qo_client_test(concurrency "${CMAKE_CURRENT_SOURCE_DIR}/concurrency_test.py" -k python -k consumer_run)
 qo_client_test(scenarios_c "${scenarios}" $<TARGET_FILE:qo_player>)
 qo_client_test(believing_c "${scenarios}" --believing $<TARGET_FILE:qo_believing_player>)
 qo_client_test(scenarios_py "${scenarios}" "${player_py}")

@@ -24,6 +24,7 @@ qo_node_test(kills "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/kills_test.py"
     "node test/player.js" "node examples/consumer.mjs")
 qo_node_test(consume "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/consume_test.py"
     node test/player.js)
+qo_node_test(concurrency "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/concurrency_test.py" -k test_node)
 qo_node_test(notify "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/notify_test.py"
     node examples/notify.mjs)
 qo_node_test(shop "${QO_PYTHON}" "${PROJECT_SOURCE_DIR}/tests/integration/tools/shop_test.py"

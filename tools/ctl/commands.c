@@ -220,7 +220,8 @@ const struct command commands[] = {
      "Run a program for each event of a consumer.",
      "  quorderctl consumer run mail --exec ./send-mail\n\n"
      "Any number of workers can run. If the program exits with 0, the event is done; otherwise it\n"
-     "is retried. The command runs until SIGTERM or Ctrl-C and finishes the current event first.\n",
+     "is retried. The command runs until SIGTERM or Ctrl-C and finishes current events first.\n"
+     "It runs as many programs at once as the consumer's --concurrency allows.\n",
      run_consumer_run},
     {"consumer", "retry", "NAME [SEQ ...]", 1, 64, OWN(KEY_AGAIN),
      "Retry failed events now: those given, or all.",

@@ -5,7 +5,8 @@
  * while the program runs, so the program may take any time. If this process dies, the lease expires
  * and another worker gets the event.
  *
- * Thread: main, except renew_lease().
+ * Thread: main, except renew_lease(). If the consumer has a `concurrency`, further threads also run
+ * handle_events().
  */
 #include <errno.h>
 #include <pthread.h>
@@ -27,12 +28,18 @@
 #include "queue/signals.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "tools/schedule.h"
 #include "tools/text.h"
+#include "wire/methods.h"
 
 enum {
     /* The time for which a request waits for an event. A signal does not interrupt the request, so
      * an idle worker may need this long to exit after a signal. */
     WAIT_MS = 2000,
+    /* With a `concurrency` above 1, a lease has this many events for each program that may run. */
+    LEASE_ROUNDS = 4,
+    /* After this time, such a lease is ended early. This limits what a crash repeats. */
+    BATCH_MS = 1000,
 };
 
 /* -- Renewing -------------------------------------------------------------------------------- */
@@ -126,6 +133,7 @@ copy_messages(FILE *messages, char error_out[QO_CONSUMER_ERROR_MAX + 1])
 {
     char line[4096], printable[QO_CONSUMER_ERROR_MAX + 1];
     rewind(messages);
+    flockfile(stderr);
     while (fgets(line, sizeof line, messages) != NULL) {
         (void)fputs(line, stderr);
         copy_line(bytes_text(line), printable);
@@ -133,6 +141,7 @@ copy_messages(FILE *messages, char error_out[QO_CONSUMER_ERROR_MAX + 1])
             memcpy(error_out, printable, strlen(printable) + 1);
         }
     }
+    funlockfile(stderr);
 }
 
 /* Runs the program with the event as JSON on its standard input. Returns false if the program
@@ -171,23 +180,95 @@ run_program(const struct ctl *ctl, json_t *event, char error_out[QO_CONSUMER_ERR
     return error == 0;
 }
 
-/* Ends the lease and reports the result. `error` is the reason for the failure, or "" after
- * success. */
+/* -- Leases ---------------------------------------------------------------------------------- */
+
+struct consuming {
+    struct ctl *ctl;
+    int64_t renew_us;
+    uint64_t count, idle_ms, concurrency;
+    bool has_failed; /* The program has failed for an event. The worker continues anyway. */
+};
+
+struct lease {
+    const struct ctl *ctl;
+    json_t *id, *events;
+    int64_t end_us;
+    pthread_mutex_t mutex; /* Protects the following fields. */
+    struct schedule *schedule;
+    json_t *failed;  /* The items of `failed` for consumer.done. */
+    uint64_t count;  /* The events for which the program has run. */
+    bool cannot_run; /* The program could not be started. */
+};
+
+static void
+add_failure(struct lease *lease, json_t *event, const char *error)
+{
+    json_int_t seq = json_integer_value(json_object_get(event, "seq"));
+    fprintf(stderr, "quorderctl: event %lld of order '%s' has failed: %s\n", (long long)seq,
+            json_string_value(json_object_get(event, "id")), error);
+    json_add(lease->failed, json_pack("{s:I, s:o}", "seq", seq, "error", json_text(error)));
+}
+
+/* Runs the program for one event after another, as long as one need not wait. */
+static void *
+handle_events(void *context)
+{
+    struct lease *lease = context;
+    size_t index = 0;
+    (void)pthread_mutex_lock(&lease->mutex);
+    while (!lease->cannot_run &&
+           schedule_begin(lease->schedule,
+                          lease->count > 0 &&
+                              (signals_arrived() || clock_monotonic_us() >= lease->end_us),
+                          &index)) {
+        char error[QO_CONSUMER_ERROR_MAX + 1];
+        json_t *event = json_array_get(lease->events, index);
+        lease->count++;
+        (void)pthread_mutex_unlock(&lease->mutex);
+        bool has_run = run_program(lease->ctl, event, error);
+        (void)pthread_mutex_lock(&lease->mutex);
+        lease->cannot_run = lease->cannot_run || !has_run;
+        if (error[0] != '\0') {
+            add_failure(lease, event, error);
+        }
+        schedule_end(lease->schedule, index,
+                     !has_run           ? SCHEDULE_RETURNED
+                     : error[0] != '\0' ? SCHEDULE_FAILED
+                                        : SCHEDULE_DONE);
+    }
+    (void)pthread_mutex_unlock(&lease->mutex);
+    return NULL;
+}
+
+/* If a thread cannot be started, the others handle its events. */
+static void
+handle_on_threads(struct lease *lease, uint64_t concurrency)
+{
+    pthread_t threads[QO_CONSUMER_CONCURRENCY_MAX];
+    size_t count = 0;
+    while (count + 1 < concurrency && count + 1 < json_array_size(lease->events) &&
+           count < QO_CONSUMER_CONCURRENCY_MAX &&
+           pthread_create(&threads[count], NULL, handle_events, lease) == 0) {
+        count++;
+    }
+    (void)handle_events(lease);
+    for (size_t i = 0; i < count; i++) {
+        (void)pthread_join(threads[i], NULL);
+    }
+}
+
+/* Ends the lease and reports the results. */
 static int
-end_lease(struct ctl *ctl, const char *lease, json_t *event, const char *error)
+end_lease(struct ctl *ctl, const struct lease *lease)
 {
     struct qo_request *request = qo_request_new("consumer.done", QO_EFFECT_WRITE);
     struct buf raw = {0};
+    (void)json_to_messagepack(lease->failed, &raw);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
-    (void)qo_request_set_text(request, "lease", lease);
-    if (error[0] != '\0') {
-        json_t *failed = json_pack("[{s:O, s:o}]", "seq", json_object_get(event, "seq"), "error",
-                                   json_text(error));
-        (void)json_to_messagepack(failed, &raw);
-        (void)qo_request_set_raw(request, "failed", raw.data, raw.size);
-        json_decref(failed);
-        buf_free(&raw);
-    }
+    (void)qo_request_set_text(request, "lease", json_string_value(lease->id));
+    (void)qo_request_set_integer(request, "count", (int64_t)schedule_handled(lease->schedule));
+    (void)qo_request_set_raw(request, "failed", raw.data, raw.size);
+    buf_free(&raw);
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
     qo_result_free(result);
@@ -195,37 +276,45 @@ end_lease(struct ctl *ctl, const char *lease, json_t *event, const char *error)
     return status;
 }
 
-struct consuming {
-    struct ctl *ctl;
-    int64_t renew_us;
-    uint64_t count, idle_ms;
-    bool has_failed; /* The program has failed for an event. The worker continues anyway. */
-};
+static void
+read_concurrency(struct consuming *consuming, const json_t *value)
+{
+    consuming->concurrency = json_is_integer(value) ? (uint64_t)json_integer_value(value) : 1;
+}
 
-/* Runs the program for the event, and reports the result to the cluster. Returns an exit status of
- * quorderctl, which is EXIT_OK even if the program has failed. */
+/* Runs the program for the events of a lease, and reports the results to the cluster. Returns an
+ * exit status of quorderctl, which is EXIT_OK even if the program has failed. */
 static int
-process_event(struct consuming *consuming, const char *lease, json_t *event)
+process_lease(struct consuming *consuming, const struct qo_result *taken, json_t *id)
 {
     struct ctl *ctl = consuming->ctl;
-    char error[QO_CONSUMER_ERROR_MAX + 1];
+    size_t count = 0;
+    const struct qo_event *events = qo_result_events(taken, &count);
+    json_t *concurrency = json_of_key(taken, "concurrency");
+    struct lease lease = {.ctl = ctl,
+                          .id = id,
+                          .events = json_of_key(taken, "events"),
+                          .end_us = clock_monotonic_us() + BATCH_MS * INT64_C(1000),
+                          .mutex = PTHREAD_MUTEX_INITIALIZER,
+                          .schedule = schedule_new(events, count),
+                          .failed = json_array()};
     struct renewal renewal = {.client = ctl->client,
                               .consumer = ctl->arguments[0],
-                              .lease = lease,
+                              .lease = json_string_value(id),
                               .every_us = consuming->renew_us};
+    read_concurrency(consuming, concurrency);
     begin_renewal(&renewal);
-    bool has_run = run_program(ctl, event, error);
+    handle_on_threads(&lease, consuming->concurrency);
     end_renewal(&renewal);
-    if (!has_run) {
-        return EXIT_ERROR; /* The lease expires, and another worker gets the event. */
-    }
-    if (error[0] != '\0') {
-        consuming->has_failed = true;
-        fprintf(stderr, "quorderctl: event %lld of order '%s' has failed: %s\n",
-                (long long)json_integer_value(json_object_get(event, "seq")),
-                json_string_value(json_object_get(event, "id")), error);
-    }
-    return end_lease(ctl, lease, event, error);
+    consuming->count += lease.count;
+    consuming->has_failed = consuming->has_failed || json_array_size(lease.failed) > 0;
+    /* Without a report, the lease expires, and another worker gets the events. */
+    int status = lease.cannot_run ? EXIT_ERROR : end_lease(ctl, &lease);
+    schedule_free(lease.schedule);
+    json_decref(lease.events);
+    json_decref(lease.failed);
+    json_decref(concurrency);
+    return status;
 }
 
 /* -- The worker ------------------------------------------------------------------------------ */
@@ -243,6 +332,7 @@ read_lease_length(struct consuming *consuming)
         json_t *consumers = json_of_key(result, "consumers");
         json_t *lease_ms = json_object_get(json_array_get(consumers, 0), "lease_ms");
         consuming->renew_us = json_integer_value(lease_ms) * 1000 / 3;
+        read_concurrency(consuming, json_object_get(json_array_get(consumers, 0), "concurrency"));
         json_decref(consumers);
     }
     qo_result_free(result);
@@ -262,10 +352,19 @@ next_wait_ms(const struct consuming *consuming)
     return ctl->wait_ms > consuming->idle_ms ? (uint32_t)(ctl->wait_ms - consuming->idle_ms) : 1;
 }
 
-/* Takes an event. If the answer is lost, the repeated request returns the same lease, because it
+static uint64_t
+next_limit(const struct consuming *consuming)
+{
+    uint64_t limit = consuming->concurrency > 1 ? consuming->concurrency * LEASE_ROUNDS : 1;
+    uint64_t left = consuming->ctl->limit != 0 ? consuming->ctl->limit - consuming->count : limit;
+    limit = limit < left ? limit : left;
+    return limit < QO_LIMIT_MAX ? limit : QO_LIMIT_MAX;
+}
+
+/* Takes events. If the answer is lost, the repeated request returns the same lease, because it
  * has the same request id. */
 static struct qo_result *
-take_event(struct ctl *ctl, uint32_t wait_ms)
+take_events(struct ctl *ctl, uint64_t limit, uint32_t wait_ms)
 {
     struct qo_request *request = qo_request_new("consumer.take", QO_EFFECT_WRITE);
     uint32_t timeout_ms = ctl->timeout_ms;
@@ -276,7 +375,7 @@ take_event(struct ctl *ctl, uint32_t wait_ms)
     hash_hex(bytes_make(random_bytes, sizeof random_bytes), id);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
     (void)qo_request_set_text(request, "request_id", id);
-    (void)qo_request_set_integer(request, "limit", 1);
+    (void)qo_request_set_integer(request, "limit", (int64_t)limit);
     (void)qo_request_set_integer(request, "wait_ms", wait_ms);
     if (ctl->actor != NULL) {
         (void)qo_request_set_text(request, "actor", ctl->actor);
@@ -288,17 +387,16 @@ take_event(struct ctl *ctl, uint32_t wait_ms)
     return result;
 }
 
-/* Processes the event of a result, if it has one. Returns the exit status. */
+/* Processes the events of a result, if it has any. Returns the exit status. */
 static int
 process_result(struct consuming *consuming, const struct qo_result *result)
 {
     int status = EXIT_OK;
-    json_t *lease = json_of_key(result, "lease"), *events = json_of_key(result, "events");
+    json_t *lease = json_of_key(result, "lease");
     json_t *stopped = json_of_key(result, "stopped");
     if (json_is_string(lease)) {
-        consuming->count++;
         consuming->idle_ms = 0;
-        status = process_event(consuming, json_string_value(lease), json_array_get(events, 0));
+        status = process_lease(consuming, result, lease);
     } else if (json_is_string(stopped)) {
         fprintf(stderr, "quorderctl: the consumer is stopped: %s\n", json_string_value(stopped));
         status = EXIT_ERROR;
@@ -306,7 +404,6 @@ process_result(struct consuming *consuming, const struct qo_result *result)
         consuming->idle_ms += next_wait_ms(consuming);
     }
     json_decref(lease);
-    json_decref(events);
     json_decref(stopped);
     return status;
 }
@@ -338,7 +435,8 @@ run_consumer_run(struct ctl *ctl)
     signals_block();
     int status = read_lease_length(&consuming);
     while (status == EXIT_OK && continues(&consuming)) {
-        struct qo_result *result = take_event(ctl, next_wait_ms(&consuming));
+        struct qo_result *result =
+            take_events(ctl, next_limit(&consuming), next_wait_ms(&consuming));
         status = ctl_check_result(ctl, result);
         status = status == EXIT_OK ? process_result(&consuming, result) : status;
         qo_result_free(result);

@@ -100,7 +100,7 @@ stop_consumer(struct webhooks *webhooks, struct lease *lease)
 {
     struct subscriber *subscriber = lease->subscriber;
     subscriber->gone = true;
-    subscriber->pause_until_us = clock_monotonic_us() + 2 * GATE_WEBHOOK_LIST_MS * INT64_C(1000);
+    subscriber->pause_until_us = clock_monotonic_us() + GATE_WEBHOOK_LIST_MS * INT64_C(2000);
     report_lease(webhooks, lease);
     struct qo_request *stop = subscriber_make_request(subscriber, "consumer.stop");
     (void)qo_request_set_text(stop, "reason", "410 Gone");

@@ -10,13 +10,13 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BadRequest, Closed } from './errors.js';
-import { BATCH_TIME, CONSUMER_WAIT, ERROR_BYTES, RETRY, STOPPED_PAUSE } from './limits.js';
+import { CONSUMER_WAIT, ERROR_BYTES, LEASE_EVENTS, RETRY, STOPPED_PAUSE } from './limits.js';
+import { Schedule } from './schedule.js';
 import { toParams } from './values.js';
 
 /**
  * @typedef {import('../index.js').ConsumerEvent} Event
- * @typedef {{ event: Event, operations: object[], error?: string }} Step an event and the result of its
- *   handler. The operations have the protocol's names
+ * @typedef {import('./schedule.js').Step} Step
  * @typedef {(method: string, params: object, kind?: { signal?: AbortSignal, isWrite?: boolean,
  *   wantsLeader?: boolean, ids?: string[], isRecognised?: boolean, waitMs?: number,
  *   accept?: import('./call.js').Frame['accept'] }) => Promise<any>} Ask calls one method
@@ -76,6 +76,7 @@ export class Worker {
   #log;
   #isClosed;
   #leaseMs = 0;
+  #concurrency = 1;
 
   /**
    * @param {Ask} ask
@@ -112,6 +113,7 @@ export class Worker {
         }
         if (refusal || !taken) break;
         const stopRenewing = this.#renew(taken.lease);
+        this.#concurrency = taken.concurrency ?? 1;
         const steps = await this.#handle(taken.events);
         reporting = Promise.resolve(reporting)
           .then(() => this.#report(taken.lease, steps))
@@ -129,11 +131,12 @@ export class Worker {
     const kind = { wantsLeader: true, signal: this.#options.signal };
     const { consumers } = await this.#ask('consumer.list', { name: this.#name }, kind);
     this.#leaseMs = consumers[0].leaseMs;
+    this.#concurrency = consumers[0].concurrency ?? 1;
   }
 
   /** Returns a lease with its events. Returns undefined after `waitMs` without events, or after an abort. */
   async #take(waitMs = Infinity) {
-    const { limit, actor, signal } = this.#options;
+    const { limit = Math.max(LEASE_EVENTS, 2 * this.#concurrency), actor, signal } = this.#options;
     const end = performance.now() + waitMs;
     const left = () => Math.max(0, Math.ceil(end - performance.now()));
     for (let requestId = randomUUID(); ; ) {
@@ -169,32 +172,32 @@ export class Worker {
   };
 
   /**
-   * Calls the handler for each event, and returns the results. Stops early after BATCH_TIME, if the signal is
-   * aborted, or if the client is closed; the remaining events then have no result.
+   * Calls the handler for the events, up to `concurrency` at a time, and returns the results. Stops early
+   * after BATCH_TIME, if the signal is aborted, or if the client is closed; the remaining events then have no
+   * result.
    * @param {Event[]} events
    */
   async #handle(events) {
-    const begin = performance.now();
-    /** @type {Step[]} */
-    const steps = [];
-    const failed = new Set();
-    for (const event of events) {
-      if (this.#options.signal?.aborted || this.#isClosed()) break;
-      /** @type {Step} */
-      const step = { event, operations: [] };
-      steps.push(step);
-      if (failed.has(event.id)) continue; // Comes again after its order's failed event.
+    const schedule = new Schedule(events);
+    await Promise.all(Array.from({ length: this.#concurrency }, () => this.#handleInTurn(schedule)));
+    return schedule.handled();
+  }
+
+  /** @param {Schedule} schedule */
+  async #handleInTurn(schedule) {
+    while (!this.#options.signal?.aborted && !this.#isClosed()) {
+      const step = schedule.begin();
+      if (!step) return;
+      const { event } = step;
       try {
         const result = await this.#handler(event);
         if (Array.isArray(result)) step.operations = result.map(toParams);
       } catch (error) {
         this.#log(`${this.#name}: event ${event.seq} of order ${event.id} failed: ${String(error)}`, 'warn');
         step.error = describe(error);
-        failed.add(event.id);
       }
-      if (performance.now() - begin >= BATCH_TIME) break;
+      schedule.finish(step);
     }
-    return steps;
   }
 
   /**

@@ -49,3 +49,5 @@ export const STOPPED_PAUSE = 1_000; // A worker's pause between requests while t
 // them.
 export const BATCH_TIME = 1_000;
 export const ERROR_BYTES = 256; // The longest error message that is reported for a failed event.
+/** The events of a lease, unless the consumer's `concurrency` needs more. */
+export const LEASE_EVENTS = 100;

@@ -197,7 +197,8 @@ class Client:
         if inspect.iscoroutinefunction(handler):  # It would never run, but its events would count as done.
             raise TypeError("the handler is an async function; use AsyncClient.consume()")
         handoff = Handoff(handler, self._awaited)
-        consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor)
+        consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor,
+                                        max_concurrency=1)
         future = self._start(handoff.consume(consuming))
         try:
             handoff.run()

@@ -294,7 +294,8 @@ class AsyncClient:
         return [Order(one) for one in taken["orders"]]
 
     async def consume(self, name: str, handler: Handler, /, *, wait: Optional[float] = None,
-                      limit: Optional[int] = None, actor: Optional[str] = None) -> None:
+                      limit: Optional[int] = None, actor: Optional[str] = None,
+                      max_concurrency: Optional[int] = None) -> None:
         """Calls `handler` for the events of the consumer `name`. If several workers do this at the same time,
         they share the events. Returns after `wait` seconds without events. By default it never returns.
 
@@ -302,13 +303,15 @@ class AsyncClient:
         later events of its order wait. If the handler returns a list, its items are operations as in batch().
         The cluster executes them and marks the event as done in one atomic step. If an operation is refused,
         the event has failed. An event may be delivered twice after a crash. Events of different orders may be
-        handled at the same time by different workers.
+        handled at the same time: by different workers, and by this one up to the consumer's `concurrency`,
+        or up to `max_concurrency` if that is lower.
 
-        `limit` is the maximum number of events that the worker gets at a time (default 100). `actor`
-        identifies the worker to the cluster's operators.
+        `limit` is the maximum number of events that the worker gets at a time (default: 100, or twice
+        the concurrency). `actor` identifies the worker to the cluster's operators.
         """
         await Worker(self._call, name, handler, wait=wait, limit=limit, actor=actor,
-                     new_id=new_request_id, is_closed=lambda: self._is_closed).run()
+                     max_concurrency=max_concurrency, new_id=new_request_id,
+                     is_closed=lambda: self._is_closed).run()
 
     async def put_machine(self, source: str, *, timeout: Optional[float] = None) -> Machine:
         """Stores a definition in YAML. Storing the same definition again changes nothing."""
@@ -429,6 +432,7 @@ class AsyncClient:
 
     # -- Consumers ---------------------------------------------------------------------------------
 
+    # pylint: disable-next=too-many-locals
     async def put_consumer(self, name: str, /, *, machines: Optional[Sequence[str]] = None,
                            states: Optional[Sequence[str]] = None, events: Optional[Sequence[str]] = None,
                            from_seq: Optional[int] = None, lease_ms: Optional[int] = None,

@@ -8,6 +8,8 @@ requests the next lease.
 
 import asyncio
 import contextlib
+import heapq
+import itertools
 import logging
 import time
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Set
@@ -24,6 +26,7 @@ STOPPED_PAUSE = 1.0  # Seconds between two requests while the consumer is stoppe
 # the remaining events can be leased again. This limits how many handled events are delivered twice if the
 # process dies before it has reported them.
 BATCH_TIME = 1.0
+LIMIT = 100  # The events of a lease, unless the consumer's `concurrency` needs more.
 ERROR_BYTES = 256  # The longest error message that the cluster stores for a failed event.
 
 _log = logging.getLogger("quorder")
@@ -42,6 +45,47 @@ class Step:
         self.event = event
         self.operations: List[Any] = []
         self.error: Optional[str] = None
+        self.is_finished = False  # It was handled, or skipped after a failed event of its order.
+        self.next: Optional[int] = None  # The index of its order's next event in the lease.
+
+
+class Schedule:
+    """Decides which events of a lease may be handled now. Each waits for the previous event of its order."""
+
+    def __init__(self, events: List[Dict[str, Any]]) -> None:
+        self.steps = [Step(Event(one)) for one in events]
+        self.ready: List[int] = []  # A heap of indexes.
+        self.begun = -1  # The highest index that has begun.
+        self.end = time.monotonic() + BATCH_TIME
+        latest: Dict[str, Step] = {}
+        for index, step in enumerate(self.steps):
+            if step.event.id in latest:
+                latest[step.event.id].next = index
+            else:
+                self.ready.append(index)
+            latest[step.event.id] = step
+
+    def begin(self) -> Optional[Step]:
+        """Returns the first event that need not wait. Only the first events of a lease can be reported, so
+        after BATCH_TIME, it still returns those before an event that has begun."""
+        if not self.ready or (self.ready[0] > self.begun >= 0 and time.monotonic() >= self.end):
+            return None
+        self.begun = max(self.begun, self.ready[0])
+        return self.steps[heapq.heappop(self.ready)]
+
+    def finish(self, step: Step) -> None:
+        """After a failure, the later events of the order are skipped: they are delivered again."""
+        step.is_finished = True
+        has_failed = step.error is not None
+        while has_failed and step.next is not None:
+            step = self.steps[step.next]
+            step.is_finished = True
+        if step.next is not None:
+            heapq.heappush(self.ready, step.next)
+
+    def handled(self) -> List[Step]:
+        """Returns the steps before the first unfinished one."""
+        return list(itertools.takewhile(lambda step: step.is_finished, self.steps))
 
 
 class Report:
@@ -67,13 +111,16 @@ class Worker:
     """One call of consume()."""
 
     def __init__(self, ask: Ask, name: str, handler: Handler, *, wait: Optional[float], limit: Optional[int],
-                 actor: Optional[str], new_id: Callable[[], str], is_closed: Callable[[], bool]) -> None:
+                 actor: Optional[str], max_concurrency: Optional[int], new_id: Callable[[], str],
+                 is_closed: Callable[[], bool]) -> None:
         self.ask = ask
         self.name = name
         self.handler = handler
         self.wait = wait
         self.limit = limit
         self.actor = actor
+        self.max_concurrency = max_concurrency
+        self.concurrency = 1
         self.new_id = new_id
         self.is_closed = is_closed  # Whether the client is closed, so that no result can be reported.
         self.lease_time = 0.0  # Seconds.
@@ -93,10 +140,12 @@ class Worker:
                 if taken is None:
                     break
                 renewing = asyncio.create_task(self.renew(taken["lease"]))
-                steps: List[Step] = []
+                self.read_concurrency(taken)
+                schedule = Schedule(taken["events"])
                 try:
-                    await self.handle(taken["events"], steps)
+                    await self.handle(schedule)
                 finally:  # Reports after a cancellation too, so that unfinished events can be leased at once.
+                    steps = schedule.handled()
                     reporting = asyncio.create_task(self.report(taken["lease"], steps, renewing, reporting))
                     await asyncio.sleep(0)  # Lets report() start, so it usually sends before the next take().
         finally:
@@ -106,14 +155,20 @@ class Worker:
     async def read_lease_time(self) -> None:
         found = await self.ask("consumer.list", {"name": self.name})
         self.lease_time = found["consumers"][0]["lease_ms"] / 1000
+        self.read_concurrency(found["consumers"][0])
+
+    def read_concurrency(self, answer: Dict[str, Any]) -> None:
+        wanted = answer.get("concurrency", 1)
+        self.concurrency = min(wanted, self.max_concurrency or wanted)
 
     async def take(self, wait: Optional[float]) -> Optional[Dict[str, Any]]:
         """Returns a lease with its events, or None after `wait` seconds without events."""
         end = None if wait is None else time.monotonic() + wait
         request_id = self.new_id()
+        limit = max(LIMIT, 2 * self.concurrency) if self.limit is None else self.limit
         while True:
             left = WAIT if end is None else max(0.0, min(WAIT, end - time.monotonic()))
-            params = {"name": self.name, "limit": self.limit, "wait_ms": round(left * 1000) or None,
+            params = {"name": self.name, "limit": limit, "wait_ms": round(left * 1000) or None,
                       "request_id": request_id, "actor": self.actor}
             try:
                 taken: Dict[str, Any] = await self.request_lease(params)
@@ -150,27 +205,28 @@ class Worker:
             await self.ask("consumer.done", {"name": self.name, "lease": lease, "count": 0}, is_write=True,
                            request_ids=[lease])
 
-    async def handle(self, events: List[Dict[str, Any]], steps: List[Step]) -> None:
-        """Calls the handler for each event, and appends the results to `steps`."""
-        begin = time.monotonic()
-        failed: Set[str] = set()
-        for one in events:
-            if self.is_closed():
-                break
-            step = Step(Event(one))
-            # If an event fails, the later events of its order are not handled now: they are delivered again.
-            if step.event.id not in failed:
-                try:
-                    result = await self.handler(step.event)
-                    step.operations = result if isinstance(result, list) else []
-                except Exception as error:  # pylint: disable=broad-exception-caught
-                    _log.warning("%s: event %d of order %s failed", self.name, step.event.seq, step.event.id,
-                                 exc_info=True)
-                    step.error = _describe(error)
-                    failed.add(step.event.id)
-            steps.append(step)
-            if time.monotonic() - begin >= BATCH_TIME:
-                break
+    async def handle(self, schedule: Schedule) -> None:
+        """Calls the handler for the events of a lease, up to `concurrency` at a time."""
+        others = [asyncio.create_task(self.handle_in_turn(schedule))
+                  for _ in range(min(self.concurrency, len(schedule.ready)) - 1)]
+        try:
+            await self.handle_in_turn(schedule)
+            await asyncio.gather(*others)
+        finally:
+            for task in others:
+                task.cancel()
+            await asyncio.gather(*others, return_exceptions=True)
+
+    async def handle_in_turn(self, schedule: Schedule) -> None:
+        while not self.is_closed() and (step := schedule.begin()):
+            try:
+                result = await self.handler(step.event)
+                step.operations = result if isinstance(result, list) else []
+            except Exception as error:  # pylint: disable=broad-exception-caught
+                _log.warning("%s: event %d of order %s failed", self.name, step.event.seq, step.event.id,
+                             exc_info=True)
+                step.error = _describe(error)
+            schedule.finish(step)
 
     async def renew(self, lease: str) -> None:
         """Renews a lease until the task is cancelled or the lease is lost."""

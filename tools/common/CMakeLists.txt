@@ -29,10 +29,12 @@ target_link_libraries(qo_tools_pictures PUBLIC qo_machine qo_common PRIVATE qo_f
 
 qo_module(tools_records
     SOURCES
-        files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/join.c
+        files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/dates.c
+        files/join.c files/members.c files/rows.c
         files/plan.c files/records.c files/refused.c files/search.c files/seen.c files/survey.c
         files/table.c files/typed.c operations.c
     HEADERS
-        include/tools/bounds.h include/tools/counts.h include/tools/plan.h include/tools/records.h
+        include/tools/bounds.h include/tools/counts.h include/tools/dates.h
+        include/tools/plan.h include/tools/records.h
         include/tools/operations.h include/tools/seen.h include/tools/typed.h
     USES_IN_HEADERS tools_results machine)

@@ -72,9 +72,15 @@ read_month_name(struct scan *scan, int64_t *month_out)
     return false;
 }
 
+int64_t
+time_full_year(int64_t year)
+{
+    return year >= 100 ? year : year + (year >= 69 ? 1900 : 2000);
+}
+
 /* Reads 24 Dec 2026, 24-Dec-2026 or December 24, 2026. */
 static bool
-read_named_month(struct scan *scan, struct moment_date *date)
+read_named_month(struct scan *scan, bool allows_short_year, struct moment_date *date)
 {
     static const char gaps[] = " .,-";
     bool is_day_first = scan_number(scan, 1, 2, &date->day);
@@ -84,23 +90,31 @@ read_named_month(struct scan *scan, struct moment_date *date)
     if (!read_month_name(scan, &date->month) || !skip_any(scan, gaps)) {
         return false;
     }
-    return (is_day_first || (scan_number(scan, 1, 2, &date->day) && skip_any(scan, gaps))) &&
-           scan_number(scan, 4, 4, &date->year);
+    if (!is_day_first && !(scan_number(scan, 1, 2, &date->day) && skip_any(scan, gaps))) {
+        return false;
+    }
+    if (scan_number(scan, 4, 4, &date->year)) {
+        return true;
+    }
+    bool is_short = allows_short_year && scan_number(scan, 2, 2, &date->year) &&
+                    (scan->at == scan->end || *scan->at == ' ' || *scan->at == ',');
+    date->year = time_full_year(date->year);
+    return is_short;
 }
 
-static bool
-read_date_part(struct scan *scan, struct moment_date *date)
+bool
+time_scan_date(struct scan *scan, bool allows_short_year, struct moment_date *date_out)
 {
-    static bool (*const forms[])(struct scan *, struct moment_date *) = {
-        read_day_first, moment_read_date, read_named_month};
     const struct scan start = *scan;
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        *scan = start;
-        if (forms[i](scan, date)) {
-            return true;
-        }
+    if (read_day_first(scan, date_out)) {
+        return true;
     }
-    return false;
+    *scan = start;
+    if (moment_read_date(scan, date_out)) {
+        return true;
+    }
+    *scan = start;
+    return read_named_month(scan, allows_short_year, date_out);
 }
 
 /* Reads a date with an optional time of day and offset. */
@@ -108,7 +122,8 @@ static enum moment_status
 read_absolute(struct scan scan, int64_t *us_out)
 {
     struct moment_date date = {0};
-    return read_date_part(&scan, &date) ? moment_read_rest(scan, &date, us_out) : MOMENT_INVALID;
+    return time_scan_date(&scan, false, &date) ? moment_read_rest(scan, &date, us_out)
+                                               : MOMENT_INVALID;
 }
 
 bool
@@ -302,7 +317,7 @@ time_read_day(struct bytes text, struct time_day *day_out)
 {
     struct scan scan = scan_start(text);
     struct moment_date date = {0};
-    bool found = read_date_part(&scan, &date) && moment_of_date(&date, &day_out->us);
+    bool found = time_scan_date(&scan, false, &date) && moment_of_date(&date, &day_out->us);
     day_out->alone = found && scan.at == scan.end;
     return found;
 }

@@ -11,6 +11,7 @@
 #include "help.h"
 #include "option_table.h"
 #include "root.h"
+#include "tools/dates.h"
 #include "tools/times.h"
 
 enum { TIMEOUT_MS_MAX = 24 * 3600 * 1000 };
@@ -75,6 +76,8 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_MAP] = LIST(maps, FILTERS_MAX),
     [KEY_ENCODING] = STRING(encoding),
     [KEY_DECIMAL_MARK] = OTHER,
+    [KEY_DATE_ORDER] = OTHER,
+    [KEY_TIME_ZONE] = OTHER,
     [KEY_REFUSED] = STRING(refused_path),
     [KEY_DRY_RUN] = OTHER,
     [KEY_WITH] = STRING(with),
@@ -170,6 +173,7 @@ read_other_option(struct ctl *ctl, int key, const char *value)
     static const char *const consistencies[] = {"linearizable", "local"};
     static const char *const graphs[] = {"dot", "mermaid", "svg"};
     static const char *const marks[] = {"point", "comma"};
+    static const char *const date_orders[] = {"dmy", "mdy", "ymd"};
     uint64_t natural = 0;
     uint32_t choice = 0;
     bool is_valid = true;
@@ -181,6 +185,19 @@ read_other_option(struct ctl *ctl, int key, const char *value)
     case KEY_DECIMAL_MARK:
         is_valid = read_choice("--decimal-mark", value, marks, 2, &choice);
         ctl->decimal_mark = choice == 1 ? ',' : '.';
+        return is_valid;
+    case KEY_DATE_ORDER:
+        is_valid = read_choice("--date-order", value, date_orders, 3, &choice);
+        ctl->date_order = DATE_DMY + choice;
+        return is_valid;
+    case KEY_TIME_ZONE:
+        is_valid = date_set_zone(value);
+        if (!is_valid) {
+            fprintf(stderr,
+                    "--time-zone must be an offset such as +02:00, or a zone of the package tzdata "
+                    "such as Europe/Berlin, not '%s'.\n",
+                    value);
+        }
         return is_valid;
     case KEY_FORMAT:
         ctl->graph_format = value;

@@ -11,6 +11,7 @@
 #define READS (OWN(KEY_CONSISTENCY) | OWN(KEY_MIN_SEQ))
 #define TABLES                                                                                     \
     (OWN(KEY_MAP) | OWN(KEY_ENCODING) | OWN(KEY_DECIMAL_MARK) | OWN(KEY_REFUSED) | OWN(KEY_DRY_RUN))
+#define ORDER_TABLES (TABLES | OWN(KEY_DATE_ORDER) | OWN(KEY_TIME_ZONE))
 
 const struct command commands[] = {
     /* -- Orders -- */
@@ -111,7 +112,7 @@ const struct command commands[] = {
      "  quorderctl order batch operations.jsonl --atomic\n",
      run_order_batch},
     {"order", "import", "FILE|-", 1, 1,
-     OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) | TABLES,
+     OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) | ORDER_TABLES,
      "Import existing orders, with their states, from a table (CSV) or JSON.",
      "  quorderctl order import orders.csv --machine order --map 'Order no=id' --dry-run\n"
      "  quorderctl order import orders.csv --machine order --map 'Ordered on=created_at'\n"
@@ -122,13 +123,17 @@ const struct command commands[] = {
      "stock is spent, no other order is created, and timeouts that have expired do not start. "
      "With\n"
      "--events, it gets there by the fewest events whose attributes are in the file.\n\n"
+     "Rows with the same id are one order. --map 'Qty=goods[SKU]' collects its items from two\n"
+     "columns, and --map 'Price*100+=cents' adds up a column. In JSON, a --map can name a path\n"
+     "such as line_items.quantity.\n\n"
      "created_at and entered_at are the times when the order was created and entered its state, "
      "in\n"
-     "UTC unless they have an offset; without them both are now. Timeouts count from these "
-     "times.\n\n"
+     "UTC or --time-zone unless they have an offset; without them both are now. Timeouts count\n"
+     "from these times.\n\n"
      "If an import is interrupted, repeat the command: orders that are imported do not change.\n",
      run_order_import},
-    {"order", "send", "FILE|-", 1, 1, OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_ACTOR) | TABLES,
+    {"order", "send", "FILE|-", 1, 1,
+     OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_ACTOR) | ORDER_TABLES,
      "Move existing orders to the states in a table (CSV) or JSON.",
      "  quorderctl order send shipped.csv --machine order --map Order=id --map Parcel=tracking_id "
      "\\\n"

@@ -70,6 +70,8 @@ enum ctl_key {
     KEY_MAP,
     KEY_ENCODING,
     KEY_DECIMAL_MARK,
+    KEY_DATE_ORDER,
+    KEY_TIME_ZONE,
     KEY_REFUSED,
     KEY_DRY_RUN,
     KEY_ALL,
@@ -148,7 +150,8 @@ struct ctl {
     const char *maps[FILTERS_MAX]; /* "column=attribute" */
     uint32_t maps_count;
     const char *encoding, *refused_path;
-    char decimal_mark; /* '.' or ','; 0 if it is not given. */
+    char decimal_mark;   /* '.' or ','; 0 if it is not given. */
+    uint32_t date_order; /* An `enum date_order` (tools/dates.h). */
     bool dry_run;
     const char *with;         /* For `member replace`. */
     const char *keep, *hold;  /* For `backup follow`. */

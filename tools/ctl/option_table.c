@@ -78,6 +78,11 @@ const struct option_spec option_specs[] = {
      "encoding of the file, such as windows-1252 (default: detected)"},
     {KEY_DECIMAL_MARK, 0, "decimal-mark", "MARK",
      "point or comma: the mark before decimals in a table (default:\ndetected)"},
+    {KEY_DATE_ORDER, 0, "date-order", "ORDER",
+     "dmy, mdy or ymd: the sequence in dates such as 6/10/24 (default:\ndetected for each column)"},
+    {KEY_TIME_ZONE, 0, "time-zone", "ZONE",
+     "zone of the file's times that have no offset, such as Europe/Berlin\nor +02:00 (default: "
+     "UTC)"},
     {KEY_REFUSED, 0, "refused", "FILE",
      "write refused orders to FILE with the reason, so that you can\ncorrect and import them"},
     {KEY_DRY_RUN, 0, "dry-run", NULL, "read and check everything, but change nothing"},

@@ -376,7 +376,7 @@ class Orders(Files):
     def test_rows_of_one_order_are_joined(self):
         self.ctl(0, "machine", "put", "-", text=HISTORY.split("---\n")[0].encode())
         table = ("id,state,goods,card\n"
-                 "r-1,DONE,mug=2,c\nr-1,,tea=1,\nr-1,,mug=1,c\n"
+                 "r-1,DONE,mug=2,c\nr-1,,tea=1,\nr-1,,mug=1,\n"
                  "r-2,DONE,mug=1,a\nr-2,,tea=1,b\n"
                  "r-3,DONE,mug=1,\nr-3,DONE,mug=1,\n"
                  "r-4,DONE,mug=1,\nr-5,DONE,mug=1,\nr-4,DONE,tea=1,\n"
@@ -442,7 +442,8 @@ class Orders(Files):
     def test_refused_numbers_keep_their_meaning(self):
         """Only the first row reveals whether the decimal mark is a comma or a point. That row is accepted, so
         it is not in the file of refused rows. Importing that file must still give the same numbers."""
-        for number, (shows, cells) in enumerate((("1,5", ("1.250", "1,250")), ("1.5", ("1,250", "1.250")))):
+        for number, (shows, cells) in enumerate((("1.000,5", ("1.250", "1,250")),
+                                                 ("1,000.5", ("1,250", "1.250")))):
             refused = self.cluster.directory / f"marks-{number}.csv"
             rows = (f"kept-{number}-{n}|NEW|{'' if n else 'a'}|{cell}" for n, cell in enumerate((shows, *cells)))
             self.load(1, "\n".join(("id|state|customer|weight", *rows)), "-m", "shop", "--refused", str(refused))
@@ -671,8 +672,7 @@ class Orders(Files):
         for text, words, option in (
                 (f"id,state,customer,{name}\na,NEW,b,1.5\n", ("--map", f"{name}=total"),
                  f"--map {quoted}*100=total'"),
-                (f"id,state,customer\na,{name},b\n", (), f"--state {quoted}=STATE'"),
-                (json.dumps({"id": "a", "state": "NEW", name: 1}), (), f"--map {quoted}=ATTRIBUTE'")):
+                (f"id,state,customer\na,{name},b\n", (), f"--state {quoted}=STATE'")):
             self.assertIn(option, self.load(1, text, "-m", "shop", *words)[1])
 
     def test_long_value_in_the_file_of_rejected_rows(self):
@@ -732,7 +732,7 @@ class Orders(Files):
             table = f"id,state,customer,fee_cents\nwhole-{number},NEW,a,{cell}\n"
             sums, err = self.load(0 if right else 1, table, "-m", "shop")
             self.assertEqual(sums["imported"], int(right))
-            self.assertEqual("such as 1250 for 12.50" in err, not right, err)
+            self.assertEqual("--map 'fee_cents*100=fee_cents'" in err, not right, err)
 
     def test_dry_run_rejects_the_same_rows(self):
         rows = ("d-1,NEW,a,1,EUR,,", "d-2,NEW,a,1,EURO,,", "d-3,NEW,a,-1,EUR,,", "d-4,NEW,,1,EUR,,",

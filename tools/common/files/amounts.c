@@ -1,6 +1,7 @@
 /* See amounts.h. Thread: any; pure. */
 #include "files/amounts.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -113,7 +114,21 @@ amount_observe(struct amount_style *style, struct bytes cell)
         char mark = implied_decimal_mark(&amount);
         style->has_points = style->has_points || mark == '.';
         style->has_commas = style->has_commas || mark == ',';
+        style->clear_count += mark != 0 ? 1 : 0;
+        style->has_groups = style->has_groups || (mark != 0 && amount.marks_count > 1);
+        if (mark == 0 && amount.marks_count == 1 && amount.is_grouped) {
+            style->unclear_counts[amount.last == ',' ? 1 : 0]++;
+        }
     }
+}
+
+void
+amount_weigh(struct amount_style *style)
+{
+    uint64_t thousands = style->unclear_counts[style->has_commas ? 0 : 1];
+    style->is_doubtful = style->has_points != style->has_commas && !style->has_groups &&
+                         thousands > 0 &&
+                         (style->clear_count < 2 || style->clear_count < thousands);
 }
 
 /* Returns the decimal mark of a table, or 0 if it is unknown. */
@@ -127,8 +142,8 @@ bool
 amount_is_ambiguous(const struct amount_style *style, struct bytes cell)
 {
     struct amount amount;
-    return mark_of_style(style) == 0 && read_amount(cell, &amount) && amount.marks_count == 1 &&
-           amount.is_grouped && implied_decimal_mark(&amount) == 0;
+    return (mark_of_style(style) == 0 || style->is_doubtful) && read_amount(cell, &amount) &&
+           amount.marks_count == 1 && amount.is_grouped && implied_decimal_mark(&amount) == 0;
 }
 
 struct bytes
@@ -166,7 +181,7 @@ struct bytes
 amount_unambiguous(const struct amount_style *style, struct bytes cell, struct buf *out)
 {
     const struct amount_style unknown = {.has_points = false};
-    if (mark_of_style(style) == 0 || !amount_is_ambiguous(&unknown, cell)) {
+    if (mark_of_style(style) == 0 || style->is_doubtful || !amount_is_ambiguous(&unknown, cell)) {
         return cell;
     }
     buf_clear(out);
@@ -245,4 +260,80 @@ amount_is_missing(struct bytes cell)
         }
     }
     return false;
+}
+
+bool
+amount_looks_like_money(struct bytes plain)
+{
+    struct amount amount;
+    return read_amount(plain, &amount) && amount.marks_count == 1 && amount.last == '.' &&
+           (amount.after_last == 2 || amount.after_last >= 4);
+}
+
+/* -- Currencies ------------------------------------------------------------------------------ */
+
+/* Appends the currency that `text` names to `out`, as its code if the sign has only one. Returns
+ * false if the text is neither empty nor a currency. Codes are listed, so that a unit such as PCS
+ * is not taken for one. */
+static bool
+add_currency(struct bytes text, char out[AMOUNT_CURRENCY_SIZE])
+{
+    static const char known[] = " $ A$ AU$ C$ CA$ HK$ MX$ NT$ NZ$ R$ S$ ¥ ￥ 円 元 ₹ ₩ ₽ ₺ ₪ ₫ ₱ "
+                                "₴ ₦ ฿ zł Kč Ft kr kr. Fr. lei Rs Rs. Rp RM "
+                                "AED ARS AUD BDT BGN BHD BRL CAD CHF CLP CNY COP CZK DKK EGP EUR "
+                                "GBP HKD HUF IDR ILS INR ISK "
+                                "JOD JPY KES KRW KWD MAD MXN MYR NGN NOK NZD OMR PEN PHP PKR PLN "
+                                "QAR RON RSD RUB SAR SEK SGD "
+                                "THB TRY TWD UAH USD VND ZAR ";
+    static const char *const codes[][2] = {{" € ", " EUR "}, {" £ ", " GBP "}, {" US$ ", " USD "}};
+    char word[AMOUNT_CURRENCY_SIZE / 2] = " ";
+    size_t size = 1;
+    for (size_t at = 0; at < text.size;) {
+        size_t gap =
+            text.data[at] == '\'' ? 0 : gap_size(bytes_make(text.data + at, text.size - at));
+        if (gap == 0 && (size + 2 == sizeof word || text.data[at] == '\0')) {
+            return false;
+        }
+        if (gap == 0) {
+            word[size++] = (char)text.data[at];
+        }
+        at += gap > 0 ? gap : 1;
+    }
+    if (size == 1) {
+        return true;
+    }
+    word[size] = ' ';
+    const char *name = word;
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        name = strcmp(word, codes[i][0]) == 0 ? codes[i][1] : name;
+    }
+    size = strlen(out);
+    (void)snprintf(out + size, AMOUNT_CURRENCY_SIZE - size, "%.*s", (int)strlen(name) - 2,
+                   name + 1);
+    return strstr(known, name) != NULL;
+}
+
+struct bytes
+amount_cut_currency(struct bytes cell, char currency_out[AMOUNT_CURRENCY_SIZE], struct buf *out)
+{
+    size_t sign = cell.size > 0 && cell.data[0] == '-' ? 1 : 0; /* As in -$5.00. */
+    size_t start = sign, end = cell.size;
+    while (start < end && memchr("-0123456789", cell.data[start], 11) == NULL) {
+        start++;
+    }
+    while (end > start && (cell.data[end - 1] < '0' || cell.data[end - 1] > '9')) {
+        end--;
+    }
+    currency_out[0] = '\0';
+    if (start == end || !add_currency(bytes_make(cell.data + sign, start - sign), currency_out) ||
+        !add_currency(bytes_make(cell.data + end, cell.size - end), currency_out)) {
+        currency_out[0] = '\0';
+    }
+    if (currency_out[0] == '\0') {
+        return cell;
+    }
+    buf_clear(out);
+    buf_append(out, "-", sign);
+    buf_append(out, cell.data + start, end - start);
+    return buf_bytes(out);
 }

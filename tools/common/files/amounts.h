@@ -19,7 +19,27 @@
 
 struct amount_style {
     bool has_points, has_commas; /* Decimal marks found. With both, the table contradicts itself. */
+    /* Numbers that reveal a decimal mark, and ambiguous numbers with a point and with a comma. */
+    uint64_t clear_count, unclear_counts[2];
+    bool has_groups;  /* A number such as 1.250,5 proves the thousands separator. */
+    bool is_doubtful; /* The evidence is too weak for ambiguous numbers (amount_weigh()). */
 };
+
+enum { AMOUNT_CURRENCY_SIZE = 24 };
+
+/* Removes a currency sign or code before or after a number, and copies it to `currency_out`, which
+ * is "" if there is none. A changed cell is stored in `out`. */
+struct bytes amount_cut_currency(struct bytes cell, char currency_out[AMOUNT_CURRENCY_SIZE],
+                                 struct buf *out);
+
+/* Call after the last amount_observe(). One mistyped `0,5` must not turn `1.250` into 1250. So such
+ * numbers stay ambiguous, unless at least as many numbers, and at least two, show the decimal
+ * mark. */
+void amount_weigh(struct amount_style *style);
+
+/* Returns whether a result of amount_plain() has decimals as amounts of money do: 20.00 or 20.0000.
+ * Programs write whole numbers as 20.0, and quantities as 20.000. */
+bool amount_looks_like_money(struct bytes plain);
 
 /* If the cell is a number that reveals the decimal mark, records this mark in `style`. */
 void amount_observe(struct amount_style *style, struct bytes cell);

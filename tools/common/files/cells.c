@@ -8,6 +8,7 @@
 #include "common/source.h"
 #include "files/records_state.h"
 #include "machine/outline.h"
+#include "tools/counts.h"
 #include "tools/json.h"
 #include "tools/text.h"
 #include "tools/typed.h"
@@ -71,7 +72,7 @@ static void
 check_string_cell(const struct records *records, struct record *record, uint32_t column,
                   struct bytes cell)
 {
-    uint16_t attribute = (uint16_t)records->contents[column];
+    uint16_t attribute = (uint16_t)records->layout.fields[column].content;
     uint64_t lines[2];
     char word[QO_NAME_MAX + sizeof "value of ``"];
     (void)snprintf(word, sizeof word, "value of `%.*s`",
@@ -102,13 +103,6 @@ is_text_attribute(const struct records *records, uint16_t attribute)
     return type == MACHINE_STRING || type == MACHINE_ENUM;
 }
 
-static bool
-is_number_attribute(const struct records *records, uint16_t attribute)
-{
-    enum machine_type type = machine_attribute_type(records->machine, attribute);
-    return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
-}
-
 /* If exactly one value of an enum differs from the string only in case or in full-width characters,
  * replaces the string by that value. Punctuation must match, because `A+` is not `A`. */
 static void
@@ -133,13 +127,35 @@ match_enum(const struct machine *machine, uint16_t attribute, json_t **value)
     buf_free(&narrow);
 }
 
-/* Sets an attribute to `value`, and takes ownership of it. If the value is NULL, `why` is the
- * problem. */
-static void
-set_attribute(const struct records *records, struct record *record, uint16_t attribute,
-              json_t *value, const char *why)
+/* Returns a map with one item, or NULL with the problem. Takes ownership of `number`. A count of 0,
+ * which shops write for a cancelled item, gives an empty map. */
+static json_t *
+make_item(enum machine_type type, struct bytes name, json_t *number, char why[VALUE_WHY_SIZE])
 {
+    json_t *map = json_object();
+    if (type == MACHINE_AMOUNTS || json_integer_value(number) != 0) {
+        (void)json_object_setn(map, (const char *)name.data, name.size, number);
+    }
+    json_decref(number);
+    if (!value_is_text(name, why) || counts_explain_limit(type, map, why)) {
+        json_decref(map);
+        return NULL;
+    }
+    return map;
+}
+
+/* Adds `value` to the attribute of the field, and takes ownership of it. If the value is NULL,
+ * `why` is the problem. */
+static void
+set_attribute(const struct records *records, struct record *record, const struct field *field,
+              struct bytes item_name, json_t *value, char why[VALUE_WHY_SIZE])
+{
+    uint16_t attribute = (uint16_t)field->content;
     struct bytes name = machine_attribute_name(records->machine, attribute);
+    if (value != NULL && field->has_name) {
+        value =
+            make_item(machine_attribute_type(records->machine, attribute), item_name, value, why);
+    }
     if (value == NULL) {
         (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
         return;
@@ -155,7 +171,71 @@ set_attribute(const struct records *records, struct record *record, uint16_t att
     if (machine_attribute_type(records->machine, attribute) == MACHINE_ENUM) {
         match_enum(records->machine, attribute, &value);
     }
-    (void)json_object_setn_new(record->attributes, (const char *)name.data, name.size, value);
+    if (!field->has_name && !field->is_sum) {
+        (void)json_object_setn(record->attributes, (const char *)name.data, name.size, value);
+    } else if (!records_merge(records, record, attribute, value)) {
+        (void)record_reject(record, "`%.*s` has two values for '%.*s'", BYTES_FORMAT(name),
+                            BYTES_FORMAT(item_name));
+    }
+    json_decref(value);
+}
+
+static const struct survey *
+survey_of(const struct records *records)
+{
+    return records->survey != NULL ? records->survey : records->items_survey;
+}
+
+bool
+records_read_time(const struct records *records, int32_t content, struct bytes text,
+                  int64_t *us_out, struct time_day *day_out, char why[TIME_WHY_SIZE])
+{
+    if (survey_of(records) == NULL) {
+        (void)time_read_day(text, day_out);
+        return time_read(text, us_out, why);
+    }
+    return date_read(survey_dates(survey_of(records), content), records->options->date_order, text,
+                     us_out, day_out, why);
+}
+
+static json_t *
+read_timestamp(const struct records *records, int32_t attribute, struct bytes text,
+               char why[VALUE_WHY_SIZE])
+{
+    char reason[TIME_WHY_SIZE];
+    struct time_day day;
+    int64_t us = 0;
+    if (records_read_time(records, attribute, text, &us, &day, reason)) {
+        return json_integer(us);
+    }
+    (void)snprintf(why, VALUE_WHY_SIZE, "must be a time: %s", reason);
+    return NULL;
+}
+
+/* Rejects the record if the values of the attribute have two currencies. */
+static void
+check_currencies(const struct records *records, struct record *record, int32_t attribute)
+{
+    const struct survey_currencies *found = &survey_of(records)->currencies[attribute];
+    if (found->lines[1] != 0) {
+        (void)record_reject(
+            record,
+            "`%.*s` has two currencies, %s in line %llu and %s in line %llu; "
+            "import each currency from a file of its own",
+            BYTES_FORMAT(machine_attribute_name(records->machine, (uint16_t)attribute)),
+            found->names[0], (unsigned long long)found->lines[0], found->names[1],
+            (unsigned long long)found->lines[1]);
+    }
+}
+
+/* Returns the value that shows that a factor is missing, or NULL. With --decimal-mark, the user
+ * confirms that 20.00 means 20. Capacities are never money. */
+static const struct survey_decimals *
+find_decimals(const struct records *records, uint32_t index)
+{
+    const struct record_options *options = records->options;
+    return survey_decimals_of(survey_of(records), index,
+                              options->decimal_mark == '\0' && !options->rows_are_resources);
 }
 
 /* -- Tables ------------------------------------------------------------------------------------ */
@@ -163,13 +243,22 @@ set_attribute(const struct records *records, struct record *record, uint16_t att
 /* Returns whether the user must give --decimal-mark because a number is ambiguous: `1,250` and
  * `1.250` can each mean 1250 or 1.25. Programs write fractions with a point, so `1.250` is accepted
  * as 1.25 if the attribute can have fractions. This does not apply if semicolons separate the
- * cells, because spreadsheets write such tables in countries with decimal commas. */
+ * cells, because spreadsheets write such tables in countries with decimal commas. Nor does it
+ * apply to money, which rarely has three decimals. */
 static bool
-needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number)
+needs_decimal_mark(const struct records *records, uint16_t attribute, struct bytes number,
+                   bool has_currency)
 {
     return amount_is_ambiguous(&records->survey->style, number) &&
            (memchr(number.data, ',', number.size) != NULL || csv_delimiter(records->csv) == ';' ||
-            machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER);
+            has_currency || records->survey->style.is_doubtful ||
+            machine_attribute_type(records->machine, attribute) != MACHINE_NUMBER);
+}
+
+static struct bytes
+field_title(const struct records *records, uint32_t index)
+{
+    return csv_title(records->csv, records->layout.fields[index].source);
 }
 
 static void
@@ -180,7 +269,7 @@ reject_ambiguous(const struct records *records, struct record *record, uint32_t 
     (void)record_reject(record,
                         "column '%.*s' is ambiguous (%.*s in line %llu); add --decimal-mark %s if "
                         "the mark separates thousands, or --decimal-mark %s if decimals follow it",
-                        BYTES_FORMAT(csv_title(records->csv, column)), BYTES_FORMAT(number),
+                        BYTES_FORMAT(field_title(records, column)), BYTES_FORMAT(number),
                         (unsigned long long)line, has_comma ? "point" : "comma",
                         has_comma ? "comma" : "point");
 }
@@ -196,21 +285,27 @@ reject_decimals(const struct records *records, struct record *record, uint32_t c
         reject_ambiguous(records, record, column, bytes_text(decimals->text), decimals->line);
         return;
     }
-    struct bytes title = csv_title(records->csv, column);
-    struct bytes name =
-        machine_attribute_name(records->machine, (uint16_t)records->contents[column]);
-    struct buf remedy = {0};
+    const struct field *field = &records->layout.fields[column];
+    struct bytes title = field_title(records, column);
+    struct bytes name = machine_attribute_name(records->machine, (uint16_t)field->content);
+    bool is_whole = decimals == &records->survey->money[column];
+    struct buf remedy = {0}, rest = {0};
     if (!records->options->rows_are_resources) {
-        char rest[QO_NAME_MAX + sizeof "*100="];
-        (void)snprintf(rest, sizeof rest, "*100=%.*s", BYTES_FORMAT(name));
+        text_format(&rest, "*100%s=%.*s", field->is_sum ? "+" : "", BYTES_FORMAT(name));
+        if (field->has_name) {
+            text_format(&rest, "[%.*s]", BYTES_FORMAT(csv_title(records->csv, field->name_source)));
+        }
+        buf_put_u8(&rest, '\0');
         text_format(&remedy, "; convert all of them with --map ");
-        records_put_word(&remedy, title, rest);
+        records_put_word(&remedy, title, (const char *)rest.data);
+        text_format(&remedy, "%s", is_whole ? ", or keep them unchanged with --decimal-mark" : "");
     }
     (void)record_reject(
-        record, "column '%.*s' has decimals (%s in line %llu), but `%.*s` is a whole number%.*s",
-        BYTES_FORMAT(title), decimals->text, (unsigned long long)decimals->line, BYTES_FORMAT(name),
-        BYTES_FORMAT(remedy));
+        record, "column '%.*s' has %s (%s in line %llu), but `%.*s` is a whole number%.*s",
+        BYTES_FORMAT(title), is_whole ? "amounts of money" : "decimals", decimals->text,
+        (unsigned long long)decimals->line, BYTES_FORMAT(name), BYTES_FORMAT(remedy));
     buf_free(&remedy);
+    buf_free(&rest);
 }
 
 /* Returns whether the text is a number such as 1.25E+02. */
@@ -232,12 +327,19 @@ has_exponent(struct bytes text)
 /* Reads a number with a decimal point, and multiplies it by 10^zeros. For a column with the option
  * `--map Total*100=total_cents`, `zeros` is 2. */
 static json_t *
-read_multiplied(const struct records *records, uint16_t attribute, struct bytes number,
-                uint32_t zeros, char why[VALUE_WHY_SIZE])
+read_multiplied(const struct records *records, const struct field *field, struct bytes number,
+                char why[VALUE_WHY_SIZE])
 {
     struct buf shifted = {0};
-    json_t *value =
-        typed_read_cell(records->machine, attribute, amount_shift(number, zeros, &shifted), why);
+    uint32_t zeros = field->zeros;
+    struct bytes product = amount_shift(number, zeros, &shifted);
+    int64_t integer = 0;
+    json_t *value = NULL;
+    if (!field->has_name) {
+        value = typed_read_cell(records->machine, (uint16_t)field->content, product, why);
+    } else if (value_read_integer(product, &integer, why)) {
+        value = json_integer(integer);
+    }
     if (value == NULL && zeros > 0 && has_exponent(number)) {
         (void)snprintf(why, VALUE_WHY_SIZE,
                        "cannot be multiplied, because '%.*s' has an exponent; write all its digits",
@@ -252,92 +354,199 @@ read_multiplied(const struct records *records, uint16_t attribute, struct bytes 
     return value;
 }
 
-/* How numbers are read depends on the survey, an earlier reading of the whole table (survey.h). */
+/* How numbers are read depends on the survey, an earlier reading of the whole table (survey.h).
+ * Returns NULL if the record has been rejected, or with the problem in `why`. */
+static json_t *
+read_number_cell(const struct records *records, struct record *record, uint32_t index,
+                 struct bytes cell, char why[VALUE_WHY_SIZE])
+{
+    const struct field *field = &records->layout.fields[index];
+    const struct survey_decimals *decimals = find_decimals(records, index);
+    check_currencies(records, record, field->content);
+    if (decimals != NULL) {
+        reject_decimals(records, record, index, decimals);
+        return NULL;
+    }
+    char currency[AMOUNT_CURRENCY_SIZE];
+    struct buf plain = {0}, narrow = {0}, bare = {0};
+    cell = amount_cut_currency(value_half_width(value_from_sheet(cell), &narrow), currency, &bare);
+    if (needs_decimal_mark(records, (uint16_t)field->content, cell, currency[0] != '\0')) {
+        reject_ambiguous(records, record, index, cell, record->line);
+    }
+    json_t *value =
+        read_multiplied(records, field, amount_plain(&records->survey->style, cell, &plain), why);
+    buf_free(&plain);
+    buf_free(&narrow);
+    buf_free(&bare);
+    return value;
+}
+
+/* Rejects an item that has only one of name and number, or a name that a spreadsheet has
+ * shortened. An item may have no amount, but it must have a count. */
+static void
+check_item(const struct records *records, struct record *record, const struct field *field,
+           struct bytes name, bool has_number)
+{
+    uint16_t attribute = (uint16_t)field->content;
+    struct bytes target = machine_attribute_name(records->machine, attribute);
+    struct bytes source = records->csv != NULL
+                              ? csv_title(records->csv, field->name_source)
+                              : bytes_text(records->columns.names[field->name_source]);
+    if (name.size == 0 && has_number) {
+        (void)record_reject(record,
+                            "an item of `%.*s` has no '%.*s'; add it, or if such rows are not "
+                            "items, write [%.*s?] in the --map",
+                            BYTES_FORMAT(target), BYTES_FORMAT(source), BYTES_FORMAT(source));
+    } else if (value_is_shortened(name)) {
+        reject_shortened(record, "name of an item", name);
+    } else if (name.size > 0 && !has_number &&
+               machine_attribute_type(records->machine, attribute) == MACHINE_COUNTS) {
+        (void)record_reject(record, "the item '%.*s' of `%.*s` has no count", BYTES_FORMAT(name),
+                            BYTES_FORMAT(target));
+    }
+}
+
 void
-records_read_cell(const struct records *records, struct record *record, uint32_t column,
-                  struct bytes cell)
+records_read_cell(const struct records *records, struct record *record, uint32_t index,
+                  struct bytes cell, struct bytes item_name)
 {
     char why[VALUE_WHY_SIZE] = "";
-    struct buf plain = {0}, narrow = {0};
-    uint16_t attribute = (uint16_t)records->contents[column];
-    if (records->survey != NULL && !is_text_attribute(records, attribute) &&
-        amount_is_missing(value_from_sheet(cell))) {
-        return;
+    const struct field *field = &records->layout.fields[index];
+    uint16_t attribute = (uint16_t)field->content;
+    bool is_missing =
+        cell.size == 0 || (records->survey != NULL && !is_text_attribute(records, attribute) &&
+                           amount_is_missing(value_from_sheet(cell)));
+    if (field->has_name) {
+        check_item(records, record, field, item_name, !is_missing);
     }
-    const struct survey_decimals *decimals =
-        records->survey != NULL && records->zeros[column] == 0 &&
-                machine_attribute_type(records->machine, attribute) == MACHINE_INTEGER
-            ? survey_decimals_of(records->survey, column)
-            : NULL;
-    if (decimals != NULL) {
-        reject_decimals(records, record, column, decimals);
+    if (is_missing) {
         return;
     }
     if (machine_attribute_type(records->machine, attribute) == MACHINE_STRING) {
-        check_string_cell(records, record, column, cell);
+        check_string_cell(records, record, index, cell);
     }
     json_t *value = NULL;
-    if (records->survey != NULL && is_number_attribute(records, attribute)) {
-        cell = value_half_width(value_from_sheet(cell), &narrow);
-        if (needs_decimal_mark(records, attribute, cell)) {
-            reject_ambiguous(records, record, column, cell, record->line);
-        }
-        cell = amount_plain(&records->survey->style, cell, &plain);
-        value = read_multiplied(records, attribute, cell, records->zeros[column], why);
+    if (records->survey != NULL && field_is_number(records->machine, field)) {
+        value = read_number_cell(records, record, index, cell, why);
+    } else if (field_is_time(records->machine, field)) {
+        value = read_timestamp(records, attribute, value_from_sheet(cell), why);
     } else {
         value = typed_read_cell(records->machine, attribute, cell, why);
     }
-    set_attribute(records, record, attribute, value, why);
-    buf_free(&plain);
-    buf_free(&narrow);
+    set_attribute(records, record, field, item_name, value, why);
 }
 
 /* -- JSON -------------------------------------------------------------------------------------- */
 
-/* Reads a number of a JSON file if the --map of its key has a factor, as in
- * `Total*100=total_cents`. */
-static void
-read_factored(const struct records *records, struct record *record, uint16_t attribute,
-              json_t *value, uint32_t zeros)
+/* Returns a new string with the text of a string or a number. Other values give "". */
+static json_t *
+text_of(json_t *value)
 {
-    char why[VALUE_WHY_SIZE] = "";
-    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT | JSON_REAL_PRECISION(15));
-    struct bytes number = bytes_text(json_is_string(value) ? json_string_value(value) : text);
-    set_attribute(records, record, attribute,
-                  read_multiplied(records, attribute, number, zeros, why), why);
+    if (!json_is_number(value)) {
+        return json_is_string(value) ? json_incref(value) : json_string("");
+    }
+    char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
+    json_t *string = json_string(text);
     free(text);
+    return string;
+}
+
+/* Converts a value to the type of its attribute. Returns NULL with the problem in `why`. */
+static json_t *
+convert_member(const struct records *records, const struct member *member, char why[VALUE_WHY_SIZE])
+{
+    char name[QO_NAME_MAX + 1];
+    uint16_t attribute = (uint16_t)member->field.content;
+    (void)snprintf(name, sizeof name, "%.*s",
+                   BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
+    /* A path such as `customer.id` often leads to an id that is written as a number. */
+    json_t *value =
+        member->is_nested && json_is_integer(member->value) && is_text_attribute(records, attribute)
+            ? text_of(member->value)
+            : json_incref(member->value);
+    if (!typed_convert(records->machine, name, &value, why)) {
+        json_decref(value);
+        return NULL;
+    }
+    return value;
+}
+
+/* A number with a factor, a currency or an item's name is read from its text, like a cell. */
+static json_t *
+read_number_member(const struct records *records, const struct member *member,
+                   char why[VALUE_WHY_SIZE])
+{
+    char currency[AMOUNT_CURRENCY_SIZE];
+    struct buf bare = {0}, plain = {0};
+    json_t *text = text_of(member->value), *value = NULL;
+    struct bytes number = amount_cut_currency(bytes_text(json_string_value(text)), currency, &bare);
+    char mark = records->options->decimal_mark;
+    struct amount_style style = {.has_points = mark == '.', .has_commas = mark == ','};
+    amount_observe(&style, mark == '\0' ? number : bytes_text(""));
+    if (currency[0] != '\0' && amount_is_ambiguous(&style, number)) {
+        (void)snprintf(why, VALUE_WHY_SIZE,
+                       "is ambiguous (%.*s); add --decimal-mark point or comma",
+                       BYTES_FORMAT(number));
+    } else if (currency[0] != '\0') {
+        value = read_multiplied(records, &member->field, amount_plain(&style, number, &plain), why);
+    } else if (member->field.zeros > 0 || member->field.has_name) {
+        value = read_multiplied(records, &member->field, number, why);
+    } else {
+        value = convert_member(records, member, why);
+    }
+    json_decref(text);
+    buf_free(&bare);
+    buf_free(&plain);
+    return value;
+}
+
+static json_t *
+read_member_value(const struct records *records, struct record *record, const struct member *member,
+                  char why[VALUE_WHY_SIZE])
+{
+    const struct field *field = &member->field;
+    if (field_is_time(records->machine, field) && json_is_string(member->value)) {
+        return read_timestamp(records, field->content, bytes_text(json_string_value(member->value)),
+                              why);
+    }
+    if (!field_is_number(records->machine, field) || records->items_survey == NULL) {
+        return convert_member(records, member, why);
+    }
+    check_currencies(records, record, field->content);
+    json_t *value = read_number_member(records, member, why);
+    const struct survey_decimals *decimals =
+        field->zeros == 0 ? find_decimals(records, (uint32_t)field->content) : NULL;
+    if (value != NULL && decimals != NULL) {
+        (void)snprintf(why, VALUE_WHY_SIZE,
+                       "is a whole number, but has decimals in line %llu (%s), so all its values "
+                       "may be amounts; convert them with *100 in a --map",
+                       (unsigned long long)decimals->line, decimals->text);
+        json_decref(value);
+        return NULL;
+    }
+    return value;
 }
 
 void
-records_read_member(const struct records *records, struct record *record, uint16_t attribute,
-                    json_t *value, uint32_t zeros)
+records_read_member(const struct records *records, struct record *record,
+                    const struct member *member)
 {
-    char name[QO_NAME_MAX + 1];
     char why[VALUE_WHY_SIZE] = "";
-    (void)snprintf(name, sizeof name, "%.*s",
-                   BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
-    if (json_is_string(value) && !is_text_attribute(records, attribute) &&
-        amount_is_missing(bytes_text(json_string_value(value)))) {
-        return;
+    const struct field *field = &member->field;
+    const char *text = json_string_value(member->value);
+    bool is_missing = json_is_null(member->value) ||
+                      (text != NULL && !is_text_attribute(records, (uint16_t)field->content) &&
+                       amount_is_missing(bytes_text(text)));
+    json_t *name = text_of(member->item_name);
+    struct bytes item_name = bytes_text(json_string_value(name));
+    if (field->skips_unnamed && item_name.size == 0) {
+        is_missing = true;
+    } else if (field->has_name) {
+        check_item(records, record, field, item_name, !is_missing);
     }
-    if (zeros > 0 && is_number_attribute(records, attribute)) {
-        read_factored(records, record, attribute, value, zeros);
-        return;
+    if (!is_missing) {
+        json_t *value = read_member_value(records, record, member, why);
+        set_attribute(records, record, field, item_name, value, why);
     }
-    json_t *converted = json_incref(value);
-    const struct survey_decimals *decimals =
-        records->items_survey != NULL ? &records->items_survey->decimals[0][attribute] : NULL;
-    bool is_valid = typed_convert(records->machine, name, &converted, why);
-    if (is_valid && decimals != NULL && decimals->line != 0) {
-        (void)snprintf(why, sizeof why,
-                       "is a whole number, but has decimals in line %llu (%s), so all its values "
-                       "may be amounts",
-                       (unsigned long long)decimals->line, decimals->text);
-        is_valid = false;
-    }
-    if (!is_valid) {
-        json_decref(converted);
-        converted = NULL;
-    }
-    set_attribute(records, record, attribute, converted, why);
+    json_decref(name);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "tools/counts.h"
 #include "tools/csv.h"
 
 enum { NAME_SIZE = (int)QO_NAME_MAX + 16, FACTOR_ZEROS_MAX = 9 };
@@ -35,7 +36,41 @@ has_content(const struct columns *columns, int32_t content)
             return true;
         }
     }
+    for (uint32_t i = 0; i < columns->items_count; i++) {
+        if (columns->items[i].content == content) {
+            return true;
+        }
+    }
     return false;
+}
+
+bool
+columns_is_sum(const struct columns *columns, int32_t attribute)
+{
+    for (uint32_t i = 0; i < columns->items_count; i++) {
+        if (columns->items[i].content == attribute && columns->items[i].is_sum) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+field_is_number(const struct machine *machine, const struct field *field)
+{
+    if (field->content < 0) {
+        return false;
+    }
+    enum machine_type type = machine_attribute_type(machine, (uint16_t)field->content);
+    return field->has_name || type == MACHINE_INTEGER || type == MACHINE_NUMBER;
+}
+
+bool
+field_is_time(const struct machine *machine, const struct field *field)
+{
+    return field->content >= 0
+               ? machine_attribute_type(machine, (uint16_t)field->content) == MACHINE_TIMESTAMP
+               : field->content == COLUMN_CREATED || field->content == COLUMN_ENTERED;
 }
 
 /* -- Maps ------------------------------------------------------------------------------------ */
@@ -87,39 +122,113 @@ cut_factor(struct bytes *name)
 
 static void
 report_unknown_map(const struct columns *columns, const struct record_options *options,
-                   const char *name)
+                   struct bytes name)
 {
     if (options->rows_are_resources) {
         fprintf(stderr,
-                "--map: a resource has kind, name, capacity and expect_capacity, but no '%s'.\n",
-                name);
+                "--map: a resource has kind, name, capacity and expect_capacity, but no '%.*s'.\n",
+                BYTES_FORMAT(name));
     } else {
-        fprintf(stderr, "--map: machine '%.*s' has no attribute '%s'.\n",
-                BYTES_FORMAT(machine_name(columns->machine)), name);
+        fprintf(stderr, "--map: machine '%.*s' has no attribute '%.*s'.\n",
+                BYTES_FORMAT(machine_name(columns->machine)), BYTES_FORMAT(name));
     }
+}
+
+/* Returns the index of a name that a map uses. A new name is not matched with an attribute. */
+static uint32_t
+use_name(struct columns *columns, struct bytes name)
+{
+    for (uint32_t i = 0; i < columns->count; i++) {
+        if (bytes_equal(name, bytes_text(columns->names[i]))) {
+            return i;
+        }
+    }
+    add_name(columns, name, COLUMN_IGNORED);
+    return columns->count - 1;
+}
+
+/* Removes `[SKU]` or `[SKU?]` from the right side of a map. */
+static void
+cut_item_name(struct columns *columns, struct bytes *target, struct field *field)
+{
+    const uint8_t *open = memchr(target->data, '[', target->size);
+    if (open == NULL || target->data[target->size - 1] != ']') {
+        return;
+    }
+    size_t size = (size_t)(open - target->data);
+    field->has_name = true;
+    field->skips_unnamed = target->data[target->size - 2] == '?';
+    field->name_source = use_name(
+        columns, bytes_make(open + 1, target->size - size - (field->skips_unnamed ? 3 : 2)));
+    target->size = size;
+}
+
+/* Adds a map whose parts have been read. Returns NULL, or the problem. */
+static const char *
+add_map_field(struct columns *columns, struct field field)
+{
+    int32_t *content = &columns->contents[field.source];
+    if (field.has_name && (field.content < 0 || !counts_is_type(machine_attribute_type(
+                                                    columns->machine, (uint16_t)field.content)))) {
+        return "only counts and amounts have items";
+    }
+    if (field.has_name || field.is_sum) {
+        columns->items[columns->items_count++] = field;
+    } else if (*content == COLUMN_IGNORED) {
+        *content = field.content;
+        columns->zeros[field.source] = field.zeros;
+    } else if (*content != field.content && field.content != COLUMN_IGNORED) {
+        return "another --map already assigns this column";
+    }
+    return NULL;
+}
+
+static bool
+add_map(struct columns *columns, const struct record_options *options, const char *map)
+{
+    const char *equals = strrchr(map, '=');
+    struct field field = {.content = 0};
+    if (equals == NULL || equals == map) {
+        fprintf(stderr, "--map takes COLUMN=ATTRIBUTE, not '%s'.\n", map);
+        return false;
+    }
+    struct bytes name = bytes_make(map, (size_t)(equals - map)), target = bytes_text(equals + 1);
+    cut_item_name(columns, &target, &field);
+    if (!find_content(columns, target, &field.content)) {
+        report_unknown_map(columns, options, target);
+        return false;
+    }
+    field.is_sum = name.size > 1 && equals[-1] == '+' && field_is_number(columns->machine, &field);
+    name.size -= field.is_sum ? 1 : 0;
+    field.zeros = field.content >= 0 ? cut_factor(&name) : 0;
+    field.source = use_name(columns, name);
+    const char *problem = field.is_sum && options->rows_are_resources
+                              ? "the rows of resources cannot be added up"
+                              : add_map_field(columns, field);
+    if (problem != NULL) {
+        fprintf(stderr, "--map '%s': %s.\n", map, problem);
+    }
+    return problem == NULL;
 }
 
 static bool
 add_maps(struct columns *columns, const struct record_options *options)
 {
     for (uint32_t i = 0; i < options->maps_count; i++) {
-        const char *map = options->maps[i];
-        const char *equals = strrchr(map, '=');
-        int32_t content = 0;
-        if (equals == NULL || equals == map) {
-            fprintf(stderr, "--map takes COLUMN=ATTRIBUTE, not '%s'.\n", map);
+        if (!add_map(columns, options, options->maps[i])) {
             return false;
         }
-        if (!find_content(columns, bytes_text(equals + 1), &content)) {
-            report_unknown_map(columns, options, equals + 1);
-            return false;
-        }
-        struct bytes name = bytes_make(map, (size_t)(equals - map));
-        uint8_t zeros = content >= 0 ? cut_factor(&name) : 0;
-        add_name(columns, name, content);
-        columns->zeros[columns->count - 1] = zeros;
     }
     columns->maps_count = columns->count;
+    for (uint32_t i = 0; i < columns->count; i++) {
+        if (columns_is_sum(columns, columns->contents[i])) {
+            fprintf(stderr,
+                    "--map: another column is added to the attribute of '%s'; use += for "
+                    "both.\n",
+                    columns->names[i]);
+            return false;
+        }
+    }
     return true;
 }
 

@@ -9,6 +9,9 @@
  * `id`, `machine` or `state`, its column needs a prefix: `attributes.state`. `created_at` and
  * `entered_at` are the times of the order, unless the machine declares an attribute with that name.
  *
+ * An *item map* collects the items of an order: `Qty=goods[SKU]` stores each row's quantity under
+ * the row's SKU, and `Price+=total` adds up a column.
+ *
  * Thread: main. Memory: columns_free() releases the names; the machine is borrowed until then.
  */
 #ifndef TOOLS_FILES_COLUMNS_H
@@ -29,21 +32,40 @@ enum {
     COLUMN_UNKNOWN = -7
 };
 
-enum { COLUMNS_MAX = RECORD_MAPS_MAX + 5 + 2 * (int)QO_DECLARED_ATTRIBUTES_MAX };
+enum { COLUMNS_MAX = 2 * RECORD_MAPS_MAX + 5 + 2 * (int)QO_DECLARED_ATTRIBUTES_MAX };
+
+/* One use of a column or key. */
+struct field {
+    int32_t content;
+    /* The sources of the value and of the item's name: indexes in `columns->names`, or in the
+     * layout of a table (rows.h), its columns. */
+    uint32_t source, name_source;
+    uint8_t zeros;
+    bool has_name, is_sum;
+    bool skips_unnamed; /* `goods[SKU?]`: a row without a name is not an item. */
+};
+
+bool field_is_number(const struct machine *machine, const struct field *field);
+bool field_is_time(const struct machine *machine, const struct field *field);
 
 struct columns {
     const struct machine *machine;
     const char *id_name; /* "id", or "name" for resources. */
     char *names[COLUMNS_MAX];
-    int32_t contents[COLUMNS_MAX]; /* The content of each name in `names`. */
-    uint8_t zeros[COLUMNS_MAX];    /* For each name, the zeros of its factor: 2 for `*100`. */
-    uint32_t count, maps_count;    /* The first `maps_count` names come from the maps. */
+    int32_t contents[COLUMNS_MAX];       /* The content of each name in `names`. */
+    uint8_t zeros[COLUMNS_MAX];          /* For each name, the zeros of its factor: 2 for `*100`. */
+    uint32_t count, maps_count;          /* The first `maps_count` names come from the maps. */
+    struct field items[RECORD_MAPS_MAX]; /* The item maps. */
+    uint32_t items_count;
 };
 
 /* Builds the list of column names. If a map is invalid, prints it and returns false. */
 bool columns_make(struct columns *columns, const struct machine *machine,
                   const struct record_options *options);
 void columns_free(struct columns *columns);
+
+/* Returns whether a map adds up the values of the attribute. */
+bool columns_is_sum(const struct columns *columns, int32_t attribute);
 
 /* Returns which part of an order a JSON key contains: an attribute's index or a COLUMN_* value.
  * `is_inner` means that the key is inside the nested object `attributes`, where `id` and `state`

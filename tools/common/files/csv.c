@@ -26,7 +26,8 @@ struct csv {
     char problem[CSV_WHY_SIZE]; /* Why the row is invalid, or "". */
     char failure[CSV_WHY_SIZE]; /* Why the rest of the file cannot be read, or "". */
 
-    uint32_t header_rows; /* The number of rows up to and including the header. */
+    uint32_t header_rows;    /* The number of rows up to and including the header. */
+    uint64_t lines_above[2]; /* The first and the last line with text above the header, or 0. */
     struct buf titles;
     struct cell title_spans[CSV_COLUMNS_MAX];
     uint32_t columns_count, names_count;
@@ -94,6 +95,70 @@ read_quoted(struct csv *csv)
     return EOF;
 }
 
+/* Tables with tabs often have no quoting, so that a quote at the start of a cell is text. If text
+ * follows the closing quote, as in `"Big" mug`, puts both quotes back and returns true. */
+static bool
+restore_quotes(struct csv *csv, size_t start)
+{
+    size_t size = csv->text.size - start;
+    for (size_t i = 0; i < size; i++) {
+        if (memchr("\"\t\n", csv->text.data[start + i], 3) != NULL) {
+            return false;
+        }
+    }
+    buf_append(&csv->text, "\"\"", 2);
+    memmove(csv->text.data + start + 1, csv->text.data + start, size);
+    csv->text.data[start] = '"';
+    return true;
+}
+
+/* In a table with tabs, an unpaired quote at the start of a cell would hide all rows up to the next
+ * quote. Ends the reading if the quoted text has a line break and the tabs of a whole row. */
+static void
+check_hidden_rows(struct csv *csv, size_t start, uint64_t line)
+{
+    uint32_t tabs = 0;
+    for (size_t i = start; i < csv->text.size; i++) {
+        tabs += csv->text.data[i] == '\t' ? 1 : 0;
+    }
+    if (csv->columns_count > 1 && tabs + 1 >= csv->columns_count && csv->failure[0] == '\0' &&
+        memchr(csv->text.data + start, '\n', csv->text.size - start) != NULL) {
+        (void)snprintf(csv->failure, sizeof csv->failure,
+                       "line %llu opens a quote that is closed only in a later row; remove it",
+                       (unsigned long long)line);
+    }
+}
+
+/* Reads the quoted text of a cell. Returns the first byte that it has not consumed. */
+static int
+read_quoted_cell(struct csv *csv, uint64_t line)
+{
+    size_t start = csv->text.size, spaces = 0;
+    int byte = read_quoted(csv);
+    for (; byte == ' '; byte = input_next(csv->input)) {
+        spaces++;
+    }
+    byte = skip_blanks(csv, byte);
+    if (csv->delimiter == '\t') {
+        check_hidden_rows(csv, start, line);
+    }
+    if (is_cell_end(csv, byte)) {
+        return byte;
+    }
+    if (csv->delimiter == '\t' && restore_quotes(csv, start)) {
+        for (; spaces > 0 && csv->text.size <= CSV_ROW_MAX; spaces--) {
+            buf_put_u8(&csv->text, ' ');
+        }
+        return byte;
+    }
+    buf_put_u8(&csv->text, '"'); /* The cell keeps all text, for the user to correct. */
+    (void)snprintf(csv->problem, sizeof csv->problem,
+                   "column %u has text after its closing quote; write a quote inside quoted text "
+                   "twice",
+                   csv->count + 1);
+    return byte;
+}
+
 /* Reads a cell. Returns the delimiter, line break or EOF that ended it. */
 static int
 read_cell(struct csv *csv)
@@ -103,14 +168,7 @@ read_cell(struct csv *csv)
     struct cell cell = {.start = csv->text.size};
     bool quoted = byte == '"';
     if (quoted) {
-        byte = skip_blanks(csv, read_quoted(csv));
-        if (!is_cell_end(csv, byte)) {
-            buf_put_u8(&csv->text, '"'); /* The cell keeps all text, for the user to correct. */
-            (void)snprintf(csv->problem, sizeof csv->problem,
-                           "column %u has text after its closing quote; write a quote inside "
-                           "quoted text twice",
-                           csv->count + 1);
-        }
+        byte = read_quoted_cell(csv, line);
     }
     while (!is_cell_end(csv, byte) && csv->text.size <= CSV_ROW_MAX) {
         buf_put_u8(&csv->text, (uint8_t)byte);
@@ -305,8 +363,13 @@ csv_open(struct input *input, const char *const *names, uint32_t count, char why
     }
     restart_csv(csv, delimiter);
     for (uint32_t row = 0; row < csv->header_rows; row++) {
+        uint64_t line = input_line(input);
         bool is_read = read_row(csv);
         QO_ASSERT(is_read); /* find_header() has read it before. */
+        if (row + 1 < csv->header_rows && !is_blank_row(csv)) {
+            csv->lines_above[0] = csv->lines_above[0] != 0 ? csv->lines_above[0] : line;
+            csv->lines_above[1] = line;
+        }
     }
     if (!read_header(csv, names, count, why)) {
         csv_close(csv);
@@ -331,6 +394,12 @@ csv_column(const struct csv *csv, uint32_t name)
 {
     QO_PRE(name < csv->names_count);
     return csv->columns[name];
+}
+
+const uint64_t *
+csv_lines_above(const struct csv *csv)
+{
+    return csv->lines_above;
 }
 
 char

@@ -79,6 +79,7 @@ detect_mark(const uint8_t *head, size_t size, size_t *mark_size_out, const char 
  * of the kind that it describes. */
 struct words {
     uint64_t line; /* The line that is being scanned. */
+    bool has_high; /* The word that is being scanned has a non-ASCII byte. */
     /* The line of the first word that is clearly UTF-8: it has characters of three or four bytes,
      * or it mixes ASCII and non-ASCII letters. */
     uint64_t utf8_line;
@@ -148,14 +149,15 @@ record_word(struct words *words, struct bytes word)
     }
 }
 
-/* Records the words in a piece of the file. Returns the offset of the last word, which may continue
- * in the next piece. */
+/* Records the words in a piece of the file. The bytes before `from` are the beginning of a word,
+ * and have been scanned. Returns the offset of the last word, which may continue in the next
+ * piece. */
 static size_t
-record_words(struct words *words, struct bytes piece)
+record_words(struct words *words, struct bytes piece, size_t from)
 {
     size_t start = 0;
-    bool has_high = false;
-    for (size_t at = 0; at < piece.size; at++) {
+    bool has_high = words->has_high;
+    for (size_t at = from; at < piece.size; at++) {
         uint8_t byte = piece.data[at];
         if (byte >= 0x80) {
             has_high = true;
@@ -168,6 +170,7 @@ record_words(struct words *words, struct bytes piece)
             start = at + 1;
         }
     }
+    words->has_high = has_high;
     return start;
 }
 
@@ -179,12 +182,14 @@ scan_words(FILE *file, struct words *words)
     words->line = 1;
     while ((got = fread(buf_reserve(&piece, PIECE_SIZE), 1, PIECE_SIZE, file)) > 0) {
         piece.size += got;
-        size_t start = record_words(words, buf_bytes(&piece));
-        memmove(piece.data, piece.data + start, piece.size - start);
-        piece.size -= start;
+        size_t start = record_words(words, buf_bytes(&piece), piece.size - got);
+        if (start > 0) {
+            memmove(piece.data, piece.data + start, piece.size - start);
+            piece.size -= start;
+        }
     }
     buf_put_u8(&piece, ' '); /* Ends the last word. */
-    (void)record_words(words, buf_bytes(&piece));
+    (void)record_words(words, buf_bytes(&piece), piece.size - 1);
     buf_free(&piece);
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bytes.h"
+#include "tools/json.h"
 
 enum form {
     FORM_LINES,  /* One JSON value on each line; assumed until the file shows another form. */
@@ -261,8 +262,10 @@ items_next(struct items *items, struct item *item_out)
     items->number = items->form == FORM_LINES ? item_out->line : items->number + 1;
     item_out->number = items->number;
     item_out->size = items->text.size;
+    item_out->text = items->text.data;
     item_out->value = json_loadb((const char *)items->text.data, items->text.size,
                                  JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+    json_normalize_line_breaks(item_out->value);
     if (item_out->value == NULL) {
         bool has_nul = strncmp(error.text, "\\u0000", 6) == 0;
         (void)snprintf(items->problem, sizeof items->problem, "is not valid JSON: column %d: %s",

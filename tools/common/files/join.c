@@ -1,48 +1,142 @@
 /* Joins the rows of one order in a table that a user imports. Many such tables have a row for each
  * item of an order, and only the first of these rows has the values that belong to the whole order.
  * Thread: main. */
+#include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/assert.h"
 #include "files/records_state.h"
+#include "tools/counts.h"
 #include "tools/json.h"
+#include "tools/text.h"
 
-static void
-add_counts(json_t *counts, json_t *more)
+/* Returns a + b, or NULL if the sum is too large. `a` may be NULL. */
+static json_t *
+add_numbers(json_t *a, json_t *b)
 {
-    const char *name = NULL;
-    json_t *count = NULL;
-    json_object_foreach(more, name, count)
-    {
-        json_int_t sum =
-            json_integer_value(json_object_get(counts, name)) + json_integer_value(count);
-        json_set(counts, name, json_integer(sum));
+    json_int_t sum = 0;
+    if (json_is_integer(b)) {
+        bool overflows = __builtin_add_overflow(json_integer_value(a), json_integer_value(b), &sum);
+        return overflows ? NULL : json_integer(sum);
     }
+    /* Rounds to 15 digits of the larger term, so that 0.1 + 0.2 is 0.3, as the file means it. */
+    char text[512];
+    double x = json_number_value(a), y = json_number_value(b);
+    (void)snprintf(text, sizeof text, "%.0e", fabs(x) > fabs(y) ? x : y);
+    long decimals = 14 - strtol(strchr(text, 'e') + 1, NULL, 10);
+    (void)snprintf(text, sizeof text, "%.*f", decimals > 0 ? (int)decimals : 0, x + y);
+    return json_real(strtod(text, NULL));
 }
 
-/* Adds the amounts of another row. Returns false if a name has a different amount there. */
+/* Merges `value` into the member `name` of `object`. Returns false if they must be equal, but
+ * differ. */
 static bool
-join_amounts(json_t *amounts, json_t *more)
+merge_member(struct record *record, json_t *object, struct bytes name, json_t *value, bool is_sum)
 {
-    const char *name = NULL;
-    json_t *amount = NULL;
-    json_object_foreach(more, name, amount)
-    {
-        json_t *first = json_object_get(amounts, name);
-        if (first != NULL && json_equal(first, amount) == 0) {
-            return false;
-        }
-        (void)json_object_set(amounts, name, amount);
+    json_t *first = json_object_getn(object, (const char *)name.data, name.size);
+    if (first != NULL && !is_sum) {
+        return json_equal(first, value) != 0;
+    }
+    json_t *merged = first != NULL ? add_numbers(first, value) : json_incref(value);
+    if (json_object_setn_new(object, (const char *)name.data, name.size, merged) != 0) {
+        (void)record_reject(record, "the sum of `%.*s` is too large", BYTES_FORMAT(name));
     }
     return true;
 }
 
-static bool
-has_type(const struct records *records, const char *name, enum machine_type type)
+bool
+records_merge(const struct records *records, struct record *record, uint16_t attribute,
+              json_t *value)
 {
-    int32_t attribute = machine_attribute_find(records->machine, bytes_text(name));
-    return attribute >= 0 && machine_attribute_type(records->machine, (uint16_t)attribute) == type;
+    char why[VALUE_WHY_SIZE];
+    struct bytes name = machine_attribute_name(records->machine, attribute);
+    enum machine_type type = machine_attribute_type(records->machine, attribute);
+    bool is_sum = type == MACHINE_COUNTS || columns_is_sum(&records->columns, attribute);
+    json_t *map = json_object_getn(record->attributes, (const char *)name.data, name.size);
+    if (map == NULL || !counts_is_type(type)) {
+        return merge_member(record, record->attributes, name, value, is_sum);
+    }
+    const char *item = NULL;
+    json_t *number = NULL;
+    bool agrees = true;
+    json_object_foreach(value, item, number)
+    {
+        agrees = merge_member(record, map, bytes_text(item), number, is_sum) && agrees;
+    }
+    if (json_object_size(map) > QO_COUNTS_MAX && record->problem == NULL &&
+        counts_explain_limit(type, map, why)) {
+        (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
+    }
+    return agrees;
+}
+
+/* Returns the first field of the attribute, which must have one. */
+static const struct field *
+find_field(const struct records *records, uint16_t attribute)
+{
+    const struct field *field = records->layout.fields;
+    while (field->content != attribute) {
+        field++;
+        QO_ASSERT(field < records->layout.fields + records->layout.count);
+    }
+    return field;
+}
+
+void
+records_put_sum_map(const struct records *records, uint16_t attribute, struct buf *out)
+{
+    const struct field *field = find_field(records, attribute);
+    char rest[QO_NAME_MAX + 32];
+    (void)snprintf(rest, sizeof rest, "%.*s+=%.*s", field->zeros > 0 ? field->zeros + 2 : 0,
+                   "*1000000000",
+                   BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
+    records_put_word(out, csv_title(records->csv, field->source), rest);
+}
+
+/* Rejects an order because an attribute differs in two rows of this order or of another one. */
+static void
+reject_item_column(const struct records *records, struct record *record, uint16_t attribute,
+                   const uint64_t lines[2], bool is_own)
+{
+    const struct field *field = find_field(records, attribute);
+    struct buf remedy = {0};
+    if (field_is_number(records->machine, field) && !field->has_name) {
+        text_format(&remedy, "add up the items with --map ");
+        records_put_sum_map(records, attribute, &remedy);
+    } else {
+        text_format(&remedy, "correct these lines, or do not import the column");
+    }
+    (void)record_reject(
+        record, "lines %llu and %llu of %s order have different values of `%.*s`%s; %.*s",
+        (unsigned long long)lines[0], (unsigned long long)lines[1], is_own ? "the same" : "another",
+        BYTES_FORMAT(machine_attribute_name(records->machine, attribute)),
+        is_own ? "" : ", so its column describes items", BYTES_FORMAT(remedy));
+    buf_free(&remedy);
+}
+
+/* If a column differs between the rows of any order, it describes items. Equal values in it are
+ * then a coincidence, and must not count once. */
+static void
+join_attribute(struct records *records, struct record *record, const char *name, json_t *value,
+               uint64_t line)
+{
+    uint16_t attribute = (uint16_t)machine_attribute_find(records->machine, bytes_text(name));
+    struct joined_lines *joined = &records->joined[attribute];
+    const uint64_t lines[2] = {record->line, line};
+    bool is_compared = json_object_get(record->attributes, name) != NULL &&
+                       !counts_is_type(machine_attribute_type(records->machine, attribute)) &&
+                       !columns_is_sum(&records->columns, attribute);
+    bool agrees = records_merge(records, record, attribute, value);
+    uint64_t *first = agrees ? joined->equal : joined->different;
+    if (is_compared && first[0] == 0) {
+        memcpy(first, lines, sizeof lines);
+    }
+    if (!agrees || (is_compared && joined->different[0] != 0)) {
+        bool is_own = !agrees || joined->different[0] == record->line;
+        reject_item_column(records, record, attribute, agrees ? joined->different : lines, is_own);
+    }
 }
 
 /* Merges the values of one field from two rows into `*value`; 0 means that a row has no value.
@@ -72,7 +166,7 @@ add_line(struct record *record, const json_t *source, uint64_t line)
 }
 
 void
-records_join(const struct records *records, struct record *record, struct record *more)
+records_join(struct records *records, struct record *record, struct record *more)
 {
     const char *name = NULL;
     json_t *value = NULL;
@@ -105,18 +199,7 @@ records_join(const struct records *records, struct record *record, struct record
     }
     json_object_foreach(more->attributes, name, value)
     {
-        json_t *first = json_object_get(record->attributes, name);
-        if (first == NULL) {
-            (void)json_object_set(record->attributes, name, value);
-        } else if (has_type(records, name, MACHINE_COUNTS)) {
-            add_counts(first, value);
-        } else if (has_type(records, name, MACHINE_AMOUNTS) ? !join_amounts(first, value)
-                                                            : json_equal(first, value) == 0) {
-            (void)record_reject(record,
-                                "lines %llu and %llu of the same order have different values of "
-                                "`%s`",
-                                line, next, name);
-        }
+        join_attribute(records, record, name, value, more->line);
     }
     (void)json_array_append(record->rows, more->source);
 }

@@ -172,10 +172,10 @@ set_field(const struct records *records, struct record *record, int32_t content,
     if (content == COLUMN_CREATED || content == COLUMN_ENTERED) {
         int64_t us = 0;
         char why[TIME_WHY_SIZE];
-        bool is_read = time_read(text, &us, why);
+        struct time_day *day =
+            content == COLUMN_CREATED ? &record->created_day : &record->entered_day;
+        bool is_read = records_read_time(records, content, text, &us, day, why);
         set_time(record, content, us, is_read ? NULL : why);
-        (void)time_read_day(text, content == COLUMN_CREATED ? &record->created_day
-                                                            : &record->entered_day);
     } else if (content == COLUMN_ID) {
         set_id(records, record, text);
     } else if (content == COLUMN_STATE) {
@@ -188,6 +188,21 @@ set_field(const struct records *records, struct record *record, int32_t content,
 
 /* -- Rows and objects ------------------------------------------------------------------------ */
 
+/* Returns whether the row has no name for a map such as `Qty=goods[SKU?]`. It is then not an item,
+ * and is not part of any sum. */
+static bool
+is_unnamed(const struct layout *layout, const struct csv_row *row)
+{
+    for (uint32_t i = 0; i < layout->count; i++) {
+        const struct field *field = &layout->fields[i];
+        if (field->skips_unnamed &&
+            row_cell(layout, row, field->name_source, COLUMN_ID).size == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 read_row(const struct records *records, struct record *record, const struct csv_row *row)
 {
@@ -196,56 +211,54 @@ read_row(const struct records *records, struct record *record, const struct csv_
         (void)record_reject(record, "%s", row->problem);
     }
     for (uint32_t i = 0; i < row->count; i++) {
-        struct bytes cell = row->cells[i];
-        int32_t content = records->contents[i];
-        json_add(record->source, json_stringn_nocheck((const char *)cell.data, cell.size));
+        json_add(record->source,
+                 json_stringn_nocheck((const char *)row->cells[i].data, row->cells[i].size));
+    }
+    const struct layout *layout = &records->layout;
+    uint32_t count = is_unnamed(layout, row) ? csv_columns_count(records->csv) : layout->count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct field *field = &layout->fields[i];
         /* The id of a malformed row is read, so that the other rows of its order are rejected
          * too. Otherwise the order would be imported without one of its items. */
-        if (cell.size == 0 || content == COLUMN_IGNORED ||
-            (row->problem != NULL && content != COLUMN_ID)) {
+        if (field->content == COLUMN_IGNORED ||
+            (row->problem != NULL && field->content != COLUMN_ID)) {
             continue;
         }
-        if (content < 0) {
-            set_field(records, record, content, value_from_sheet(cell));
-        } else {
-            records_read_cell(records, record, i, cell);
+        struct bytes cell = row_cell(layout, row, field->source, field->content);
+        if (field->content >= 0) {
+            struct bytes name = field->has_name
+                                    ? row_cell(layout, row, field->name_source, COLUMN_ID)
+                                    : bytes_text("");
+            records_read_cell(records, record, i, cell, value_from_sheet(name));
+        } else if (cell.size > 0) {
+            set_field(records, record, field->content, value_from_sheet(cell));
         }
-        if (content == COLUMN_ID) {
+        if (field->content == COLUMN_ID && cell.size > 0) {
             records_check_id(records, record, cell);
         }
     }
 }
 
-static void
-reject_key(const struct records *records, struct record *record, const char *key)
-{
-    struct buf rename = {0}, ignore = {0};
-    records_put_word(&rename, bytes_text(key), "=ATTRIBUTE");
-    records_put_word(&ignore, bytes_text(key), "=");
-    (void)record_reject(record,
-                        "'%s' has no attribute `%s`; rename it with --map %.*s, or ignore it with "
-                        "--map %.*s",
-                        records->machine_name, key, BYTES_FORMAT(rename), BYTES_FORMAT(ignore));
-    buf_free(&rename);
-    buf_free(&ignore);
-}
+struct reader {
+    const struct records *records;
+    struct record *record;
+};
 
 static void
-read_record_key(const struct records *records, struct record *record, const char *key,
-                json_t *value, bool is_inner)
+read_member(void *context, const struct member *member)
 {
-    int32_t content = columns_of_key(&records->columns, key, is_inner);
-    if (content == COLUMN_UNKNOWN && records->options->columns_are_fixed) {
-        content = COLUMN_IGNORED;
-    }
-    if (json_is_null(value) || content == COLUMN_IGNORED) {
-        return;
-    }
-    if (content == COLUMN_UNKNOWN) {
-        reject_key(records, record, key);
+    const struct records *records = ((struct reader *)context)->records;
+    struct record *record = ((struct reader *)context)->record;
+    int32_t content = member->field.content;
+    json_t *value = member->value;
+    if (member->is_repeated) {
+        (void)record_reject(record,
+                            "`%s` has a value for each item; add them up with += in its --map",
+                            member->key);
     } else if (content >= 0) {
-        records_read_member(records, record, (uint16_t)content, value,
-                            columns_zeros_of_key(&records->columns, key));
+        records_read_member(records, record, member);
+    } else if (json_is_null(value) || content == COLUMN_IGNORED || content == COLUMN_UNKNOWN) {
+        return;
     } else if (json_is_string(value)) {
         set_field(records, record, content, bytes_text(json_string_value(value)));
         if (content == COLUMN_ID && !records->is_export) {
@@ -261,32 +274,20 @@ read_record_key(const struct records *records, struct record *record, const char
         (void)snprintf(digits, sizeof digits, "%lld", (long long)json_integer_value(value));
         set_id(records, record, bytes_text(digits));
     } else {
-        (void)record_reject(record, "`%s` must be a string", key);
+        (void)record_reject(record, "`%s` must be a string", member->key);
     }
 }
 
 static void
 read_object(const struct records *records, struct record *record, const struct item *item)
 {
-    const char *key = NULL;
-    json_t *value = NULL;
+    struct reader reader = {records, record};
     record->source = item->value != NULL ? item->value : json_object();
     if (!json_is_object(item->value)) {
         (void)record_reject(record, "it %s",
                             item->problem != NULL ? item->problem : "is not an object");
-        return;
     }
-    json_t *inner = json_object_get(item->value, "attributes");
-    json_object_foreach(item->value, key, value)
-    {
-        if (value != inner || !json_is_object(inner)) {
-            read_record_key(records, record, key, value, false);
-        }
-    }
-    json_object_foreach(inner, key, value)
-    {
-        read_record_key(records, record, key, value, true);
-    }
+    members_visit(&records->columns, item->value, read_member, &reader);
 }
 
 /* Checks that the order did not enter its state before its creation. A date without a time of day
@@ -346,18 +347,25 @@ reject_doubtful_id(const struct records *records, struct record *record)
     }
 }
 
-/* Returns whether the row contains units of measurement or totals instead of an order. If so,
- * prints that the row is ignored. */
+/* Returns whether the row is not an order. If so, prints that it is ignored. */
 static bool
-skips_row(const struct records *records, const struct csv_row *row)
+skips_row(const struct records *records, const struct csv_row *row, enum row_role *role_out)
 {
     const struct survey *survey = records->survey;
-    if (survey == NULL || (row->line != survey->units_line && row->line != survey->totals_line)) {
+    bool unused = false;
+    if (survey == NULL) {
         return false;
     }
-    fprintf(stderr, "Ignoring line %llu, a row of %s.\n", (unsigned long long)row->line,
-            row->line == survey->units_line ? "units" : "totals");
-    return true;
+    enum row_role role = *role_out = row_role(&records->layout, records->csv, row, &unused);
+    const char *what = row->line == survey->units_line                          ? "a row of units"
+                       : row->line == survey->totals_line || role == ROW_TOTALS ? "a row of totals"
+                       : role == ROW_HEADER ? "a repeated header"
+                       : role == ROW_FOOTER ? "a footer"
+                                            : NULL;
+    if (what != NULL && !records->is_comparing) {
+        fprintf(stderr, "Ignoring line %llu, %s.\n", (unsigned long long)row->line, what);
+    }
+    return what != NULL;
 }
 
 /* Reads the next row or object. */
@@ -366,15 +374,20 @@ read_next(struct records *records, struct record *record_out)
 {
     struct csv_row row;
     struct item item;
+    enum row_role role = ROW_ORDER;
     do {
         if (records->csv != NULL ? !csv_next(records->csv, &row)
                                  : !items_next(records->items, &item)) {
             return false;
         }
-    } while (records->csv != NULL && skips_row(records, &row));
+    } while (records->csv != NULL && skips_row(records, &row, &role));
     *record_out = (struct record){.line = records->csv != NULL ? row.line : item.line,
                                   .state = -1,
                                   .attributes = json_object()};
+    if (role == ROW_DOUBTFUL_TOTALS) {
+        (void)record_reject(record_out, "the row seems to have totals; delete it, or use a JSON "
+                                        "file if it is an order");
+    }
     if (records->csv != NULL) {
         read_row(records, record_out, &row);
     } else {
@@ -404,6 +417,35 @@ read_joined(struct records *records, struct record *record_out)
         (void)record_reject(record_out, "the next row is unreadable, and may belong to this order");
     }
     return true;
+}
+
+void
+records_compare_rows(struct records *records)
+{
+    struct record record;
+    records->is_comparing = true;
+    while (read_joined(records, &record)) {
+        record_release(&record);
+    }
+    records->is_comparing = false;
+    for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
+        const struct field *field = &records->layout.fields[i];
+        if (!field_is_number(records->machine, field)) {
+            continue;
+        }
+        const struct joined_lines *joined = &records->joined[field->content];
+        if (joined->equal[0] != 0 && joined->different[0] == 0) {
+            struct buf map = {0};
+            records_put_sum_map(records, (uint16_t)field->content, &map);
+            fprintf(
+                stderr,
+                "Column '%.*s' repeats in the rows of an order (lines %llu and %llu), and counts "
+                "once. To add it up, use --map %.*s.\n",
+                BYTES_FORMAT(csv_title(records->csv, i)), (unsigned long long)joined->equal[0],
+                (unsigned long long)joined->equal[1], BYTES_FORMAT(map));
+            buf_free(&map);
+        }
+    }
 }
 
 bool
@@ -510,6 +552,64 @@ open_items(const struct records *records)
     return items;
 }
 
+/* Returns whether a --map uses the key as the beginning of a path. */
+static bool
+begins_path(const struct columns *columns, const char *key)
+{
+    size_t size = strlen(key);
+    for (uint32_t i = 0; i < columns->maps_count; i++) {
+        if (strncmp(columns->names[i], key, size) == 0 && columns->names[i][size] == '.') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reads the whole JSON file, checks the maps, and prints the unknown keys. */
+static bool
+survey_items(struct records *records)
+{
+    const struct columns *columns = &records->columns;
+    struct survey *survey = records->items_survey = mem_zalloc(sizeof *survey);
+    struct items *items = open_items(records);
+    survey_read_items(survey, items, columns);
+    items_close(items);
+    bool is_present[COLUMNS_MAX] = {false};
+    struct buf names = {0};
+    const char *key = NULL;
+    json_t *unused = NULL;
+    json_object_foreach(survey->known_keys, key, unused)
+    {
+        int32_t name = csv_find_name(bytes_text(key), (const char *const *)columns->names,
+                                     columns->maps_count);
+        if (name >= 0) {
+            is_present[name] = true;
+        }
+    }
+    for (uint32_t i = 0; i < columns->items_count; i++) {
+        /* Item maps match keys exactly. */
+        const struct field *item = &columns->items[i];
+        is_present[item->source] =
+            json_object_get(survey->known_keys, columns->names[item->source]) != NULL;
+    }
+    /* A file of refused orders may have none of the orders that had a key. */
+    if (json_object_size(survey->known_keys) > 0 &&
+        json_object_get(survey->known_keys, RECORD_REFUSED_BECAUSE) == NULL &&
+        !records_check_maps(records, "key", is_present)) {
+        return false;
+    }
+    json_object_foreach(survey->unknown_keys, key, unused)
+    {
+        if (!begins_path(columns, key)) {
+            buf_append(&names, ", ", names.size > 0 ? 2 : 0);
+            text_show(&names, bytes_make(key, (size_t)shown_size(bytes_text(key))));
+        }
+    }
+    records_report_ignored(records, "keys", buf_bytes(&names));
+    buf_free(&names);
+    return true;
+}
+
 int
 records_begin(struct records *records, const struct machine *machine)
 {
@@ -524,11 +624,8 @@ records_begin(struct records *records, const struct machine *machine)
         return EXIT_USAGE;
     }
     if (items_look_like_json(records->input)) {
-        if (!records->options->columns_are_fixed) {
-            records->items_survey = mem_zalloc(sizeof *records->items_survey);
-            struct items *items = open_items(records);
-            survey_read_items(records->items_survey, items, &records->columns);
-            items_close(items);
+        if (!records->options->columns_are_fixed && !survey_items(records)) {
+            return EXIT_USAGE;
         }
         records->items = open_items(records);
         return EXIT_OK;
@@ -566,7 +663,10 @@ records_close(struct records *records)
         survey_free(records->survey);
         mem_free(records->survey);
     }
-    mem_free(records->items_survey); /* It has no ids that survey_free() would free. */
+    if (records->items_survey != NULL) {
+        survey_free(records->items_survey);
+        mem_free(records->items_survey);
+    }
     if (records->has_next) {
         record_release(&records->next);
     }

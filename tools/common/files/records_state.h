@@ -11,11 +11,18 @@
 #define TOOLS_FILES_RECORDS_STATE_H
 
 #include "files/columns.h"
+#include "files/members.h"
 #include "files/survey.h"
 #include "tools/csv.h"
 #include "tools/items.h"
 #include "tools/records.h"
 #include "tools/seen.h"
+
+/* The first two rows of one order that have different values of an attribute, and the first two
+ * that have equal values. The lines are 0 if there are no such rows. */
+struct joined_lines {
+    uint64_t different[2], equal[2];
+};
 
 struct records {
     const struct record_options *options;
@@ -26,15 +33,15 @@ struct records {
     char machine_name[QO_NAME_MAX + 1];
 
     struct columns columns;
-    /* What each column contains: the index of an attribute, or a constant such as COLUMN_ID. */
-    int32_t contents[CSV_COLUMNS_MAX];
-    uint8_t zeros[CSV_COLUMNS_MAX]; /* By column: numbers are multiplied by 10^zeros. */
-    char *states[QO_STATES_MAX];    /* Names of the machine's states. */
-    struct seen seen;               /* Ids of valid records. Not used if `survey` is set. */
-    struct survey *survey;          /* Survey of a table; NULL if `columns_are_fixed`. */
-    struct survey *items_survey;    /* Survey of a JSON file; NULL if `columns_are_fixed`. */
-    struct record next;             /* The first row of the next order, if `has_next`. */
+    struct layout layout;        /* Of a table. */
+    char *states[QO_STATES_MAX]; /* Names of the machine's states. */
+    struct seen seen;            /* Ids of valid records. Not used if `survey` is set. */
+    struct survey *survey;       /* Survey of a table; NULL if `columns_are_fixed`. */
+    struct survey *items_survey; /* Survey of a JSON file; NULL if `columns_are_fixed`. */
+    struct record next;          /* The first row of the next order, if `has_next`. */
     bool has_next;
+    bool is_comparing; /* records_compare_rows() is running. */
+    struct joined_lines joined[QO_DECLARED_ATTRIBUTES_MAX];
     /* The table, or the current JSON object, was written by `order export`. Its ids and strings
      * come from a cluster, so they are valid even if they look as if a spreadsheet had changed
      * them, such as the id `12.0`. */
@@ -52,15 +59,31 @@ void records_put_word(struct buf *out, struct bytes text, const char *rest);
  * spreadsheet, for example from `12` to `12.0`. For a table, `text` is the raw cell, including any
  * apostrophe that value_for_sheet() has added. */
 void records_check_id(const struct records *records, struct record *record, struct bytes text);
-/* These two functions set an attribute of the record, from a cell or from a JSON value. If the
- * value is invalid, they set the record's problem instead. A numeric value is multiplied by
- * 10^zeros. For example, `zeros` is 2 for `--map Total*100=cents`. */
-void records_read_cell(const struct records *records, struct record *record, uint32_t column,
-                       struct bytes cell);
-void records_read_member(const struct records *records, struct record *record, uint16_t attribute,
-                         json_t *value, uint32_t zeros);
+/* These two functions set an attribute of the record, from the cell of a field (rows.h) or from a
+ * JSON value. If the value is invalid, they set the record's problem instead. `item_name` is used
+ * only for a map such as `Qty=goods[SKU]`. */
+void records_read_cell(const struct records *records, struct record *record, uint32_t index,
+                       struct bytes cell, struct bytes item_name);
+void records_read_member(const struct records *records, struct record *record,
+                         const struct member *member);
+/* Reads a time for an attribute, COLUMN_CREATED or COLUMN_ENTERED. */
+bool records_read_time(const struct records *records, int32_t content, struct bytes text,
+                       int64_t *us_out, struct time_day *day_out, char why[TIME_WHY_SIZE]);
+/* Adds a value to the attribute, which may have one from another item. Counts and sums are added
+ * up. Returns false if the values must be equal, but differ. Borrows `value`. */
+bool records_merge(const struct records *records, struct record *record, uint16_t attribute,
+                   json_t *value);
 /* Merges `more`, which is the next row of the same order, into `record`. */
-void records_join(const struct records *records, struct record *record, struct record *more);
+void records_join(struct records *records, struct record *record, struct record *more);
+/* Reads the rest of the table to fill `joined`, and prints the columns that may need a sum. */
+void records_compare_rows(struct records *records);
+/* Appends the --map that adds up the column of an attribute. */
+void records_put_sum_map(const struct records *records, uint16_t attribute, struct buf *out);
+/* Prints the names of ignored columns or keys. `word` is "columns" or "keys". */
+void records_report_ignored(const struct records *records, const char *word, struct bytes names);
+/* Returns false, after printing the problem, if a --map names a column or key that is missing.
+ * `is_present` has an element for each name of a map (columns.h). */
+bool records_check_maps(const struct records *records, const char *word, const bool *is_present);
 /* Opens the table and finds out what each column contains. Returns EXIT_OK, or another exit status
  * after printing the problem. */
 int records_open_table(struct records *records);

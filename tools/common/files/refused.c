@@ -55,6 +55,18 @@ records_put_head(const struct records *records, struct buf *out)
     buf_append(out, RECORD_REFUSED_BECAUSE "\n", sizeof RECORD_REFUSED_BECAUSE);
 }
 
+static bool
+holds_numbers(const struct records *records, uint32_t column)
+{
+    for (uint32_t i = 0; i < records->layout.count; i++) {
+        const struct field *field = &records->layout.fields[i];
+        if (field->source == column && field_is_number(records->machine, field)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Appends a row and the reason why it was refused. A number such as `1.250` can mean 1.25 or 1250,
  * and only other rows of the table show which (amounts.h). These rows may be missing from the new
  * file, so the number is rewritten in an unambiguous form. A row with more cells than columns keeps
@@ -67,8 +79,7 @@ put_refused_row(const struct records *records, json_t *cells, const char *reason
     for (uint32_t i = 0; i < json_array_size(cells); i++) {
         json_t *value = json_array_get(cells, i);
         struct bytes cell = {(const uint8_t *)json_string_value(value), json_string_length(value)};
-        if (is_aligned && records->survey != NULL && cell.size > 0 &&
-            survey_is_number(records->machine, records->contents[i])) {
+        if (is_aligned && records->survey != NULL && cell.size > 0 && holds_numbers(records, i)) {
             cell = amount_unambiguous(&records->survey->style, value_half_width(cell, &narrow),
                                       &number);
         }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "files/members.h"
 #include "tools/values.h"
 
 const char *
@@ -24,95 +25,79 @@ survey_form(const char *id, struct buf *out)
 
 /* -- Numbers --------------------------------------------------------------------------------- */
 
-bool
-survey_is_number(const struct machine *machine, int32_t content)
+static void
+remember(struct survey_decimals *found, struct bytes cell, uint64_t line)
 {
-    if (content < 0) {
-        return false;
+    if (found->line == 0) {
+        found->line = line;
+        (void)snprintf(found->text, sizeof found->text, "%.*s", BYTES_FORMAT(cell));
     }
-    enum machine_type type = machine_attribute_type(machine, (uint16_t)content);
-    return type == MACHINE_INTEGER || type == MACHINE_NUMBER;
 }
 
-/* Remembers the first cell that has decimals although its column is for whole numbers. It is not
+/* Returns the cell without its currency, which may be stored in `out`. */
+static struct bytes
+observe_currency(struct survey *survey, int32_t attribute, struct bytes cell, uint64_t line,
+                 struct buf *out)
+{
+    char name[AMOUNT_CURRENCY_SIZE];
+    struct survey_currencies *found = &survey->currencies[attribute];
+    struct bytes number = amount_cut_currency(cell, name, out);
+    size_t at = found->lines[0] == 0 ? 0 : 1;
+    if (name[0] != '\0' && found->lines[at] == 0 && strcmp(name, found->names[0]) != 0) {
+        found->lines[at] = line;
+        memcpy(found->names[at], name, strlen(name) + 1);
+    }
+    return number;
+}
+
+/* Returns whether decimals in the field's numbers suggest that a factor is missing. Counts are not
+ * money, so a fraction there concerns only its own row. */
+static bool
+may_need_factor(const struct machine *machine, const struct field *field)
+{
+    enum machine_type type = machine_attribute_type(machine, (uint16_t)field->content);
+    return field->zeros == 0 && (type == MACHINE_INTEGER || type == MACHINE_AMOUNTS);
+}
+
+/* Remembers the first cell that has decimals although its field is for whole numbers. It is not
  * known yet whether the table uses decimal points or decimal commas, so a result is kept for each
  * case. */
 static void
-observe_decimals(struct survey *survey, uint32_t column, struct bytes cell, uint64_t line,
-                 struct buf *buf)
+observe_number(struct survey *survey, const struct layout *layout, uint32_t index,
+               struct bytes cell, uint64_t line)
 {
-    for (uint32_t i = 0; i < 2; i++) {
+    const struct field *field = &layout->fields[index];
+    struct buf narrow = {0}, bare = {0}, buf = {0};
+    cell = value_half_width(value_from_sheet(cell), &narrow);
+    struct bytes number = observe_currency(survey, field->content, cell, line, &bare);
+    amount_observe(&survey->style, number);
+    for (uint32_t i = 0; i < 2 && may_need_factor(layout->machine, field); i++) {
         const struct amount_style style = {.has_points = i == 0, .has_commas = i == 1};
-        struct survey_decimals *found = &survey->decimals[i][column];
-        if (found->line == 0 && amount_has_fraction(amount_plain(&style, cell, buf))) {
-            found->line = line;
-            (void)snprintf(found->text, sizeof found->text, "%.*s", BYTES_FORMAT(cell));
+        struct bytes plain = amount_plain(&style, number, &buf);
+        if (amount_has_fraction(plain)) {
+            remember(&survey->decimals[i][index], cell, line);
+        } else if (number.size != cell.size || amount_looks_like_money(plain)) {
+            remember(&survey->money[index], cell, line);
         }
     }
+    buf_free(&narrow);
+    buf_free(&bare);
+    buf_free(&buf);
 }
 
 const struct survey_decimals *
-survey_decimals_of(const struct survey *survey, uint32_t column)
+survey_decimals_of(const struct survey *survey, uint32_t field, bool with_money)
 {
     bool has_commas = survey->style.has_commas && !survey->style.has_points;
-    const struct survey_decimals *found = &survey->decimals[has_commas ? 1 : 0][column];
+    const struct survey_decimals *found = &survey->decimals[has_commas ? 1 : 0][field];
+    found = found->line == 0 && with_money ? &survey->money[field] : found;
     return found->line != 0 ? found : NULL;
 }
 
-/* -- Rows that are not orders ---------------------------------------------------------------- */
-
-static bool
-is_total_word(struct bytes cell)
+const struct date_style *
+survey_dates(const struct survey *survey, int32_t content)
 {
-    static const char *const words[] = {"total", "totals",      "sum",     "sums",
-                                        "summe", "gesamt",      "somme",   "totale",
-                                        "suma",  "grand total", "subtotal"};
-    return csv_find_name(cell, words, sizeof words / sizeof words[0]) >= 0;
-}
-
-/* Returns whether the cell is a number with a decimal point or a decimal comma. */
-static bool
-is_number(struct bytes cell)
-{
-    struct buf plain = {0};
-    bool found = false;
-    for (uint32_t i = 0; i < 2 && !found; i++) {
-        const struct amount_style style = {.has_points = i == 0, .has_commas = i == 1};
-        char unused[VALUE_WHY_SIZE];
-        double number = 0;
-        found = value_read_number(amount_plain(&style, cell, &plain), &number, unused);
-    }
-    buf_free(&plain);
-    return found;
-}
-
-struct row_kind {
-    bool has_id, has_state, has_total_word, has_number, has_other;
-};
-
-static struct row_kind
-describe_row(const struct csv_row *row, uint32_t columns, const struct machine *machine,
-             const int32_t *contents)
-{
-    struct row_kind kind = {.has_id = false};
-    for (uint32_t i = 0; i < columns; i++) {
-        struct bytes cell = row->cells[i];
-        if (cell.size == 0) {
-            continue;
-        }
-        if (is_total_word(cell)) {
-            kind.has_total_word = true;
-        } else if (contents[i] == COLUMN_ID) {
-            kind.has_id = true;
-        } else if (contents[i] == COLUMN_STATE) {
-            kind.has_state = true;
-        } else if (contents[i] == COLUMN_IGNORED || survey_is_number(machine, contents[i])) {
-            kind.has_number = kind.has_number || is_number(cell);
-        } else {
-            kind.has_other = true;
-        }
-    }
-    return kind;
+    return &survey->dates[content - COLUMN_ENTERED];
 }
 
 /* -- Ids ------------------------------------------------------------------------------------- */
@@ -127,6 +112,7 @@ observe_id(struct survey *survey, struct bytes cell, uint64_t line, struct buf *
         return;
     }
     if (last->size == cell.size && memcmp(last->data, cell.data, cell.size) == 0) {
+        survey->has_joins = true;
         return; /* Another row of the same order. */
     }
     (void)snprintf(id, sizeof id, "%.*s", BYTES_FORMAT(cell));
@@ -221,10 +207,8 @@ observe_value(struct survey *survey, uint32_t column, struct bytes cell, uint64_
         seen_add(&survey->value_forms, form, line) != 0) {
         (void)seen_add(&survey->similar_values, form, line);
     }
-    struct survey_decimals *added = &survey->added_decimals[column];
-    if (added->line == 0 && survey_has_added_decimal(cell)) {
-        added->line = line;
-        (void)snprintf(added->text, sizeof added->text, "%.*s", BYTES_FORMAT(cell));
+    if (survey_has_added_decimal(cell)) {
+        remember(&survey->added_decimals[column], cell, line);
     }
 }
 
@@ -243,101 +227,173 @@ survey_similar_value(const struct survey *survey, uint32_t column, struct bytes 
 
 /* -- The table ------------------------------------------------------------------------------- */
 
+static void
+observe_row(struct survey *survey, const struct layout *layout, const struct csv_row *row)
+{
+    for (uint32_t i = 0; i < layout->count; i++) {
+        const struct field *field = &layout->fields[i];
+        if (field->content == COLUMN_IGNORED) {
+            continue;
+        }
+        struct bytes cell = row_cell(layout, row, field->source, field->content);
+        if (field_is_number(layout->machine, field)) {
+            observe_number(survey, layout, i, cell, row->line);
+        } else if (cell.size == 0 && row->cells[field->source].size > 0) {
+            survey->null_line = survey->null_line != 0 ? survey->null_line : row->line;
+        } else if (survey_is_key(layout->machine, field->content)) {
+            observe_value(survey, i, cell, row->line);
+        } else if (field_is_time(layout->machine, field)) {
+            date_observe(&survey->dates[field->content - COLUMN_ENTERED], cell);
+        }
+    }
+}
+
 void
-survey_read(struct survey *survey, struct csv *csv, const struct machine *machine,
-            const int32_t *contents)
+survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
 {
     struct csv_row row;
-    struct buf last = {0}, form = {0}, narrow = {0};
-    struct row_kind kind = {.has_id = false};
-    uint32_t columns = csv_columns_count(csv);
-    uint64_t rows = 0, last_line = 0;
+    struct buf last = {0}, form = {0};
+    uint64_t rows = 0;
     bool has_details = false; /* Some row has more than an id and numbers. */
-    while (csv_next(csv, &row)) {
-        for (uint32_t i = 0; i < columns; i++) {
-            if (contents[i] == COLUMN_ID) {
-                observe_id(survey, value_from_sheet(row.cells[i]), row.line, &last, &form);
+    while (survey->header_line == 0 && csv_next(csv, &row)) {
+        bool is_detailed = false;
+        enum row_role role = row_role(layout, csv, &row, &is_detailed);
+        survey->header_line = role == ROW_OTHER_HEADER ? row.line : 0;
+        if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER) {
+            continue;
+        }
+        for (uint32_t i = 0; i < layout->count; i++) {
+            if (layout->fields[i].content == COLUMN_ID) {
+                observe_id(survey, value_from_sheet(row_cell(layout, &row, i, COLUMN_ID)), row.line,
+                           &last, &form);
             }
         }
         if (row.problem != NULL) {
             continue;
         }
-        kind = describe_row(&row, columns, machine, contents);
-        last_line = row.line;
-        has_details = has_details || kind.has_state || kind.has_other;
-        if (rows++ == 0 && !kind.has_id && !kind.has_state && !kind.has_number && !kind.has_other) {
+        /* A last row with only numbers has totals if other rows have a state or other attributes.
+         * Otherwise it may be an order whose id is missing. */
+        survey->totals_line = role == ROW_TOTALS_OR_ORDER && has_details ? row.line : 0;
+        has_details = has_details || is_detailed;
+        if (rows++ == 0 && role == ROW_UNITS_OR_ORDER) {
             survey->units_line = row.line;
-            continue;
-        }
-        for (uint32_t i = 0; i < columns; i++) {
-            if (survey_is_key(machine, contents[i])) {
-                observe_value(survey, i, row.cells[i], row.line);
-            } else if (survey_is_number(machine, contents[i])) {
-                struct bytes cell = value_half_width(value_from_sheet(row.cells[i]), &narrow);
-                amount_observe(&survey->style, cell);
-                if (machine_attribute_type(machine, (uint16_t)contents[i]) == MACHINE_INTEGER) {
-                    observe_decimals(survey, i, cell, row.line, &form);
-                }
-            }
+        } else {
+            observe_row(survey, layout, &row);
         }
     }
-    /* Suppose that the last row has numbers, but no id, state or other attribute. It is a row of
-     * totals if it also has a word such as `Total`, or if other rows do have a state or other
-     * attributes. Otherwise it may be an order whose id is missing. */
-    if (rows > 1 && !kind.has_id && !kind.has_state && !kind.has_other && kind.has_number &&
-        (kind.has_total_word || has_details)) {
-        survey->totals_line = last_line;
+    /* A single row cannot disagree with others, and commas between cells go with decimal points. */
+    if (rows > 1 && (csv_delimiter(csv) != ',' || survey->style.has_commas)) {
+        amount_weigh(&survey->style);
     }
     buf_free(&last);
     buf_free(&form);
-    buf_free(&narrow);
 }
 
 /* -- JSON ------------------------------------------------------------------------------------ */
 
-static void
-observe_members(struct survey *survey, const struct columns *columns, const struct item *item,
-                json_t *object, bool is_inner)
+struct observer {
+    struct survey *survey;
+    const struct columns *columns;
+    struct item item;
+};
+
+/* Returns the number that follows the key in the text of the item, if it looks like money, and
+ * otherwise an empty string. The parser does not keep the difference between 20.0 and 20.00. */
+static struct bytes
+find_money(const struct item *item, const char *key)
 {
-    const char *key = NULL;
-    json_t *value = NULL;
-    json_object_foreach(object, key, value)
-    {
-        int32_t content = columns_of_key(columns, key, is_inner);
-        int64_t integer = 0;
-        if (content < 0 ||
-            machine_attribute_type(columns->machine, (uint16_t)content) != MACHINE_INTEGER) {
+    size_t size = strlen(key);
+    for (size_t at = 1; at + size < item->size; at++) {
+        if (item->text[at - 1] != '"' || item->text[at + size] != '"' ||
+            memcmp(item->text + at, key, size) != 0) {
             continue;
         }
-        struct survey_decimals *found = &survey->decimals[0][content];
-        if (found->line != 0) {
-            continue;
+        size_t start = at + size + 1;
+        while (start < item->size && memchr(": \t\n", item->text[start], 4) != NULL) {
+            start++;
         }
-        if (json_is_real(value) && !value_integer_of(json_real_value(value), &integer)) {
-            found->line = item->line;
-            (void)snprintf(found->text, sizeof found->text, "%.15g", json_real_value(value));
-        } else if (json_is_string(value) &&
-                   amount_has_fraction(bytes_text(json_string_value(value)))) {
-            found->line = item->line;
-            (void)snprintf(found->text, sizeof found->text, "%s", json_string_value(value));
+        size_t end = start;
+        while (end < item->size && memchr("-.0123456789", item->text[end], 12) != NULL) {
+            end++;
         }
+        if (amount_looks_like_money(bytes_make(item->text + start, end - start))) {
+            return bytes_make(item->text + start, end - start);
+        }
+    }
+    return bytes_text("");
+}
+
+static void
+observe_json_number(struct observer *observer, const struct member *member)
+{
+    struct survey *survey = observer->survey;
+    int32_t attribute = member->field.content;
+    uint64_t line = observer->item.line;
+    bool may_be_money = may_need_factor(observer->columns->machine, &member->field);
+    int64_t integer = 0;
+    if (json_is_string(member->value)) {
+        struct buf bare = {0};
+        struct bytes text = bytes_text(json_string_value(member->value));
+        struct bytes number = observe_currency(survey, attribute, text, line, &bare);
+        if (may_be_money && amount_has_fraction(number)) {
+            remember(&survey->decimals[0][attribute], text, line);
+        } else if (may_be_money && (number.size != text.size || amount_looks_like_money(number))) {
+            remember(&survey->money[attribute], text, line);
+        }
+        buf_free(&bare);
+    } else if (!may_be_money || !json_is_real(member->value)) {
+        return;
+    } else if (!value_integer_of(json_real_value(member->value), &integer)) {
+        char text[SURVEY_SHOWN_MAX + 1];
+        (void)snprintf(text, sizeof text, "%.15g", json_real_value(member->value));
+        remember(&survey->decimals[0][attribute], bytes_text(text), line);
+    } else {
+        const char *key = member->is_nested ? strrchr(member->key, '.') + 1 : member->key;
+        struct bytes money = find_money(&observer->item, key);
+        remember(&survey->money[attribute], money, money.size > 0 ? line : 0);
+    }
+}
+
+static void
+observe_member(void *context, const struct member *member)
+{
+    struct observer *observer = context;
+    struct survey *survey = observer->survey;
+    const struct machine *machine = observer->columns->machine;
+    json_t *keys =
+        member->field.content == COLUMN_UNKNOWN ? survey->unknown_keys : survey->known_keys;
+    if (json_object_size(keys) < CSV_COLUMNS_MAX) {
+        (void)json_object_set_new(keys, member->key, json_null());
+    }
+    if (member->item_name != NULL) {
+        (void)json_object_set_new(keys, observer->columns->names[member->field.name_source],
+                                  json_null());
+    }
+    if (field_is_number(machine, &member->field)) {
+        observe_json_number(observer, member);
+    } else if (field_is_time(machine, &member->field) && json_is_string(member->value)) {
+        date_observe(&survey->dates[member->field.content - COLUMN_ENTERED],
+                     bytes_text(json_string_value(member->value)));
     }
 }
 
 void
 survey_read_items(struct survey *survey, struct items *items, const struct columns *columns)
 {
-    struct item item;
-    while (items_next(items, &item)) {
-        observe_members(survey, columns, &item, item.value, false);
-        observe_members(survey, columns, &item, json_object_get(item.value, "attributes"), true);
-        json_decref(item.value);
+    struct observer observer = {.survey = survey, .columns = columns};
+    survey->unknown_keys = json_object();
+    survey->known_keys = json_object();
+    while (items_next(items, &observer.item)) {
+        members_visit(columns, observer.item.value, observe_member, &observer);
+        json_decref(observer.item.value);
     }
 }
 
 void
 survey_free(struct survey *survey)
 {
+    json_decref(survey->unknown_keys);
+    json_decref(survey->known_keys);
     seen_free(&survey->ids);
     seen_free(&survey->forms);
     seen_free(&survey->apart);

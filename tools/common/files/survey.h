@@ -8,8 +8,10 @@
  *   - Ids: finds orders with several rows that do not follow each other, and ids that differ only
  *     in how a program has written them, such as 000123 and 123. Compares the values of
  *     *keys* in the same way. A key is a string attribute that is indexed or unique.
- *   - Rows that are not orders: finds a row of units below the header, and a row of totals at the
- *     end.
+ *   - Dates and currencies: collects the evidence of each column (tools/dates.h), and finds
+ *     attributes with amounts in two currencies.
+ *   - Rows that are not orders (rows.h): finds a row of units below the header, a row of totals at
+ *     the end, and a second header with other columns.
  *
  * Thread: main. Memory: about 150 bytes for each order, and for each number in the column of a key.
  */
@@ -19,7 +21,9 @@
 #include "common/bytes.h"
 #include "files/amounts.h"
 #include "files/columns.h"
+#include "files/rows.h"
 #include "tools/csv.h"
+#include "tools/dates.h"
 #include "tools/items.h"
 #include "tools/seen.h"
 
@@ -31,12 +35,26 @@ struct survey_decimals {
     char text[SURVEY_SHOWN_MAX + 1];
 };
 
+/* The first currency of an attribute's values, and the first one that differs from it. */
+struct survey_currencies {
+    uint64_t lines[2]; /* 0 if there is no such currency. */
+    char names[2][AMOUNT_CURRENCY_SIZE];
+};
+
 struct survey {
     struct amount_style style;
     /* The first cell with decimals in each column. The first array is valid if the table has
      * decimal points, the second one if it has decimal commas. */
-    struct survey_decimals decimals[2][CSV_COLUMNS_MAX];
-    uint64_t units_line, totals_line; /* 0 if there is no such line. */
+    struct survey_decimals decimals[2][FIELDS_MAX];
+    /* The first cell such as 20.00 or $20 in each column for whole numbers. */
+    struct survey_decimals money[FIELDS_MAX];
+    struct survey_currencies currencies[QO_DECLARED_ATTRIBUTES_MAX];
+    struct date_style dates[(int)QO_DECLARED_ATTRIBUTES_MAX - COLUMN_ENTERED]; /* See survey_dates(). */
+    /* The lines of the rows described above, and of the first NULL. 0 if there is no such line. */
+    uint64_t units_line, totals_line, header_line, null_line;
+    bool has_joins; /* An order has several rows. */
+    /* For JSON, as the keys of objects: the unknown keys, and the keys and paths of the others. */
+    json_t *unknown_keys, *known_keys;
     /* All ids, and their normalised forms. For example, survey_form() normalises 000123 to 123. */
     struct seen ids, forms;
     /* `apart`: ids whose rows are not adjacent. `similar`: normalised forms that several different
@@ -48,19 +66,19 @@ struct survey {
     struct survey_decimals added_decimals[CSV_COLUMNS_MAX];
 };
 
-/* Reads all rows of `csv`. `contents` says what each column contains: the index of an attribute, or
- * a constant such as COLUMN_ID (columns.h). */
-void survey_read(struct survey *survey, struct csv *csv, const struct machine *machine,
-                 const int32_t *contents);
+/* Reads all rows of `csv`. */
+void survey_read(struct survey *survey, struct csv *csv, const struct layout *layout);
 void survey_free(struct survey *survey);
 
-/* Reads all objects of a JSON file, and finds decimals in attributes for whole numbers. The results
- * are stored in `decimals[0]`, which is then indexed by attribute and not by column. */
+/* Reads all objects of a JSON file. `decimals[0]` and `money` are then indexed by attribute. */
 void survey_read_items(struct survey *survey, struct items *items, const struct columns *columns);
 
-/* Returns the first cell with decimals in the column. Returns NULL if there is none, or if the
- * column is not for whole numbers. */
-const struct survey_decimals *survey_decimals_of(const struct survey *survey, uint32_t column);
+/* Returns the first cell with a fraction in a field for whole numbers. Without one, returns the
+ * first cell that looks like money if `with_money` is set. Otherwise returns NULL. */
+const struct survey_decimals *survey_decimals_of(const struct survey *survey, uint32_t field,
+                                                 bool with_money);
+/* `content` is an attribute, COLUMN_CREATED or COLUMN_ENTERED. */
+const struct date_style *survey_dates(const struct survey *survey, int32_t content);
 
 /* If the rows of the order do not follow each other, returns true with the lines of two of them. */
 bool survey_apart(const struct survey *survey, const char *id, uint64_t lines_out[2]);
@@ -70,9 +88,7 @@ bool survey_similar(const struct survey *survey, const char *id, uint64_t lines_
 /* Like survey_similar(), but compares a cell with the other cells in the column of a key. */
 bool survey_similar_value(const struct survey *survey, uint32_t column, struct bytes cell,
                           uint64_t lines_out[2]);
-/* `content` is an element of the `contents` of survey_read(). survey_is_number() returns whether
- * such a column holds a numeric attribute, and survey_is_key() whether it holds a key. */
-bool survey_is_number(const struct machine *machine, int32_t content);
+/* Returns whether a column with this content holds a key. */
 bool survey_is_key(const struct machine *machine, int32_t content);
 /* Returns whether the text is an integer to which a program may have added a decimal, as in 2001.0.
  */

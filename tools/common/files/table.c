@@ -18,6 +18,55 @@ records_default_state(const struct record_options *options)
     return NULL;
 }
 
+void
+records_report_ignored(const struct records *records, const char *word, struct bytes names)
+{
+    if (names.size > 0 && records->options->rows_are_resources) {
+        fprintf(stderr, "Ignoring %s that resources do not have: %.*s.\n", word,
+                BYTES_FORMAT(names));
+    } else if (names.size > 0) {
+        fprintf(stderr,
+                "Ignoring %s for which '%s' has no attribute: %.*s. To import one, add --map "
+                "COLUMN=ATTRIBUTE; for the times of the orders, --map COLUMN=created_at and --map "
+                "COLUMN=entered_at.\n",
+                word, records->machine_name, BYTES_FORMAT(names));
+    }
+}
+
+/* Returns whether the file must have the column of a map. Maps with the same right side are
+ * alternatives, so one of their columns is enough. */
+static bool
+is_needed(const struct columns *columns, uint32_t name, const bool *is_present)
+{
+    for (uint32_t i = 0; i < columns->items_count; i++) {
+        const struct field *item = &columns->items[i];
+        if (item->source == name || (item->has_name && item->name_source == name)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < columns->maps_count; i++) {
+        if (is_present[i] && columns->contents[i] == columns->contents[name]) {
+            return false;
+        }
+    }
+    return columns->contents[name] != COLUMN_IGNORED;
+}
+
+bool
+records_check_maps(const struct records *records, const char *word, const bool *is_present)
+{
+    const struct columns *columns = &records->columns;
+    bool is_complete = true;
+    for (uint32_t i = 0; i < columns->maps_count; i++) {
+        if (!is_present[i] && is_needed(columns, i, is_present)) {
+            fprintf(stderr, "%s: '%s' has no %s '%s'; correct or remove its --map.\n",
+                    records->options->program, records->options->path, word, columns->names[i]);
+            is_complete = false;
+        }
+    }
+    return is_complete;
+}
+
 /* Prints the names of the columns that are ignored. Omits the columns that the user has excluded
  * (--map COLUMN=), and those for fields that only the cluster sets, such as `version`. */
 static void
@@ -27,22 +76,14 @@ report_ignored_columns(const struct records *records)
     struct buf text = {0};
     for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
         struct bytes title = csv_title(records->csv, i);
-        if (records->contents[i] == COLUMN_IGNORED && title.size > 0 &&
+        if (records->layout.fields[i].content == COLUMN_IGNORED && title.size > 0 &&
             !columns_is_computed(title) &&
             csv_find_name(title, (const char *const *)columns->names, columns->count) < 0) {
             buf_append(&text, ", ", text.size > 0 ? 2 : 0);
             buf_append(&text, title.data, title.size);
         }
     }
-    if (text.size > 0 && records->options->rows_are_resources) {
-        fprintf(stderr, "Ignoring columns that resources do not have: %.*s.\n", BYTES_FORMAT(text));
-    } else if (text.size > 0) {
-        fprintf(stderr,
-                "Ignoring columns for which '%s' has no attribute: %.*s. To import one, add --map "
-                "COLUMN=ATTRIBUTE; for the times of the orders, --map COLUMN=created_at and --map "
-                "COLUMN=entered_at.\n",
-                records->machine_name, BYTES_FORMAT(text));
-    }
+    records_report_ignored(records, "columns", buf_bytes(&text));
     buf_free(&text);
 }
 
@@ -50,15 +91,14 @@ static int32_t
 find_column(const struct records *records, int32_t content)
 {
     for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
-        if (records->contents[i] == content) {
+        if (records->layout.fields[i].content == content) {
             return (int32_t)i;
         }
     }
     return -1;
 }
 
-/* Opens the table, and fills `records->contents` and `records->zeros` for each column
- * (records_state.h). Returns false after printing a problem. */
+/* Opens the table, and fills the fields of its columns. Returns false after printing a problem. */
 static bool
 open_csv(struct records *records)
 {
@@ -71,8 +111,9 @@ open_csv(struct records *records)
         fprintf(stderr, "%s: '%s' %s.\n", records->options->program, path, why);
         return false;
     }
-    for (uint32_t i = 0; i < CSV_COLUMNS_MAX; i++) {
-        records->contents[i] = COLUMN_IGNORED;
+    records->layout.count = csv_columns_count(records->csv);
+    for (uint32_t i = 0; i < records->layout.count; i++) {
+        records->layout.fields[i] = (struct field){.content = COLUMN_IGNORED, .source = i};
     }
     for (uint32_t i = 0; i < columns->count; i++) {
         int32_t column = csv_column(records->csv, i);
@@ -86,8 +127,8 @@ open_csv(struct records *records)
             return false;
         }
         if (column >= 0) {
-            records->contents[column] = content;
-            records->zeros[column] = columns->zeros[i];
+            records->layout.fields[column].content = content;
+            records->layout.fields[column].zeros = columns->zeros[i];
         }
     }
     return true;
@@ -125,7 +166,7 @@ put_map_of_id(const struct records *records, struct buf *out)
     struct buf map = {0};
     uint32_t column = 0;
     while (column + 1 < csv_columns_count(records->csv) &&
-           (records->contents[column] != COLUMN_IGNORED ||
+           (records->layout.fields[column].content != COLUMN_IGNORED ||
             csv_title(records->csv, column).size == 0)) {
         column++;
     }
@@ -200,36 +241,103 @@ report_added_decimals(const struct records *records)
     }
 }
 
+/* Checks the maps, and appends the fields of the item maps to the layout. */
+static bool
+apply_maps(struct records *records)
+{
+    const struct columns *columns = &records->columns;
+    bool is_present[COLUMNS_MAX] = {false};
+    for (uint32_t i = 0; i < columns->maps_count; i++) {
+        is_present[i] = csv_column(records->csv, i) >= 0;
+    }
+    if (!records_check_maps(records, "column", is_present)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < columns->items_count; i++) {
+        struct field field = columns->items[i];
+        field.source = (uint32_t)csv_column(records->csv, field.source);
+        field.name_source =
+            field.has_name ? (uint32_t)csv_column(records->csv, field.name_source) : 0;
+        records->layout.fields[records->layout.count++] = field;
+    }
+    return true;
+}
+
+static bool
+reopen_table(struct records *records)
+{
+    csv_close(records->csv);
+    return open_csv(records) && apply_maps(records);
+}
+
+static void
+report_lines_above(const struct records *records)
+{
+    const uint64_t *lines = csv_lines_above(records->csv);
+    if (lines[0] != lines[1]) {
+        fprintf(stderr, "Ignoring lines %llu to %llu above the header; move any orders below it.\n",
+                (unsigned long long)lines[0], (unsigned long long)lines[1]);
+    } else if (lines[0] != 0) {
+        fprintf(stderr, "Ignoring line %llu above the header.\n", (unsigned long long)lines[0]);
+    }
+}
+
 /* Reads the whole table to find problems that no single row shows (survey.h), then opens it again
  * at its first row. */
 static bool
 survey_table(struct records *records)
 {
-    records->survey = mem_zalloc(sizeof *records->survey);
-    survey_read(records->survey, records->csv, records->machine, records->contents);
+    struct survey *survey = records->survey = mem_zalloc(sizeof *survey);
+    survey_read(survey, records->csv, &records->layout);
+    if (survey->header_line != 0) {
+        fprintf(stderr,
+                "%s: '%s' has a second header with other columns in line %llu; split the "
+                "file there.\n",
+                records->options->program, records->options->path,
+                (unsigned long long)survey->header_line);
+        return false;
+    }
     report_added_decimals(records);
+    if (survey->null_line != 0) {
+        fprintf(stderr,
+                "Reading cells such as NULL as empty, first in line %llu. To store this "
+                "string, write 'NULL.\n",
+                (unsigned long long)survey->null_line);
+    }
     char mark = records->options->decimal_mark;
     if (mark != '\0') {
-        records->survey->style =
-            (struct amount_style){.has_points = mark == '.', .has_commas = mark == ','};
+        survey->style = (struct amount_style){.has_points = mark == '.', .has_commas = mark == ','};
     }
-    csv_close(records->csv);
-    return open_csv(records);
+    if (survey->has_joins && !records->options->rows_are_steps) {
+        if (!reopen_table(records)) {
+            return false;
+        }
+        records_compare_rows(records);
+    }
+    return reopen_table(records);
 }
 
 int
 records_open_table(struct records *records)
 {
+    records->layout.machine = records->machine;
+    records->layout.has_resources = records->options->rows_are_resources;
+    records->layout.is_exact = true;
     if (!open_csv(records)) {
         return EXIT_ERROR;
     }
     if (records->options->columns_are_fixed) {
         return has_fixed_columns(records) ? EXIT_OK : EXIT_ERROR;
     }
+    bool has_maps = apply_maps(records);
     if (!has_id_and_state(records)) {
         return EXIT_USAGE;
     }
     report_ignored_columns(records);
-    records->is_export = has_export_columns(records);
+    if (!has_maps) {
+        return EXIT_USAGE;
+    }
+    report_lines_above(records);
+    records->is_export = records->layout.is_exact = has_export_columns(records);
     return survey_table(records) ? EXIT_OK : EXIT_ERROR;
 }

@@ -709,6 +709,7 @@ run_order_import(struct ctl *ctl)
                                               .path = ctl->arguments[0],
                                               .encoding = ctl->encoding,
                                               .decimal_mark = ctl->decimal_mark,
+                                              .date_order = (enum date_order)ctl->date_order,
                                               .maps = ctl->maps,
                                               .states = ctl->states,
                                               .maps_count = ctl->maps_count,

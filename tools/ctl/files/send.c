@@ -38,7 +38,9 @@ enum { BATCH_BYTES_MAX = (int)QO_MESSAGE_MAX / 4 };
 struct row {
     struct record record;
     char event[QO_NAME_MAX + 1];
-    char from[QO_NAME_MAX + 1];       /* In another state, the event could lead somewhere else. */
+    char from[QO_NAME_MAX + 1]; /* In another state, the event could lead somewhere else. */
+    int64_t since_us;           /* When the order entered the state of the row, or 0 for now. */
+    bool is_early;              /* `since_us` is before the order entered its present state. */
     struct qo_attributes *attributes; /* NULL if no event is sent for this row. */
 };
 
@@ -55,6 +57,9 @@ struct sending {
     uint32_t count;
     size_t bytes; /* The size of the attributes of `rows`, as JSON. */
     uint64_t total, moved, unchanged;
+    uint64_t early;                /* Moved rows with `is_early`. */
+    int64_t level;                 /* The cluster's feature level, or 0 if it is not known yet. */
+    bool has_created, has_entered; /* A row has had this time. */
 };
 
 struct step_key {
@@ -88,6 +93,37 @@ has_passed(const struct sending *sending, const struct record *record, struct by
     }
     qo_result_free(result);
     return passed;
+}
+
+static int64_t
+cluster_level(struct sending *sending)
+{
+    if (sending->level == 0) {
+        struct qo_request request = {.method = QO_METHOD_STATUS};
+        struct qo_result *result = ctl_look_up(sending->ctl, &request);
+        sending->level = result != NULL ? ctl_confirm_level(sending->ctl, result) : LEVEL_NEWEST;
+        qo_result_free(result);
+    }
+    return sending->level;
+}
+
+/* Prints the times of the file that have not been stored. */
+static void
+report_times(struct sending *sending)
+{
+    if (sending->has_created) {
+        fprintf(stderr, "Ignoring `created_at`, which an event cannot change.\n");
+    }
+    if (sending->has_entered && cluster_level(sending) < LEVEL_4) {
+        fprintf(stderr, "Ignoring `entered_at`: this cluster accepts it only after `quorderctl "
+                        "cluster upgrade`.\n");
+    }
+    if (sending->early > 0) {
+        fprintf(stderr,
+                "In %llu row%s, `entered_at` is before the order entered its previous state, whose "
+                "time is stored instead.\n",
+                (unsigned long long)sending->early, sending->early == 1 ? "" : "s");
+    }
 }
 
 /* Finds the event that brings the order into the state of its row. `order` is JSON null if the
@@ -125,7 +161,13 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
     } else {
         struct plan_step step = {.event = event};
         memset(&step.brings, 0xff, sizeof step.brings);
-        row->attributes = plan_step_attributes(machine, &step, record->attributes, 0, why);
+        row->since_us =
+            record->entered_us > 0 && cluster_level(sending) >= LEVEL_4 ? record->entered_us : 0;
+        row->is_early =
+            record->entered_us != 0 && cluster_level(sending) >= LEVEL_4 &&
+            record->entered_us < json_integer_value(json_object_get(order, "entered_at"));
+        row->attributes =
+            plan_step_attributes(machine, &step, record->attributes, row->since_us, why);
         (void)snprintf(row->event, sizeof row->event, "%.*s",
                        BYTES_FORMAT(machine_event_name(machine, event)));
         (void)snprintf(row->from, sizeof row->from, "%s", state);
@@ -178,6 +220,7 @@ handle_item(struct sending *sending, struct row *row, const struct qo_item *item
 {
     if (item->outcome == QO_OUTCOME_OK) {
         sending->moved++;
+        sending->early += row->is_early ? 1 : 0;
     } else if (item->outcome == QO_OUTCOME_REFUSED) {
         refused_set_reason(&row->record, item->failure->message);
     }
@@ -193,6 +236,10 @@ try_rows(struct sending *sending, struct row **rows, uint32_t count)
                                    rows[i]->record.id, "event", rows[i]->event, "expect_state",
                                    rows[i]->from, "attributes", rows[i]->record.attributes, "actor",
                                    json_text(sending->ctl->actor)));
+        if (rows[i]->since_us != 0) {
+            json_set(json_array_get(json_array_get(writes, i), 0), "since",
+                     json_integer(rows[i]->since_us));
+        }
     }
     int status = forecast_prepare(sending->forecast, writes);
     for (uint32_t i = 0; i < count && status == EXIT_OK; i++) {
@@ -203,6 +250,7 @@ try_rows(struct sending *sending, struct row **rows, uint32_t count)
             refused_set_reason(&rows[i]->record, prediction.message);
         } else if (status == EXIT_OK) {
             sending->moved++;
+            sending->early += rows[i]->is_early ? 1 : 0;
             (void)seen_add(&sending->forecast_steps, step_key(&rows[i]->record).text, 1);
         }
     }
@@ -297,6 +345,8 @@ send_file(struct sending *sending)
             return status;
         }
         sending->total++;
+        sending->has_created = sending->has_created || record.created_us != 0;
+        sending->has_entered = sending->has_entered || record.entered_us != 0;
         sending->rows[sending->count++].record = record;
         sending->bytes += size;
     }
@@ -407,11 +457,7 @@ find_actor(struct sending *sending)
 static int
 try_file(struct sending *sending)
 {
-    struct qo_request request = {.method = QO_METHOD_STATUS};
-    struct qo_result *result = ctl_look_up(sending->ctl, &request);
-    int64_t level = result != NULL ? ctl_confirm_level(sending->ctl, result) : LEVEL_NEWEST;
-    qo_result_free(result);
-    sending->forecast = forecast_open(sending->ctl, level);
+    sending->forecast = forecast_open(sending->ctl, cluster_level(sending));
     int status = send_file(sending);
     forecast_print_gaps(sending->forecast);
     forecast_close(sending->forecast);
@@ -427,6 +473,7 @@ run_order_send(struct ctl *ctl)
                                            .path = ctl->arguments[0],
                                            .encoding = ctl->encoding,
                                            .decimal_mark = ctl->decimal_mark,
+                                           .date_order = (enum date_order)ctl->date_order,
                                            .maps = ctl->maps,
                                            .states = ctl->states,
                                            .maps_count = ctl->maps_count,
@@ -441,6 +488,7 @@ run_order_send(struct ctl *ctl)
     status = status == EXIT_OK ? find_actor(sending) : status;
     if (status == EXIT_OK) {
         status = ctl->dry_run ? try_file(sending) : send_file(sending);
+        report_times(sending);
         print_sums(sending);
     }
     if (!refused_close(&sending->refused) && status == EXIT_OK) {

@@ -46,6 +46,8 @@ void csv_close(struct csv *csv); /* `csv` may be NULL. */
 /* Returns the column, from 0, whose title matches `names[name]` of csv_open(). Returns -1 if there
  * is none. */
 int32_t csv_column(const struct csv *csv, uint32_t name);
+/* Returns the first and the last line with text above the header. Both are 0 if there is none. */
+const uint64_t *csv_lines_above(const struct csv *csv);
 char csv_delimiter(const struct csv *csv);
 uint32_t csv_columns_count(const struct csv *csv);
 /* Returns a cell of the header, unchanged. */

@@ -30,6 +30,7 @@ struct item {
     json_t *value;       /* Owned by the caller. NULL if it is invalid. */
     const char *problem; /* Why it is invalid, without a full stop; valid until the next call. */
     size_t size;         /* Its size in the file, in bytes. */
+    const uint8_t *text; /* These bytes; valid until the next call. */
 };
 
 /* Borrows `input` until items_close(). */

@@ -56,4 +56,8 @@ json_t *json_next(struct json_place *place, struct bytes *key_out);
 void json_set(json_t *object, const char *key, json_t *value);
 void json_add(json_t *array, json_t *value);
 
+/* Replaces CRLF, which HTML forms and Windows write, by a line feed in all strings of `value`. The
+ * protocol allows only the latter. `value` may be NULL. */
+void json_normalize_line_breaks(json_t *value);
+
 #endif

@@ -21,6 +21,7 @@
 
 #include "common/bytes.h"
 #include "machine/machine.h"
+#include "tools/dates.h"
 #include "tools/options.h"
 #include "tools/times.h"
 
@@ -37,6 +38,7 @@ struct record_options {
     const char *const *states; /* OLD=NEW renames a state; STATE alone is the default state. */
     uint32_t maps_count, states_count;
     char decimal_mark; /* For numbers in a table: '.' or ','; 0 to detect it. */
+    enum date_order date_order;
     /* Set by programs that do not have the options --map and --state. Then every column in `maps`
      * is required, other columns are ignored, and messages do not suggest the options. */
     bool columns_are_fixed;

@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "common/moment.h"
 
 enum { TIME_WHY_SIZE = 224 };
 
@@ -42,6 +43,11 @@ struct time_day {
 };
 /* Returns false if the text does not begin with a date. */
 bool time_read_day(struct bytes text, struct time_day *day_out);
+
+/* Reads the date with which a time begins. With `allows_short_year`, also accepts 14-Nov-24. */
+bool time_scan_date(struct scan *scan, bool allows_short_year, struct moment_date *date_out);
+/* Returns a year of two digits as one from 1969 to 2068, as POSIX does. */
+int64_t time_full_year(int64_t year);
 
 /* Reads only the form that programs write, 2017-10-02T10:56:00Z, with an offset or Z. Thread: any.
  */

@@ -1,0 +1,44 @@
+/*
+ * rows: recognises the rows of a table that are not orders, and the cells that are not values.
+ *
+ * Thread: main.
+ */
+#ifndef TOOLS_FILES_ROWS_H
+#define TOOLS_FILES_ROWS_H
+
+#include "files/columns.h"
+#include "tools/csv.h"
+
+enum { FIELDS_MAX = (int)CSV_COLUMNS_MAX + (int)RECORD_MAPS_MAX };
+
+/* The meaning of a table's columns. Field n is column n. The fields of item maps (columns.h) follow
+ * them, because a column can be in several of these maps. */
+struct layout {
+    const struct machine *machine;
+    struct field fields[FIELDS_MAX];
+    uint32_t count;
+    bool has_resources;
+    bool is_exact; /* Every cell is a value, as in the tables of `order export`. */
+};
+
+enum row_role {
+    ROW_ORDER,
+    ROW_UNITS_OR_ORDER,  /* No id, state, number or other value; units if it is the first row. */
+    ROW_TOTALS_OR_ORDER, /* Only numbers; totals if it is the last row. */
+    ROW_TOTALS,
+    ROW_DOUBTFUL_TOTALS, /* The id is a word such as `Total`, but the row has more than numbers. */
+    ROW_HEADER,          /* The header again, as in two files that were concatenated. */
+    ROW_OTHER_HEADER,    /* A header with other columns, or in another sequence. */
+    ROW_FOOTER,
+};
+
+/* `has_details_out` is set if the row has more than an id and numbers. */
+enum row_role row_role(const struct layout *layout, const struct csv *csv,
+                       const struct csv_row *row, bool *has_details_out);
+
+/* Returns the cell of a column without the marks that protect digits from a spreadsheet ('01067,
+ * ="01067"). Returns an empty cell for a database's NULL. `content` is that of the column. */
+struct bytes row_cell(const struct layout *layout, const struct csv_row *row, uint32_t column,
+                      int32_t content);
+
+#endif

@@ -105,6 +105,10 @@ class Rest(gate.GateTest):
         self.assertEqual(self.gate.ask("GET", "/orders/values").json["attributes"], attributes)
         self.assertIn("19.99,", self.gate.ask("GET", "/orders/values").text)
 
+    def test_line_breaks_of_html_forms(self):
+        self.create("lines", attributes={**gate.SHOP, "items": [{"note": "Ring\r\ntwice"}]})
+        self.assertEqual(self.gate.ask("GET", "/orders/lines").json["attributes"]["items"], [{"note": "Ring\ntwice"}])
+
     def test_invisible_characters_are_escaped(self):
         for order, items in (("hidden-1", ["é\u200b"]), ("hidden-2", ["é\u200b", 1.5])):
             body = {"id": order, "machine": "order", "attributes": {**gate.SHOP, "items": items}}

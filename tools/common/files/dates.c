@@ -28,7 +28,7 @@ scan_numeric(struct scan *scan, struct numeric_date *date)
 {
     struct scan rest = *scan;
     if (!scan_number(&rest, 1, 2, &date->numbers[0]) || rest.at == rest.end ||
-        memchr("/-.", *rest.at, 3) == NULL) {
+        (*rest.at != '/' && *rest.at != '-' && *rest.at != '.')) {
         return false;
     }
     date->has_short_first = rest.at - scan->at == 1;

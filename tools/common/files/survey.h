@@ -49,7 +49,8 @@ struct survey {
     /* The first cell such as 20.00 or $20 in each column for whole numbers. */
     struct survey_decimals money[FIELDS_MAX];
     struct survey_currencies currencies[QO_DECLARED_ATTRIBUTES_MAX];
-    struct date_style dates[(int)QO_DECLARED_ATTRIBUTES_MAX - COLUMN_ENTERED]; /* See survey_dates(). */
+    struct date_style
+        dates[(int)QO_DECLARED_ATTRIBUTES_MAX - COLUMN_ENTERED]; /* See survey_dates(). */
     /* The lines of the rows described above, and of the first NULL. 0 if there is no such line. */
     uint64_t units_line, totals_line, header_line, null_line;
     bool has_joins; /* An order has several rows. */

@@ -101,7 +101,10 @@ class Staff(page.PageTest):
         self.assertCountEqual(self.table("prices"), [["item", "amount"], ["gift", "0"], ["mug", "950"]])
         self.assertEqual(self.table("items"),
                          [["qty", "sku", "toString"], ["2", "mug", ""], ["", MARKUP, "true"]])
+        self.assertNotIn("Mill Lane", self.text("#line"))  # Long values of an event are folded.
         self.picture("items")
+        self.click("#line summary")
+        self.see("Mill Lane", "#line")
 
     def test_creates_and_finds_orders_with_amounts_lists_and_loose_values(self):
         self.open("#shop")
@@ -155,7 +158,7 @@ class Staff(page.PageTest):
         self.open("#shop//ended", "support")
         self.see("Forget person", "#detail")
         self.click("#forget")
-        self.see("Will be erased now in 1 ended order: phone,", "#ask")
+        self.see("Will be erased now in 1 ended order: phone.", "#ask")
         self.select("#ask [name=scope]", "1")
         self.see("Will wait: 1 live order. live (PLACED)", "#ask")
         self.assertIn("phone", self.attributes("ended"))
@@ -163,7 +166,7 @@ class Staff(page.PageTest):
         self.picture("forget")
         self.browser.press("Enter")
         self.see("Not completely forgotten yet", "#ask")
-        self.see("Erased in 1 ended order: phone,", "#ask")
+        self.see("Erased in 1 ended order: phone.", "#ask")
         self.see("Not erased yet: 1 live order. live (PLACED)", "#ask")
         self.see("“asked by letter”", "#line")
         self.assertEqual(["phone" in self.attributes(order) for order in ("ended", "live", "stranger")],

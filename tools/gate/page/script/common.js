@@ -73,8 +73,9 @@ const typeOf = (outline, attribute) => outline?.attributes.find(({ name }) => na
 function describeValue(value, type) {
   if (type === 'timestamp' && isNumber(value)) return new Date(Number(value) / 1000).toLocaleString();
   const parts = value !== null && typeof value === 'object' ? Object.entries(value) : [];
-  if (parts.length > 0 && Array.isArray(value) && value.every(isMap)) return value.map((item) => describeValue(item)).join('; ');
-  if (parts.length === 0 || parts.some(([, part]) => part !== null && typeof part === 'object')) return formatValue(value);
+  if (parts.length === 0) return value !== null && typeof value === 'object' ? '(empty)' : formatValue(value);
+  if (Array.isArray(value) && value.every(isMap)) return value.map((item) => describeValue(item)).join('; ');
+  if (parts.some(([, part]) => part !== null && typeof part === 'object')) return formatValue(value);
   if (Array.isArray(value)) return value.map(String).join(', ');
   return parts.map(([name, part]) => (type === 'counts' ? `${part} ${name}` : `${name}: ${part}`)).join(', ');
 }

@@ -3,7 +3,7 @@
 const FORGET_ORDERS_MAX = 1000; // A value that more orders have is unlikely to identify one person.
 const WAITING_ROWS = 10;        // The maximum number of live orders that the dialog names.
 
-/* Returns the selections that the user can forget: the order, or all orders that share an indexed string with it. */
+/* Returns the choices of the dialog: the order alone, or all orders that share an indexed value with it. */
 function forgetScopes({ id, machine, attributes }, outline) {
   const shared = searchable(outline).filter(({ name, type }) => (type === 'string' || type === 'integer') && Object.hasOwn(attributes, name));
   return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name }) => (
@@ -33,8 +33,8 @@ function describeForgetting({ forgotten, waiting, erased, personal, waiting_orde
   return [
     personal.length === 0 && element('p', { className: 'warn' }, 'The definition marks no attribute as personal, so all attributes remain.'),
     forgotten > 0 && element('p', {}, element('b', {}, `${isDone ? 'Erased' : 'Will be erased now'} in ${count(forgotten, 'ended order')}: `),
-      erased.length > 0 ? `${erased.join(', ')}, also in the history, and` : 'no attribute, only',
-      ' the actors and reasons of the events.'),
+      erased.length > 0 ? `${erased.join(', ')}. This includes the history, with its actors and reasons.`
+        : 'no attribute, only the actors and reasons in the history.'),
     waiting > 0 && element('p', {}, element('b', { className: 'warn' }, `${isDone ? 'Not erased yet' : 'Will wait'}: ${count(waiting, 'live order')}. `),
       `${named}${waiting > WAITING_ROWS ? ' and others' : ''}. A live order keeps all its data until it ends.`,
       personal.length > 0 && ` Then these attributes are erased: ${personal.join(', ')}.`),

@@ -14,6 +14,16 @@ const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'p
 const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.attributes).length
   ? 'forgotten, but no attribute is marked as personal' : OWN_EVENTS[event.event] || event.event);
 
+const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
+
+function eventValues(facts, outline) {
+  const lines = facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeValue(value, typeOf(outline, name))}`);
+  const text = lines.join(' · ');
+  return text.length <= VALUES_LENGTH_MAX ? element('div', { className: 'soft small whole' }, text)
+    : element('details', { className: 'soft small whole' }, element('summary', {}, facts.map(([name]) => name).join(', ')),
+      ...lines.map((line) => element('div', {}, line)));
+}
+
 function historyItem(event, outline) {
   const facts = Object.entries(event.attributes);
   const freed = Object.entries(event.resources || {}).flatMap(([kind, names]) =>
@@ -25,8 +35,7 @@ function historyItem(event, outline) {
     event.actor && element('div', { className: 'soft small whole' }, `by ${event.actor}`),
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
     event.reason && element('div', { className: 'small whole' }, `“${event.reason}”`),
-    facts.length ? element('div', { className: 'soft small whole' },
-      facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeValue(value, typeOf(outline, name))}`).join(' · ')) : null,
+    facts.length > 0 && eventValues(facts, outline),
     freed.length ? element('div', { className: 'soft small whole' }, freed.join(' · ')) : null,
     ...(event.not_done || []).map((effect) => element('div', { className: 'small whole' }, `${effect.event} was refused for `, linkTo(effect.order), `: ${effect.code}`)));
 }
@@ -115,7 +124,8 @@ function showMessage(title, text) {
 
 function drawDetail(history, outline) {
   const { mentioned, referring } = related.id === order.id ? related : { mentioned: new Map(), referring: [] };
-  const attributes = Object.entries(order.attributes);
+  const isTable = ([name, value]) => tabulate(value, typeOf(outline, name)) !== null;
+  const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
   const events = eventsToSend(outline);
   $('#order-title').textContent = order.id;
   $('#correct').hidden = !can('amend') || !outline;

@@ -60,7 +60,8 @@ class Exports(quorder.Test):
             done = self.ctl("order", "import", "-", "-m", "cart", "--state", "NEW", *shlex.split(options),
                             text=text.replace("@", prefix))
             orders = self.orders("cart")
-            new = {name.removeprefix(prefix): orders[name]["attributes"] for name in orders.keys() - self.known}
+            new = {name.removeprefix(prefix): orders[name]["attributes"]
+                   for name in orders.keys() - self.known}
             self.known.update(orders)
             self.assertEqual((done.returncode, new), (status, stored), done.stderr)
             for message in messages:
@@ -73,15 +74,18 @@ class Exports(quorder.Test):
             self.assertEqual(done.returncode, 0, done.stderr)
         expected = {
             "#1001": ("PAID", "2024-03-05 15:00", None, {
-                "email": "c7@shop.example", "zip": "01067", "note": "Ring twice,\nthen wait", "currency": "USD",
+                "email": "c7@shop.example", "zip": "01067", "note": "Ring twice,\nthen wait",
+                "currency": "USD",
                 "goods": {"mug-red": 6, "mug-blue": 6}, "prices": {"mug-red": 950, "mug-blue": 950},
                 "total_cents": 11900}),
             "#1002": ("OPEN", "2024-03-06 23:30", None, {
-                "email": "c8@shop.example", "zip": "80331-1234", "currency": "USD", "goods": {"pot": 1, "tea": 2},
+                "email": "c8@shop.example", "zip": "80331-1234", "currency": "USD",
+                "goods": {"pot": 1, "tea": 2},
                 "prices": {"pot": 1200, "tea": 400}, "total_cents": 2000}),
             "#1003": ("PAID", "2024-03-07 14:15", None, {
                 "email": "c9@shop.example", "zip": "02134", "note": "Gift\nNo invoice", "currency": "USD",
-                "goods": {"mug-red": 2, "tea": 1}, "prices": {"mug-red": 950, "tea": 400}, "total_cents": 2800}),
+                "goods": {"mug-red": 2, "tea": 1}, "prices": {"mug-red": 950, "tea": 400},
+                "total_cents": 2800}),
             "2041": ("SHIPPED", "2024-01-15 08:30", None, {
                 "email": "c7@shop.example", "zip": "01067", "goods": {"mug-red": 2, "tea": 1},
                 "prices": {"mug-red": 950, "tea": 450}, "total_cents": 2840}),
@@ -89,10 +93,12 @@ class Exports(quorder.Test):
                 "email": "c8@shop.example", "zip": "80331", "note": "Leave at the door", "goods": {"urn": 1},
                 "prices": {"urn": 125000}, "total_cents": 125000}),
             "111-0000001-0000001": ("SHIPPED", "2024-05-02 14:03:11", "2024-05-03 08:00", {
-                "zip": "02134-1001", "currency": "USD", "goods": {"mug-red": 2, "mug-blue": 2}, "total_cents": 4199}),
+                "zip": "02134-1001", "currency": "USD", "goods": {"mug-red": 2, "mug-blue": 2},
+                "total_cents": 4199}),
             "111-0000002-0000002": ("CANCELLED", "2024-05-04 20:45", "2024-05-04 21:00", {
                 "zip": "98101", "goods": {}})}
-        self.assertEqual({name: (order["state"], order["created_at"], order["entered_at"], order["attributes"])
+        self.assertEqual({name: (order["state"], order["created_at"], order["entered_at"],
+                                 order["attributes"])
                           for name, order in self.orders("sale").items()},
                          {name: (state, utc(created), utc(entered or created), attributes)
                           for name, (state, created, entered, attributes) in expected.items()})
@@ -103,10 +109,14 @@ class Exports(quorder.Test):
                    {"1": {"goods": {"mug": 2, "tea": 1}, "pieces": 3, "cents": 2350},
                     "2": {"goods": {"mug": 1}, "pieces": 1, "cents": 950}})
         self.check("id,kg\n@1,0.1\n@1,0.2\n", "--map kg+=weight", 0, {"1": {"weight": 0.3}})
-        self.check(f"id,n\n@1,{2**63 - 1}\n@1,1\n", "--map n+=cents", 1, {}, "the sum of `cents` is too large")
-        self.check("id,s,n\n@1,,2\n@2,mug,\n@3,mug,-1\n@4,mug,0.5\n@5,1.2E+12,1\n@6,mug,2.00\n", "--map n=goods[s]", 1,
-                   {"6": {"goods": {"mug": 2}}}, "has no 's'", "'mug' of `goods` has no count", "has -1 of 'mug'")
-        self.check("id,s,p\n@1,mug,9.50\n@1,mug,8.00\n", "--map p*100=prices[s]", 1, {}, "different values of `prices`")
+        self.check(f"id,n\n@1,{2**63 - 1}\n@1,1\n", "--map n+=cents", 1, {},
+                   "the sum of `cents` is too large")
+        self.check("id,s,n\n@1,,2\n@2,mug,\n@3,mug,-1\n@4,mug,0.5\n@5,1.2E+12,1\n@6,mug,2.00\n",
+                   "--map n=goods[s]", 1,
+                   {"6": {"goods": {"mug": 2}}}, "has no 's'", "'mug' of `goods` has no count",
+                   "has -1 of 'mug'")
+        self.check("id,s,p\n@1,mug,9.50\n@1,mug,8.00\n", "--map p*100=prices[s]", 1, {},
+                   "different values of `prices`")
         self.check("id,s,p\n@1,mug,9.00\n", "--map p=prices[s]", 1, {}, "--map 'p*100=prices[s]'")
         self.check("id,goods\n" + "".join(f"@1,s{n}=1\n" for n in range(257)), "", 1, {}, "at most 256")
         self.check(",,,\nid,Item,Qty,Total\n,,,\n@1,,3,US $9.00\n@1,71,1,\n@1,72,2,\n\n1,record(s) downloaded,\n"

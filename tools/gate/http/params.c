@@ -472,8 +472,8 @@ read_body(struct exchange *exchange, struct param_error *error)
     if (object == NULL) {
         object = json_loadb((const char *)body.data, body.size,
                             JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &problem);
-        json_normalize_line_breaks(object);
     }
+    json_normalize_line_breaks(object);
     bool valid = false;
     if (object == NULL) {
         valid = param_fail(error, "body", "The body is not JSON: line %d, column %d: %.120s.",

@@ -36,6 +36,8 @@ static const struct setting settings[] = {
     {"reconnect.backoff.max.ms", "1000", FOR_BOTH, false},
     {"enable.idempotence", "true", FOR_PRODUCER, false},
     {"partitioner", "murmur2_random", FOR_PRODUCER, false}, /* As in Kafka's Java client. */
+    /* Gives each wave few, large requests. It adds no delay, because a flush ends the wait. */
+    {"linger.ms", "15", FOR_PRODUCER, false},
     {"message.timeout.ms", "30000", FOR_PRODUCER, false},
     {"message.max.bytes", "100000000", FOR_PRODUCER, false}, /* The topic's limit decides. */
     {"auto.offset.reset", "earliest", FOR_CONSUMER, false},

@@ -119,13 +119,15 @@ class Exports(quorder.Test):
                    "different values of `prices`")
         self.check("id,s,p\n@1,mug,9.00\n", "--map p=prices[s]", 1, {}, "--map 'p*100=prices[s]'")
         self.check("id,goods\n" + "".join(f"@1,s{n}=1\n" for n in range(257)), "", 1, {}, "at most 256")
-        self.check(",,,\nid,Item,Qty,Total\n,,,\n@1,,3,US $9.00\n@1,71,1,\n@1,72,2,\n\n1,record(s) downloaded,\n"
+        self.check(",,,\nid,Item,Qty,Total\n,,,\n@1,,3,US $9.00\n@1,71,1,\n@1,72,2,\n\n"
+                   "1,record(s) downloaded,\n"
                    "Seller ID : s\n", "--map Qty=goods[Item?] --map Qty+=pieces --map Total*100=cents", 0,
                    {"1": {"goods": {"71": 1, "72": 2}, "pieces": 3, "cents": 900}})
 
     def test_a_column_of_items_is_not_a_value_of_the_order(self):
         table = "id,sku,pieces\n@1,a,6\n@1,b,6\n@2,a,1\n@2,b,{}\n@3,a,5\n"
-        self.check(table.format("2"), "", 1, {"3": {"pieces": 5}}, "line 2: lines 4 and 5 of another", "pieces+=pieces")
+        self.check(table.format("2"), "", 1, {"3": {"pieces": 5}}, "line 2: lines 4 and 5 of another",
+                   "pieces+=pieces")
         self.check(table.format("1.0"), "", 0, {"1": {"pieces": 6}, "2": {"pieces": 1}, "3": {"pieces": 5}},
                    "counts once")
 
@@ -144,14 +146,16 @@ class Exports(quorder.Test):
         factor = "--map T*100=cents"
         self.check('id,T\n@1,$19.99\n@2,"$1,250.00"\n@3,-$5\n', factor, 0,
                    {"1": {"cents": 1999}, "2": {"cents": 125000}, "3": {"cents": -500}})
-        self.check("id;T\n@1;1.250,50\u00a0€\n@2;EUR 3\n", factor, 0, {"1": {"cents": 125050}, "2": {"cents": 300}})
+        self.check("id;T\n@1;1.250,50\u00a0€\n@2;EUR 3\n", factor, 0,
+                   {"1": {"cents": 125050}, "2": {"cents": 300}})
         self.check('{"id": "@1", "T": "£1,250.00"}', factor, 0, {"1": {"cents": 125000}})
         for text in "id,T\n@1,$1\n@2,1 €\n", '\n{"id": "@1", "T": "$1"}\n{"id": "@2", "T": "1 €"}':
             self.check(text, factor, 1, {}, "two currencies, $ in line 2 and EUR in line 3")
         self.check("id,T\n@1,5 KGS\n@2,$5k\n@3,($5.00)\n@4,€1.250\n@5,$.50\n", factor, 1, {})
 
     def test_one_decimal_comma_does_not_decide(self):
-        self.check('id,weight\n@1,1.250\n@2,2.500\n@3,"0,5"\n', "", 1, {"3": {"weight": 0.5}}, "--decimal-mark")
+        self.check('id,weight\n@1,1.250\n@2,2.500\n@3,"0,5"\n', "", 1, {"3": {"weight": 0.5}},
+                   "--decimal-mark")
         self.check("id;weight\n@1;1.250\n@2;2,5\n@3;0,5\n", "", 0,
                    {"1": {"weight": 1250}, "2": {"weight": 2.5}, "3": {"weight": 0.5}})
 
@@ -159,12 +163,16 @@ class Exports(quorder.Test):
         both = {"1": {"cents": 1}, "2": {"cents": 2}}
         for row in "Subtotal,1", "@1 Total,1", "id,cents", '\ufeff"id","cents"':
             self.check(f"id,cents\n@1,1\n{row}\n@2,2\n", "", 0, both, "Ignoring line 3")
-        self.check("id,cents,text\n@1,1,\nTotal,3,EUR\n@2,2,\n", "", 1, both, "line 3: the row seems to have totals")
-        self.check("id,cents\n@1,1\ncents,id\n2,@2\n", "", 1, {}, "a second header with other columns in line 3")
-        self.check("@3,3\n@4,4\nid,cents\n@1,1\n@2,2\n", "", 0, both, "Ignoring lines 1 to 2 above the header")
+        self.check("id,cents,text\n@1,1,\nTotal,3,EUR\n@2,2,\n", "", 1, both,
+                   "line 3: the row seems to have totals")
+        self.check("id,cents\n@1,1\ncents,id\n2,@2\n", "", 1, {},
+                   "a second header with other columns in line 3")
+        self.check("@3,3\n@4,4\nid,cents\n@1,1\n@2,2\n", "", 0, both,
+                   "Ignoring lines 1 to 2 above the header")
 
     def test_cells_that_are_not_values(self):
-        self.check("id,text,due\n@1,NULL,\\N\n@2,'NULL,\n@3,'01067,\n@4,=\"007\",\n@5,'24,\n@6,Null,\n", "", 0,
+        self.check("id,text,due\n@1,NULL,\\N\n@2,'NULL,\n@3,'01067,\n@4,=\"007\",\n@5,'24,\n@6,Null,\n", "",
+                   0,
                    {"1": {}, "2": {"text": "NULL"}, "3": {"text": "01067"}, "4": {"text": "007"},
                     "5": {"text": "'24"}, "6": {"text": "Null"}}, "such as NULL as empty, first in line 2")
         self.check('id\ttext\n@1\t"Big" mug\n', "", 0, {"1": {"text": '"Big" mug'}})
@@ -175,28 +183,35 @@ class Exports(quorder.Test):
         for options, cells in (
                 ("", {"6/10/2024 5:56": "2024-06-10 05:56", "4/22/2024 17:40": "2024-04-22 17:40"}),
                 ("", {"06/10/24": "2024-10-06 00:00", "22/04/24 12:05 am": "2024-04-22 00:05"}),
-                ("", {"14-Nov-24": "2024-11-14 00:00", "Sep-04-99": "1999-09-04 00:00", "3/3/2024": "2024-03-03 00:00",
-                      "Jun 9, 2024 2:15:00\u202fPM": "2024-06-09 14:15", "2.1.24, 12:00 PM": "2024-01-02 12:00"}),
+                ("", {"14-Nov-24": "2024-11-14 00:00", "Sep-04-99": "1999-09-04 00:00",
+                      "3/3/2024": "2024-03-03 00:00",
+                      "Jun 9, 2024 2:15:00\u202fPM": "2024-06-09 14:15",
+                      "2.1.24, 12:00 PM": "2024-01-02 12:00"}),
                 ("--date-order mdy", {"12/1/10 8:26": "2010-12-01 08:26"}),
                 ("--date-order ymd --time-zone +05:30", {"24/11/14 6:00": "2024-11-14 00:30"}),
                 ("--time-zone America/Los_Angeles", {
                     "2024-01-01": "2024-01-01 08:00", "2024-11-03 01:30 PDT": "2024-11-03 08:30",
                     "2024-11-03 01:30 PST": "2024-11-03 09:30", "2024-07-01T10:00Z": "2024-07-01 10:00"})):
             stored = {str(n): {"due": utc(time)} for n, time in enumerate(cells.values())}
-            self.check("id;due\n" + "".join(f"@{n};{cell}\n" for n, cell in enumerate(cells)), options, 0, stored)
-            self.check(json.dumps([{"id": f"@{n}", "due": cell} for n, cell in enumerate(cells)]), options, 0, stored)
+            self.check("id;due\n" + "".join(f"@{n};{cell}\n" for n, cell in enumerate(cells)), options, 0,
+                       stored)
+            self.check(json.dumps([{"id": f"@{n}", "due": cell} for n, cell in enumerate(cells)]), options, 0,
+                       stored)
         for options, cells, message in (
                 ("", ("6/10/2024",), "--date-order"), ("", ("24/11/14", "24/11/15"), "--date-order"),
                 ("", ("4/22/2024", "22/4/2024", "1/2/2024"), "write all in one form"),
-                ("--date-order dmy", ("4/22/2024",), "does not exist"), ("", ("2024-01-01 13:00 PM",), "not a time"),
+                ("--date-order dmy", ("4/22/2024",), "does not exist"),
+                ("", ("2024-01-01 13:00 PM",), "not a time"),
                 ("", ("2024-01-01 10:00 PST",), "--time-zone"),
                 ("--time-zone Europe/Berlin", ("2024-03-31 02:30", "2024-10-27 02:30"), "occurs twice")):
-            self.check("id;due\n" + "".join(f"@{n};{cell}\n" for n, cell in enumerate(cells)), options, 1, {}, message)
+            self.check("id;due\n" + "".join(f"@{n};{cell}\n" for n, cell in enumerate(cells)), options, 1, {},
+                       message)
         self.check("id\n@1\n", "--time-zone Europe/Berln", 2, {}, "not 'Europe/Berln'")
 
     def test_json_keys(self):
         text = '{"id": "@1", "a": 1, "by": {"id": 7}}\n{"id": "@2", "b": 2, "lines": [{"n": 2}, {"n": 2}]}'
-        self.check(text, "--map by.id=text --map lines.n+=pieces", 0, {"1": {"text": "7"}, "2": {"pieces": 4}},
+        self.check(text, "--map by.id=text --map lines.n+=pieces", 0,
+                   {"1": {"text": "7"}, "2": {"pieces": 4}},
                    "has no attribute: a, b.")
         self.check(text, "--map lines.n=pieces", 1, {"1": {}}, "has a value for each item")
 

@@ -207,7 +207,29 @@ machine_creation_requires(const struct machine *machine, uint16_t attribute)
     return always;
 }
 
+bool
+machine_creation_allows(const struct machine *machine, uint16_t attribute)
+{
+    const struct definition *definition = &machine->definition;
+    bool allows =
+        machine_attribute_required(machine, attribute) || definition->creations_count == 0;
+    for (uint32_t i = 0; i < definition->creations_count; i++) {
+        const struct definition_rule *rule = &definition->rules[definition->creations[i].rule];
+        allows = allows || !rule->accepts_given || set_contains(&rule->requires, attribute) ||
+                 set_contains(&rule->accepts, attribute);
+    }
+    return allows;
+}
+
 /* -- States ---------------------------------------------------------------------------------- */
+
+bool
+machine_state_has(const struct machine *machine, uint16_t state, uint16_t attribute)
+{
+    QO_PRE(state < machine->definition.states_count);
+    QO_PRE(attribute < machine->definition.attributes_count);
+    return set_contains(&machine->definition.states[state].has, attribute);
+}
 
 bool
 machine_state_holds(const struct machine *machine, uint16_t state, uint16_t kind)

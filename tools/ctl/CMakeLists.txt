@@ -9,6 +9,8 @@ add_library(qo_ctl STATIC
     diagrams/write.c
     files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
     files/needs.c files/refused.c files/replays.c files/send.c files/writes.c
+    generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c generate/names.c
+    generate/python.c generate/typescript.c generate/writer.c
     machines/cache.c machines/check.c machines/definitions.c machines/flow.c
     machines/flow_run.c machines/kept.c machines/machines.c machines/test.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c

@@ -169,6 +169,15 @@ const struct command commands[] = {
      "  #> wait 30m\n"
      "  #> o-1 = CANCELLED\n",
      run_machine_test},
+    {"machine", "generate", "FILE ...", 1, (int)QO_DEFINITIONS_MAX,
+     OWN(KEY_ENCODING) | OWN(KEY_LANGUAGE) | OWN(KEY_OUT) | OWN(KEY_PACKAGE) | OWN(KEY_CHECK),
+     "Generate types and functions from definitions, without a server.",
+     "  quorderctl machine generate machines/*.yaml --language typescript --out src/machines\n"
+     "  quorderctl machine generate order.yaml --language go --out shop --package shop --check\n\n"
+     "Of several versions of a machine, the highest is used. Name all machines of the folder in "
+     "one\n"
+     "command: it removes the files that it has generated there for other machines.\n",
+     run_machine_generate},
     {"machine", "put", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
      "Upload definitions to the cluster, lower versions first.",
      "  quorderctl machine put cluster/machines/order.yaml\n"

@@ -54,6 +54,7 @@ int run_order_send(struct ctl *ctl);
 int run_order_export(struct ctl *ctl);
 int run_machine_check(struct ctl *ctl);
 int run_machine_test(struct ctl *ctl);
+int run_machine_generate(struct ctl *ctl);
 int run_machine_put(struct ctl *ctl);
 int run_machine_list(struct ctl *ctl);
 int run_machine_get(struct ctl *ctl);

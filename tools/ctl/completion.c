@@ -157,6 +157,7 @@ print_body(const char *words, const char *count, int first)
            "        -o|--output) reply='table json yaml jsonl' value=yes ;;\n"
            "        --consistency) reply='linearizable local' value=yes ;;\n"
            "        -f|--format) reply='dot mermaid svg' value=yes ;;\n"
+           "        --language) reply='go java typescript python' value=yes ;;\n"
            "        -m|--machine) reply=$(\"${ask[@]}\" machines) value=yes ;;\n"
            "        -s|--state|--expect-state) value=yes\n"
            "            reply=$(\"${ask[@]}\" states \"${machine:-$first}\") ;;\n"

@@ -107,6 +107,9 @@ enum ctl_key {
     KEY_REVOKE_OLD,
     KEY_KEY,
     KEY_KIND,
+    KEY_LANGUAGE,
+    KEY_OUT,
+    KEY_PACKAGE,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
@@ -169,6 +172,8 @@ struct ctl {
     int64_t since_us;     /* For `consumer reset`. */
     const char *key_path; /* For `consumer secret`. */
     bool waits;           /* `order take` has found no order; its next requests wait for one. */
+
+    const char *language, *out, *package; /* For `machine generate`. */
 
     /* Options of `access put`. */
     const char *may; /* Rights, separated by commas. */

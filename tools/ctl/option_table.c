@@ -136,6 +136,9 @@ const struct option_spec option_specs[] = {
     {KEY_REVOKE_OLD, 0, "revoke-old", NULL, "keep only the newest token, and create none"},
     {KEY_KEY, 0, "key", "FILE", "key of the gateways (their --webhook-key); required"},
     {KEY_KIND, 0, "kind", "KIND", "kind of the resources, if the file does not name it"},
+    {KEY_LANGUAGE, 0, "language", "LANGUAGE", "go, java, typescript or python; required"},
+    {KEY_OUT, 0, "out", "DIR", "folder for the generated files; required"},
+    {KEY_PACKAGE, 0, "package", "NAME", "package of the Go or Java code (default: machines)"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
@@ -169,6 +172,8 @@ static const struct {
     {run_order_forget, KEY_MACHINE, "forget all orders of this machine that --match selects"},
     {run_order_forget, KEY_REASON, "reason; stored with the event, and required without --dry-run"},
     {run_order_forget, KEY_DRY_RUN, "show the attributes and orders, but erase nothing"},
+    {run_machine_generate, KEY_CHECK,
+     "write nothing; exit with 1 if files are missing or outdated"},
     {run_keep_hold, KEY_MACHINE, "keep only the data of this machine"},
     {run_backup_create, KEY_FORCE, "replace an existing file"},
     {run_order_refusals, KEY_ID, "only this order"},

@@ -56,7 +56,11 @@ struct machine_roles machine_creation_roles(const struct machine *machine, uint3
 /* Whether a command that creates an order must send the attribute, whichever entry of `create`
  * applies. The command need not send an attribute that the entry itself sets. */
 bool machine_creation_requires(const struct machine *machine, uint16_t attribute);
+/* Whether some entry of `create` lets a command send the attribute. */
+bool machine_creation_allows(const struct machine *machine, uint16_t attribute);
 
+/* Whether the attribute is listed under `has` of the state. */
+bool machine_state_has(const struct machine *machine, uint16_t state, uint16_t attribute);
 /* Whether an order in `state` holds resources of the given kind. */
 bool machine_state_holds(const struct machine *machine, uint16_t state, uint16_t kind);
 

@@ -1,0 +1,350 @@
+/*
+ * Writes one Go package, with a file for each machine and one for shared code. The types of a
+ * machine begin with its name. Mandatory attributes are parameters, because a missing field would
+ * compile.
+ *
+ * Thread: any.
+ */
+#include "generate/writer.h"
+
+#define KEYWORDS                                                                                   \
+    "break case chan const continue default defer else fallthrough for func go goto if import "    \
+    "interface map package range return select struct switch type var"
+
+static const char reserved_parameters[] =
+    KEYWORDS " attributes c ctx id nil optional options quorder";
+/* `go vet` expects certain signatures for all but the first. */
+static const char reserved_methods[] =
+    "Get GobDecode GobEncode MarshalJSON MarshalXML ReadByte ReadRune UnmarshalJSON UnmarshalXML "
+    "UnreadByte UnreadRune WriteByte";
+
+static const char *const types[] = {
+    [MACHINE_STRING] = "string",
+    [MACHINE_INTEGER] = "int64",
+    [MACHINE_NUMBER] = "float64",
+    [MACHINE_BOOLEAN] = "bool",
+    [MACHINE_TIMESTAMP] = "time.Time",
+    [MACHINE_LIST] = "[]any",
+    [MACHINE_MAP] = "map[string]any",
+    [MACHINE_COUNTS] = "map[string]int64",
+    [MACHINE_AMOUNTS] = "map[string]int64",
+};
+
+static const char shared[] =
+    "import (\n\t\"slices\"\n\n\t\"quorder.example/quorder\"\n)\n"
+    "\n// Ptr returns a pointer to a value, for an optional attribute.\n"
+    "func Ptr[T any](value T) *T { return &value }\n"
+    "\n// An attributeReader converts attributes, and records whether all of them fit their "
+    "types.\n"
+    "type attributeReader struct {\n\tattributes quorder.Attributes\n\tfits       bool\n}\n"
+    "\nfunc readAttribute[T any](r *attributeReader, name string, into *T) {\n"
+    "\tvalue, ok := quorder.Attribute[T](r.attributes, name)\n"
+    "\t*into = value\n"
+    "\tr.fits = r.fits && (ok || r.attributes[name] == nil)\n}\n"
+    "\nfunc (r *attributeReader) checkEnum(name string, values ...string) {\n"
+    "\tvalue, ok := r.attributes[name].(string)\n"
+    "\tr.fits = r.fits && (!ok || slices.Contains(values, value))\n}\n"
+    "\nfunc (r *attributeReader) require(names ...string) {\n"
+    "\tfor _, name := range names {\n"
+    "\t\tr.fits = r.fits && r.attributes[name] != nil\n\t}\n}\n";
+
+/* The identifiers of one machine. */
+struct unit {
+    struct writer *writer;
+    const struct model *model;
+    struct scope *package;
+    const char *order, *machine, *state, *attributes, *client, *parse;
+    const char **enums, **fields, **removers, **parameters;
+};
+
+static const char *
+declare(const struct unit *unit, const char *prefix, const char *suffix)
+{
+    return scope_add(unit->package,
+                     arena_format(&unit->writer->arena, "%s%s%s", prefix, unit->order, suffix));
+}
+
+static const char *
+type_of(const struct unit *unit, uint32_t i, bool is_optional)
+{
+    const char *type =
+        unit->enums[i] != NULL ? unit->enums[i] : types[unit->model->attributes[i].type];
+    bool has_nil = type[0] == '[' || strncmp(type, "map[", 4) == 0;
+    return arena_format(&unit->writer->arena, "%s%s", is_optional && !has_nil ? "*" : "", type);
+}
+
+/* Writes two columns as gofmt aligns them, and skips the rows whose name is NULL. */
+static void
+emit_columns(struct writer *writer, const char *const *names, const char *const *rests,
+             uint32_t count)
+{
+    size_t width = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        width = names[i] != NULL && strlen(names[i]) > width ? strlen(names[i]) : width;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (names[i] != NULL) {
+            emit(writer, "\t%-*s %s\n", (int)width, names[i], rests[i]);
+        }
+    }
+}
+
+static void
+emit_constants(const struct unit *unit, const char *type, const char *const *values, uint32_t count)
+{
+    struct writer *writer = unit->writer;
+    const struct name_form form = {.style = STYLE_GO_PASCAL, .prefix = type};
+    const char **rests = names_alloc(&writer->arena, count);
+    for (uint32_t i = 0; i < count; i++) {
+        rests[i] = arena_format(&writer->arena, "%s = \"%s\"", type, values[i]);
+    }
+    emit(writer, "type %s string\n\n// The values of %s.\nconst (\n", type, type);
+    emit_columns(writer, scope_add_all(unit->package, form, values, count), rests, count);
+    emit(writer, ")\n");
+}
+
+static void
+emit_types(const struct unit *unit)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    const char **field_types = names_alloc(&writer->arena, model->attributes_count);
+    emit(writer, "\n// %s is the name of the machine.\nconst %s = \"%s\"\n", unit->machine,
+         unit->machine, model->name);
+    const char *version = declare(unit, "", "MachineVersion");
+    emit(writer, "\n// %s is the version that these types describe.\nconst %s = %u\n", version,
+         version, model->version);
+    emit(writer, "\n// %s is a state of the machine.\n", unit->state);
+    emit_constants(unit, unit->state, model->state_names, model->states_count);
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        field_types[i] = type_of(unit, i, !model->attributes[i].always);
+        if (unit->enums[i] != NULL) {
+            emit(writer, "\n// %s is a value of the attribute %s.\n", unit->enums[i],
+                 model->attribute_names[i]);
+            emit_constants(unit, unit->enums[i], model->attributes[i].values,
+                           model->attributes[i].values_count);
+        }
+    }
+    emit(writer, "\n// %s are the attributes of an order; nil if absent.\ntype %s struct {\n",
+         unit->attributes, unit->attributes);
+    emit_columns(writer, unit->fields, field_types, model->attributes_count);
+    emit(writer,
+         "}\n\n// %s is an order of the machine. If it does not fit these types, Known is false, "
+         "and\n// State and Attributes are empty. Raw always has the real state and all "
+         "attributes.\ntype %s struct {\n\tID         string\n\tVersion    int64\n"
+         "\tKnown      bool\n\tState      %s\n\tAttributes %s\n\tRaw        quorder.Order\n}\n",
+         unit->order, unit->order, unit->state, unit->attributes);
+    emit(writer,
+         "\n// %s creates, changes and reads the orders of the machine.\n"
+         "type %s struct{ client *quorder.Client }\n",
+         unit->client, unit->client);
+    const char *constructor = declare(unit, "New", "Client");
+    emit(writer,
+         "\n// %s returns a typed view of a client.\n"
+         "func %s(client *quorder.Client) %s {\n\treturn %s{client}\n}\n",
+         constructor, constructor, unit->client, unit->client);
+}
+
+/* Writes the struct for the optional attributes of a method, and returns its name. */
+static const char *
+emit_optional_type(const struct unit *unit, const struct model_function *function,
+                   const char *method)
+{
+    struct writer *writer = unit->writer;
+    const char *type = declare(unit, "", arena_format(&writer->arena, "%sOptional", method));
+    const char **names = names_alloc(&writer->arena, 2 * unit->model->attributes_count);
+    const char **rests = names_alloc(&writer->arena, 2 * unit->model->attributes_count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
+        if (model_is_optional(function->uses[i])) {
+            names[count] = unit->fields[i];
+            rests[count++] = type_of(unit, i, true);
+        }
+        if (function->uses[i] == USE_REMOVABLE) {
+            names[count] = unit->removers[i];
+            rests[count++] = "bool";
+        }
+    }
+    emit(writer, "\n// %s has the optional attributes of %s; nil is not sent.\ntype %s struct {\n",
+         type, method, type);
+    emit_columns(writer, names, rests, count);
+    emit(writer, "}\n");
+    return type;
+}
+
+static void
+emit_assignments(const struct unit *unit, const struct model_function *function)
+{
+    struct writer *writer = unit->writer;
+    emit(writer, "\tattributes := quorder.Attributes{}\n");
+    for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
+        if (function->uses[i] == USE_MANDATORY) {
+            emit(writer, "\tattributes[\"%s\"] = %s\n", unit->model->attribute_names[i],
+                 unit->parameters[i]);
+        }
+    }
+    for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
+        const char *key = unit->model->attribute_names[i];
+        if (!model_is_optional(function->uses[i])) {
+            continue;
+        }
+        emit(writer, "\tif optional.%s != nil {\n\t\tattributes[\"%s\"] = optional.%s\n\t}",
+             unit->fields[i], key, unit->fields[i]);
+        if (function->uses[i] == USE_REMOVABLE) {
+            emit(writer, " else if optional.%s {\n\t\tattributes[\"%s\"] = nil\n\t}",
+                 unit->removers[i], key);
+        }
+        emit(writer, "\n");
+    }
+}
+
+static void
+emit_method(const struct unit *unit, const struct model_function *function, const char *name)
+{
+    struct writer *writer = unit->writer;
+    const char *optional = function->has_optional ? emit_optional_type(unit, function, name) : NULL;
+    const char *attributes = "nil";
+    emit(writer, "\n// %s %s\nfunc (c %s) %s(ctx context.Context, id string", name,
+         function->summary, unit->client, name);
+    for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
+        if (function->uses[i] == USE_MANDATORY) {
+            emit(writer, ", %s %s", unit->parameters[i], type_of(unit, i, false));
+        }
+    }
+    if (optional != NULL) {
+        emit(writer, ", optional %s", optional);
+    }
+    emit(writer, ", options ...quorder.Option) (quorder.Receipt, error) {\n");
+    if (function->has_mandatory || function->has_optional) {
+        emit_assignments(unit, function);
+        attributes = "attributes";
+    }
+    if (function->event == NULL) {
+        emit(writer, "\treturn c.client.Create(ctx, id, %s, %s, options...)\n}\n", unit->machine,
+             attributes);
+    } else {
+        emit(writer, "\treturn c.client.Send(ctx, id, \"%s\", %s, options...)\n}\n",
+             function->event, attributes);
+    }
+}
+
+static void
+emit_reading(const struct unit *unit)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    emit(writer,
+         "\n// Get reads an order.\nfunc (c %s) Get(ctx context.Context, id string, options "
+         "...quorder.Option) (%s, error) {\n\traw, err := c.client.Get(ctx, id, options...)\n"
+         "\tif err != nil {\n\t\treturn %s{}, err\n\t}\n\treturn %s(raw), nil\n}\n",
+         unit->client, unit->order, unit->order, unit->parse);
+    emit(writer,
+         "\n// %s converts an order from any call of the client.\n"
+         "func %s(raw quorder.Order) %s {\n\tvar attributes %s\n"
+         "\tr := &attributeReader{attributes: raw.Attributes, fits: raw.Machine == %s}\n",
+         unit->parse, unit->parse, unit->order, unit->attributes, unit->machine);
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        const struct model_attribute *attribute = &model->attributes[i];
+        emit(writer, "\treadAttribute(r, \"%s\", &attributes.%s)\n", model->attribute_names[i],
+             unit->fields[i]);
+        if (attribute->type == MACHINE_ENUM) {
+            emit(writer, "\tr.checkEnum(\"%s\", ", model->attribute_names[i]);
+            emit_names(writer, attribute->values, attribute->values_count, "\"", ", ");
+            emit(writer, ")\n");
+        }
+    }
+    emit(writer, "\tswitch raw.State {\n");
+    for (uint32_t i = 0; i < model->states_count; i++) {
+        emit(writer, "\tcase \"%s\":\n\t\tr.require(", model->state_names[i]);
+        (void)emit_has(writer, model, i, "\"", ", ");
+        emit(writer, ")\n");
+    }
+    emit(writer,
+         "\tdefault:\n\t\tr.fits = false\n\t}\n"
+         "\torder := %s{ID: raw.ID, Version: raw.Version, Known: r.fits, Raw: raw}\n"
+         "\tif order.Known {\n\t\torder.State, order.Attributes = %s(raw.State), attributes\n\t}\n"
+         "\treturn order\n}\n",
+         unit->order, unit->state);
+}
+
+static void
+name_unit(struct unit *unit)
+{
+    const struct model *model = unit->model;
+    const char *const *names = model->attribute_names;
+    uint32_t count = model->attributes_count;
+    struct scope fields = writer_scope(unit->writer, "");
+    struct scope parameters = writer_scope(unit->writer, reserved_parameters);
+    struct name_form form = {.style = STYLE_GO_PASCAL};
+    unit->machine = declare(unit, "", "Machine");
+    unit->state = declare(unit, "", "State");
+    unit->attributes = declare(unit, "", "Attributes");
+    unit->client = declare(unit, "", "Client");
+    unit->parse = declare(unit, "Parse", "");
+    unit->fields = scope_add_all(&fields, form, names, count);
+    unit->removers = names_alloc(&unit->writer->arena, count);
+    for (uint32_t i = 0; i < count; i++) {
+        unit->removers[i] =
+            scope_add(&fields, arena_format(&unit->writer->arena, "Remove%s", unit->fields[i]));
+    }
+    form.prefix = unit->order;
+    unit->enums = scope_add_all(unit->package, form, model->enum_names, count);
+    unit->parameters =
+        scope_add_all(&parameters, (struct name_form){.style = STYLE_GO_CAMEL}, names, count);
+}
+
+static void
+emit_unit(struct unit *unit)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    struct scope scope = writer_scope(writer, reserved_methods);
+    const char **methods = scope_add_all(&scope, (struct name_form){.style = STYLE_GO_PASCAL},
+                                         model->function_names, model->functions_count);
+    bool has_times = false;
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        has_times = has_times || model->attributes[i].type == MACHINE_TIMESTAMP;
+    }
+    name_unit(unit);
+    emit(writer, "\npackage %s\n\nimport (\n\t\"context\"\n%s\n\t\"quorder.example/quorder\"\n)\n",
+         writer->package, has_times ? "\t\"time\"\n" : "");
+    /* gofmt would reformat a doc comment, and `go vet` inspects comments before `package`. */
+    emit_heading(writer, model);
+    emit_types(unit);
+    for (uint32_t i = 0; i < model->functions_count; i++) {
+        emit_method(unit, &model->functions[i], methods[i]);
+    }
+    emit_reading(unit);
+}
+
+static void
+write_go(struct writer *writer)
+{
+    /* File names have `-`, because endings such as `_test` and `_linux` have a meaning in Go. */
+    const char **stems =
+        writer_file_stems(writer, (struct name_form){.style = STYLE_KEBAB}, "quorder");
+    struct scope package = writer_scope(writer, "Ptr");
+    const char **orders = scope_add_all(&package, (struct name_form){.style = STYLE_GO_PASCAL},
+                                        writer->machine_names, writer->models_count);
+    for (uint32_t i = 0; i < writer->models_count; i++) {
+        struct unit unit = {
+            .writer = writer, .model = &writer->models[i], .package = &package, .order = orders[i]};
+        writer_start_file(writer, stems[i]);
+        emit_unit(&unit);
+    }
+    writer_start_file(writer, "quorder");
+    emit(writer, "\npackage %s\n\n%s", writer->package, shared);
+}
+
+static bool
+is_go_package(const char *package)
+{
+    return is_identifier(bytes_text(package), KEYWORDS " _");
+}
+
+const struct language language_go = {.name = "go",
+                                     .extension = ".go",
+                                     .comment = "//",
+                                     .accepts_package = is_go_package,
+                                     .package_example = "shop",
+                                     .write = write_go};

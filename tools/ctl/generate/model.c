@@ -1,0 +1,156 @@
+/* See model.h. Thread: any. */
+#include "generate/model.h"
+
+#include "generate/names.h"
+#include "machine/outline.h"
+
+static const char *
+copy_name(struct arena *arena, struct bytes name)
+{
+    return arena_format(arena, "%.*s", BYTES_FORMAT(name));
+}
+
+static bool
+admits_clients(struct machine_roles roles)
+{
+    return !roles.given || roles.count > 0;
+}
+
+static void
+add_states(struct arena *arena, const struct machine *machine, struct model *model)
+{
+    model->states = arena_zalloc(arena, model->states_count * sizeof *model->states);
+    model->state_names = names_alloc(arena, model->states_count);
+    for (uint16_t state = 0; state < machine_state_count(machine); state++) {
+        model->state_names[state] = copy_name(arena, machine_state_name(machine, state));
+        for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+            bool erasable =
+                machine_state_final(machine, state) && machine_attribute_personal(machine, i);
+            model->states[state].has[i] = !erasable && (machine_attribute_required(machine, i) ||
+                                                        machine_state_has(machine, state, i));
+        }
+    }
+}
+
+static void
+add_attributes(struct arena *arena, const struct machine *machine, struct model *model)
+{
+    model->attributes = arena_zalloc(arena, model->attributes_count * sizeof *model->attributes);
+    model->attribute_names = names_alloc(arena, model->attributes_count);
+    model->enum_names = names_alloc(arena, model->attributes_count);
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct model_attribute *attribute = &model->attributes[i];
+        model->attribute_names[i] = copy_name(arena, machine_attribute_name(machine, i));
+        attribute->type = machine_attribute_type(machine, i);
+        model->enum_names[i] = attribute->type == MACHINE_ENUM ? model->attribute_names[i] : NULL;
+        attribute->values_count = machine_enum_count(machine, i);
+        attribute->values = names_alloc(arena, attribute->values_count);
+        for (uint32_t value = 0; value < attribute->values_count; value++) {
+            attribute->values[value] = copy_name(arena, machine_enum_value(machine, i, value));
+        }
+        attribute->always = true;
+        for (uint32_t state = 0; state < model->states_count; state++) {
+            attribute->always = attribute->always && model->states[state].has[i];
+        }
+    }
+}
+
+static void
+add_function(struct model *model, struct model_function *function)
+{
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        function->has_mandatory = function->has_mandatory || function->uses[i] == USE_MANDATORY;
+        function->has_optional = function->has_optional || model_is_optional(function->uses[i]);
+    }
+    model->function_names[model->functions_count] =
+        function->event != NULL ? function->event : "create";
+    model->functions[model->functions_count++] = *function;
+}
+
+static void
+add_creation(const struct machine *machine, struct model *model)
+{
+    struct model_function function = {.summary = "creates an order."};
+    bool is_public = machine_creations_count(machine) == 0;
+    for (uint32_t i = 0; i < machine_creations_count(machine); i++) {
+        is_public = is_public || admits_clients(machine_creation_roles(machine, i));
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        if (machine_creation_requires(machine, i)) {
+            function.uses[i] = USE_MANDATORY;
+        } else if (machine_creation_allows(machine, i)) {
+            function.uses[i] = USE_OPTIONAL;
+        }
+    }
+    if (is_public) {
+        add_function(model, &function);
+    }
+}
+
+/* Merges one more way of an event into the uses of its earlier ways. */
+static void
+merge_way(const struct machine *machine, uint32_t way, bool is_first, enum model_use *uses)
+{
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        bool needs = machine_way_requires(machine, way, i);
+        if (needs && (is_first || uses[i] == USE_MANDATORY)) {
+            uses[i] = USE_MANDATORY;
+        } else if (needs || uses[i] != USE_NONE || machine_way_accepts(machine, way, i)) {
+            bool stays =
+                machine_attribute_required(machine, i) || machine_attribute_immutable(machine, i);
+            uses[i] = stays ? USE_OPTIONAL : USE_REMOVABLE;
+        }
+    }
+}
+
+static void
+add_event(struct arena *arena, const struct machine *machine, uint16_t event, struct model *model)
+{
+    struct model_function function = {.event =
+                                          copy_name(arena, machine_event_name(machine, event))};
+    struct buf sources = {0};
+    bool is_public = false;
+    int32_t last_source = -1;
+    for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+        struct machine_way way = machine_way(machine, i);
+        if (way.event != event) {
+            continue;
+        }
+        is_public = is_public || admits_clients(machine_way_roles(machine, i));
+        merge_way(machine, i, last_source < 0, function.uses);
+        if (way.from != last_source) {
+            const char *source = model->state_names[way.from];
+            buf_append(&sources, " or ", last_source < 0 ? 0 : 4);
+            buf_append(&sources, source, strlen(source));
+        }
+        last_source = way.from;
+    }
+    if (is_public) {
+        function.summary = arena_format(arena, "sends the event %s to an order in %.*s.",
+                                        function.event, BYTES_FORMAT(buf_bytes(&sources)));
+        add_function(model, &function);
+    }
+    buf_free(&sources);
+}
+
+struct model
+model_of(struct arena *arena, const struct machine *machine)
+{
+    uint32_t functions_max = machine_event_count(machine) + 1U;
+    struct model model = {
+        .name = copy_name(arena, machine_name(machine)),
+        .version = machine_version(machine),
+        .description = machine_description(machine),
+        .attributes_count = machine_attribute_count(machine),
+        .states_count = machine_state_count(machine),
+        .functions = arena_zalloc(arena, functions_max * sizeof(struct model_function)),
+        .function_names = names_alloc(arena, functions_max),
+    };
+    add_states(arena, machine, &model);
+    add_attributes(arena, machine, &model);
+    add_creation(machine, &model);
+    for (uint16_t event = 0; event < machine_event_count(machine); event++) {
+        add_event(arena, machine, event, &model);
+    }
+    return model;
+}

@@ -1,0 +1,58 @@
+/*
+ * model: the parts of a machine from which code is generated, independent of the language.
+ *
+ * Names consist of the characters [A-Za-z0-9_.:-], so they need no escapes in a string literal or a
+ * comment. Only the description can contain other characters. All lists are sorted by name, except
+ * that the creation is the first function.
+ *
+ * Thread: any. Memory: a model is in the arena, and its description belongs to the machine.
+ */
+#ifndef CTL_GENERATE_MODEL_H
+#define CTL_GENERATE_MODEL_H
+
+#include "common/arena.h"
+#include "machine/machine.h"
+
+struct model_attribute {
+    enum machine_type type;
+    bool always;         /* Orders have it in every state. */
+    const char **values; /* Of an enum. */
+    uint32_t values_count;
+};
+
+/* How a function takes an attribute. A removable one is optional, and nil removes it. */
+enum model_use { USE_NONE, USE_MANDATORY, USE_OPTIONAL, USE_REMOVABLE };
+
+/* The creation, or an event that clients may send. */
+struct model_function {
+    const char *event;   /* NULL for the creation. */
+    const char *summary; /* A sentence without its subject: "creates an order." */
+    enum model_use uses[QO_DECLARED_ATTRIBUTES_MAX];
+    bool has_mandatory, has_optional;
+};
+
+struct model_state {
+    bool has[QO_DECLARED_ATTRIBUTES_MAX]; /* The attributes that every order in the state has. */
+};
+
+struct model {
+    const char *name;
+    uint32_t version;
+    struct bytes description;
+    uint32_t attributes_count, states_count, functions_count;
+    struct model_attribute *attributes;
+    struct model_state *states;
+    struct model_function *functions;
+    const char **attribute_names, **state_names, **function_names;
+    const char **enum_names; /* Like `attribute_names`, but NULL for other types than enum. */
+};
+
+struct model model_of(struct arena *arena, const struct machine *machine);
+
+static inline bool
+model_is_optional(enum model_use use)
+{
+    return use == USE_OPTIONAL || use == USE_REMOVABLE;
+}
+
+#endif

@@ -1,0 +1,324 @@
+/*
+ * Writes a Python module for each machine. Attributes are keyword arguments.
+ *
+ * Thread: any.
+ */
+#include <ctype.h>
+
+#include "generate/writer.h"
+
+#define KEYWORDS                                                                                   \
+    "and as assert async await break class continue def del elif else except finally for from "    \
+    "global if import in is lambda nonlocal not or pass raise return try while with yield "
+/* The names in annotations, which a function or a field would hide. */
+#define TYPE_NAMES "bool datetime float int object quorder str "
+
+static const char reserved_functions[] =
+    KEYWORDS TYPE_NAMES "all dataclass dict get_args get_order isinstance list parse_order "
+                        "property timedelta timezone tuple type";
+static const char reserved_attributes[] = KEYWORDS TYPE_NAMES "client id self";
+static const char reserved_types[] =
+    "Any Attributes Callable Dict Enum False Final List Literal Mapping None Optional Order "
+    "OverflowError Protocol Sequence State True Tuple TypeVar Union Unknown ValueError ABSENT "
+    "MACHINE VERSION";
+/* If the folder is on the module path, these modules would hide those that the client imports. */
+static const char reserved_modules[] = KEYWORDS
+    "abc array ast asyncio base64 builtins codecs collections concurrent contextlib copy "
+    "dataclasses datetime email enum errno functools heapq importlib inspect io itertools json "
+    "keyword locale logging math msgpack numbers operator os pathlib platform queue quorder random "
+    "re secrets select selectors shutil signal site socket ssl stat string struct subprocess sys "
+    "tempfile threading time token tokenize traceback types typing typing_extensions uuid warnings";
+
+static const struct {
+    const char *check, *read, *sent;
+} types[] = {
+    [MACHINE_STRING] = {"str", "str", "str"},
+    [MACHINE_INTEGER] = {"int", "int", "int"},
+    [MACHINE_NUMBER] = {"float", "float", "float"},
+    [MACHINE_BOOLEAN] = {"bool", "bool", "bool"},
+    [MACHINE_TIMESTAMP] = {"datetime", "datetime", "datetime"},
+    [MACHINE_LIST] = {"list", "List[Any]", "Union[List[Any], Tuple[Any, ...]]"},
+    [MACHINE_MAP] = {"dict", "Dict[str, Any]", "Dict[str, Any]"},
+    [MACHINE_COUNTS] = {"_COUNTS", "Dict[str, int]", "Dict[str, int]"},
+    [MACHINE_AMOUNTS] = {"_COUNTS", "Dict[str, int]", "Dict[str, int]"},
+};
+
+static const struct {
+    const char *name, *type;
+    bool for_creation, for_event;
+} options[] = {
+    {"request_id", "str", true, true},
+    {"expect_version", "int", false, true},
+    {"expect_state", "State", false, true},
+    {"machine_version", "int", true, false},
+    {"first_of", "Mapping[str, Sequence[Any]]", true, true},
+    {"actor", "str", true, true},
+    {"reason", "str", true, true},
+    {"trace", "str", true, true},
+    {"timeout", "float", true, true},
+};
+enum { OPTIONS_COUNT = sizeof options / sizeof options[0] };
+
+static const char imports[] =
+    "\nfrom dataclasses import dataclass\n"
+    "from datetime import datetime, timedelta, timezone\n"
+    "from enum import Enum\n"
+    "from typing import (  # noqa: F401\n"
+    "    Any, Callable, Dict, Final, List, Literal, Mapping, Optional, Protocol, Sequence, Tuple, "
+    "TypeVar, Union,\n"
+    "    get_args,\n"
+    ")\n"
+    "\nimport quorder\n";
+
+static const char classes[] =
+    "\n\n@dataclass(frozen=True)\n"
+    "class Order:\n"
+    "    \"\"\"An order. `raw` also has the attributes of other versions.\"\"\"\n"
+    "\n    id: str\n    version: int\n    state: State\n    attributes: Attributes\n"
+    "    raw: quorder.Order\n"
+    "\n\n@dataclass(frozen=True)\n"
+    "class Unknown:\n"
+    "    \"\"\"An order that does not fit these types. Its real state is `raw.state`.\"\"\"\n"
+    "\n    id: str\n    version: int\n    raw: quorder.Order\n"
+    "    state: Literal[\"@unknown\"] = \"@unknown\"\n"
+    "\n\nclass _Absent(Enum):\n"
+    "    ABSENT = 0\n"
+    "\n\n# Leaves an attribute unchanged, where None would remove it.\n"
+    "ABSENT: Final = _Absent.ABSENT\n"
+    "\n_Result = TypeVar(\"_Result\", covariant=True)\n"
+    "\n\nclass _Client(Protocol[_Result]):\n"
+    "    \"\"\"A quorder.Client, which returns a Receipt, or an AsyncClient, which returns a "
+    "coroutine.\"\"\"\n"
+    "\n    @property\n    def create(self) -> Callable[..., _Result]: ...\n"
+    "\n    @property\n    def send(self) -> Callable[..., _Result]: ...\n";
+
+static const char reading[] =
+    "\n\ndef get_order(client: quorder.Client, id: str, /, **options: Any) -> Union[Order, "
+    "Unknown]:\n"
+    "    \"\"\"Reads an order, with the options of Client.get().\"\"\"\n"
+    "    return parse_order(client.get(id, **options))\n"
+    "\n\ndef parse_order(raw: quorder.Order) -> Union[Order, Unknown]:\n"
+    "    \"\"\"Converts an order from any call of a client.\"\"\"\n"
+    "    state: Any = raw.state\n"
+    "    held = raw.attributes\n"
+    "    if raw.machine != MACHINE or state not in _HAS or None in [held.get(name) for name in "
+    "_HAS[state]]:\n"
+    "        return Unknown(raw.id, raw.version, raw)\n"
+    "    try:\n"
+    "        attributes = Attributes(\n";
+
+static const char helpers[] =
+    "        )\n"
+    "    except ValueError:\n"
+    "        return Unknown(raw.id, raw.version, raw)\n"
+    "    return Order(raw.id, raw.version, state, attributes, raw)\n"
+    "\n\ndef _present(attributes: Dict[str, Any]) -> Dict[str, Any]:\n"
+    "    return {name: value for name, value in attributes.items() if value is not ABSENT}\n"
+    "\n\ndef _convert(value: Any, kind: object) -> Any:\n"
+    "    \"\"\"Raises ValueError if the value has another type. A tuple has the values of an "
+    "enum.\"\"\"\n"
+    "    if value is None or type(value) is kind or (isinstance(kind, tuple) and value in kind):\n"
+    "        return value\n"
+    "    if kind is _COUNTS and type(value) is dict and all(type(one) is int for one in "
+    "value.values()):\n"
+    "        return value\n"
+    "    if kind is float and type(value) is int:\n"
+    "        return float(value)\n"
+    "    if kind is datetime and type(value) is int:\n"
+    "        try:\n"
+    "            return datetime(1970, 1, 1, tzinfo=timezone.utc) + timedelta(microseconds=value)\n"
+    "        except OverflowError:\n"
+    "            return (datetime.max if value > 0 else "
+    "datetime.min).replace(tzinfo=timezone.utc)\n"
+    "    raise ValueError(value)\n"
+    "\n\n_COUNTS: Final = object()\n"
+    "_HAS: Dict[str, List[str]] = {\n";
+
+struct module {
+    struct writer *writer;
+    const struct model *model;
+    const char **attributes, **enums, **functions;
+};
+
+static void
+emit_literal(struct writer *writer, const char *name, const char *const *values, uint32_t count)
+{
+    emit(writer, "\n%s = Literal[\n    ", name);
+    emit_names(writer, values, count, "\"", ",\n    ");
+    emit(writer, ",\n]\n");
+}
+
+static void
+emit_types(const struct module *module)
+{
+    struct writer *writer = module->writer;
+    const struct model *model = module->model;
+    emit_literal(writer, "State", model->state_names, model->states_count);
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        if (module->enums[i] != NULL) {
+            emit_literal(writer, module->enums[i], model->attributes[i].values,
+                         model->attributes[i].values_count);
+        }
+    }
+    emit(writer,
+         "\n\n@dataclass(frozen=True)\nclass Attributes:\n"
+         "    \"\"\"The attributes of an order; None if absent.\"\"\"\n%s",
+         model->attributes_count > 0 ? "\n" : "");
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        const struct model_attribute *attribute = &model->attributes[i];
+        const char *type =
+            module->enums[i] != NULL ? module->enums[i] : types[attribute->type].read;
+        emit(writer, attribute->always ? "    %s: %s\n" : "    %s: Optional[%s]\n",
+             module->attributes[i], type);
+    }
+    emit(writer, "%s", classes);
+}
+
+static void
+emit_parameters(const struct module *module, const struct model_function *function, bool mandatory)
+{
+    for (uint32_t i = 0; i < module->model->attributes_count; i++) {
+        const char *name = module->attributes[i];
+        const char *type = module->enums[i] != NULL ? module->enums[i]
+                                                    : types[module->model->attributes[i].type].sent;
+        if (mandatory && function->uses[i] == USE_MANDATORY) {
+            emit(module->writer, "    %s: %s,\n", name, type);
+        } else if (!mandatory && function->uses[i] == USE_OPTIONAL) {
+            emit(module->writer, "    %s: Optional[%s] = None,\n", name, type);
+        } else if (!mandatory && function->uses[i] == USE_REMOVABLE) {
+            emit(module->writer, "    %s: Union[%s, None, _Absent] = ABSENT,\n", name, type);
+        }
+    }
+}
+
+static void
+emit_attributes_argument(const struct module *module, const struct model_function *function)
+{
+    struct writer *writer = module->writer;
+    emit(writer, "        %s{\n", function->has_optional ? "_present(" : "");
+    for (uint32_t i = 0; i < module->model->attributes_count; i++) {
+        const char *key = module->model->attribute_names[i], *name = module->attributes[i];
+        if (function->uses[i] == USE_OPTIONAL) {
+            emit(writer, "            \"%s\": ABSENT if %s is None else %s,\n", key, name, name);
+        } else if (function->uses[i] != USE_NONE) {
+            emit(writer, "            \"%s\": %s,\n", key, name);
+        }
+    }
+    emit(writer, "        }%s,\n", function->has_optional ? ")" : "");
+}
+
+/* Returns the parameter for each option of the function, and NULL for other options. If the
+ * function has an attribute with the name of an option, the option gets a `_`. */
+static const char **
+name_options(const struct module *module, const struct model_function *function)
+{
+    struct arena *arena = &module->writer->arena;
+    const char **names = names_alloc(arena, OPTIONS_COUNT);
+    for (uint32_t option = 0; option < OPTIONS_COUNT; option++) {
+        bool is_taken = false;
+        for (uint32_t i = 0; i < module->model->attributes_count; i++) {
+            is_taken = is_taken || (function->uses[i] != USE_NONE &&
+                                    strcmp(module->attributes[i], options[option].name) == 0);
+        }
+        if (function->event == NULL ? options[option].for_creation : options[option].for_event) {
+            names[option] = arena_format(arena, "%s%s", options[option].name, is_taken ? "_" : "");
+        }
+    }
+    return names;
+}
+
+static void
+emit_function(const struct module *module, const struct model_function *function, const char *name)
+{
+    struct writer *writer = module->writer;
+    const char **option_names = name_options(module, function);
+    emit(writer, "\n\ndef %s(\n    client: _Client[_Result],\n    id: str,\n    /,\n    *,\n",
+         name);
+    emit_parameters(module, function, true);
+    emit_parameters(module, function, false);
+    for (uint32_t i = 0; i < OPTIONS_COUNT; i++) {
+        if (option_names[i] != NULL) {
+            emit(writer, "    %s: Optional[%s] = None,\n", option_names[i], options[i].type);
+        }
+    }
+    emit(writer, ") -> _Result:\n    \"\"\"%c%s\"\"\"\n", toupper(function->summary[0]),
+         function->summary + 1);
+    if (function->event == NULL) {
+        emit(writer, "    return client.create(\n        id,\n        MACHINE,\n");
+    } else {
+        emit(writer, "    return client.send(\n        id,\n        \"%s\",\n", function->event);
+    }
+    if (function->has_mandatory || function->has_optional) {
+        emit_attributes_argument(module, function);
+    }
+    for (uint32_t i = 0; i < OPTIONS_COUNT; i++) {
+        if (option_names[i] != NULL) {
+            emit(writer, "        %s=%s,\n", options[i].name, option_names[i]);
+        }
+    }
+    emit(writer, "    )\n");
+}
+
+static void
+emit_reading(const struct module *module)
+{
+    struct writer *writer = module->writer;
+    const struct model *model = module->model;
+    emit(writer, "%s", reading);
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        emit(writer, "            %s=_convert(held.get(\"%s\"), ", module->attributes[i],
+             model->attribute_names[i]);
+        if (module->enums[i] != NULL) {
+            emit(writer, "get_args(%s)),\n", module->enums[i]);
+        } else {
+            emit(writer, "%s),\n", types[model->attributes[i].type].check);
+        }
+    }
+    emit(writer, "%s", helpers);
+    for (uint32_t i = 0; i < model->states_count; i++) {
+        emit(writer, "    \"%s\": [", model->state_names[i]);
+        (void)emit_has(writer, model, i, "\"", ", ");
+        emit(writer, "],\n");
+    }
+    emit(writer, "}\n");
+}
+
+static void
+emit_module(struct writer *writer, const struct model *model)
+{
+    const struct name_form pascal = {.style = STYLE_PASCAL}, snake = {.style = STYLE_SNAKE};
+    struct scope type_scope = writer_scope(writer, reserved_types);
+    struct scope functions = writer_scope(writer, reserved_functions);
+    struct scope attributes = writer_scope(writer, reserved_attributes);
+    const struct module module = {
+        .writer = writer,
+        .model = model,
+        .attributes =
+            scope_add_all(&attributes, snake, model->attribute_names, model->attributes_count),
+        .enums = scope_add_all(&type_scope, pascal, model->enum_names, model->attributes_count),
+        .functions =
+            scope_add_all(&functions, snake, model->function_names, model->functions_count),
+    };
+    emit_heading(writer, model);
+    emit(writer, "%s\nMACHINE: Final = \"%s\"\nVERSION: Final = %u\n", imports, model->name,
+         model->version);
+    emit_types(&module);
+    for (uint32_t i = 0; i < model->functions_count; i++) {
+        emit_function(&module, &model->functions[i], module.functions[i]);
+    }
+    emit_reading(&module);
+}
+
+static void
+write_python(struct writer *writer)
+{
+    const char **stems =
+        writer_file_stems(writer, (struct name_form){.style = STYLE_SNAKE}, reserved_modules);
+    for (uint32_t i = 0; i < writer->models_count; i++) {
+        writer_start_file(writer, stems[i]);
+        emit_module(writer, &writer->models[i]);
+    }
+}
+
+const struct language language_python = {
+    .name = "python", .extension = ".py", .comment = "#", .write = write_python};

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
 Goal: a new project outside the checkout can install the Go client as its README describes, run the first
-program, and test a timeout against the test node.
+program, generate types, and test a timeout against the test node.
 Method: commit the client to a git repository in a temporary folder, and install it from that URL.
 
     tests/support/with-go tests/clients/go_install_test.py
@@ -20,6 +20,7 @@ from bed import ROOT, integration
 CLIENT = ROOT / "src" / "client" / "go"
 README = (CLIENT / "README.md").read_text()
 MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
+TYPES = ROOT / "tests" / "generate"
 SERVER = integration.BUILD / "src" / "server" / "quorderd"
 
 
@@ -69,6 +70,14 @@ class Install(unittest.TestCase):
     def test_from_a_git_url(self):
         folder = self.project("shop", block("sh", "insteadOf"))
         self.assertIn("--- PASS: TestUnpaidOrderExpires", self.shell(folder, "go test -vet=off -v"))
+
+        typed = folder / "typed"
+        shutil.copytree(TYPES, typed, ignore=lambda _, names: [one for one in names if ".yaml" not in one])
+        program = (TYPES / "programs" / "parcel_test.go").read_text()
+        (typed / "parcel_test.go").write_text(program.replace("service/machines", "shop/machines"))
+        self.assertIn("--- PASS: TestParcel", self.shell(
+            typed, f"'{integration.BUILD}/tools/ctl/quorderctl' machine generate parcel.yaml --language go "
+            "--out ../machines; go test -vet=off -v"))
 
     def test_from_a_checkout(self):
         folder = self.project("first", block("sh", "=/path/to/quorder"))

@@ -3,7 +3,8 @@
 Goal: a new Maven project can use the Java client as its README describes, and gets no dependency with it
 except msgpack-core.
 Method: outside the checkout, install a copy of the client, and build a project from the README's blocks.
-Its test lets a timeout fire on a test node. The first program runs on a real node.
+Its tests let a timeout fire on a test node, without and with generated types. The first program runs on a
+real node.
 """
 
 import os
@@ -18,6 +19,14 @@ import jvm
 
 README = (jvm.PROJECT / "README.md").read_text()
 MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
+TYPES = ROOT / "tests" / "generate"
+TYPES_TEST = """class TypesTest {
+  @org.junit.jupiter.api.Test
+  void generatedTypesWork() {
+    ParcelTest.main(new String[0]);
+  }
+}
+"""
 POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
@@ -74,13 +83,19 @@ class Installation(integration.Test):
                                   plugins="".join(f"<plugin>{one}</plugin>" for one in plugins)),
             "machines/order.yaml": MACHINE.read_text(),
             "src/main/java/First.java": jvm.EXAMPLES[0].read_text(),
+            **{path.name: path.read_text() for path in TYPES.glob("*.yaml")},
+            "src/test/java/ParcelTest.java": (TYPES / "programs" / "ParcelTest.java").read_text(),
+            "src/test/java/TypesTest.java": TYPES_TEST,
             "src/test/java/CheckoutTest.java": block("java", "class CheckoutTest")}
         for name, text in files.items():
             (service / name).parent.mkdir(parents=True, exist_ok=True)
             (service / name).write_text(text)
+        subprocess.check_output(
+            [jvm.BUILD / "tools" / "ctl" / "quorderctl", "machine", "generate", "parcel.yaml",
+             "--language", "java", "--out", "src/main/java/machines"], cwd=service)
         log = jvm.maven("test", "dependency:build-classpath", "-DincludeScope=runtime",
                         "-Dmdep.outputFile=libraries", project=service)
-        self.assertRegex(log, "Tests run: [1-9][0-9]*, Failures: 0, Errors: 0, Skipped: 0")
+        self.assertRegex(log, "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0")
 
         libraries = (service / "libraries").read_text()
         self.assertEqual([pathlib.Path(jar).parts[-3] for jar in libraries.split(":")],

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { VersionConflict } from 'quorder';
+import { startNode } from 'quorder/testing';
+import * as awkward from './machines/awkward.js';
+import * as parcel from './machines/parcel.js';
+
+const node = await startNode('parcel.yaml', 'parcel@2.yaml', 'awkward.yaml');
+const { client } = node;
+
+async function later(id: string, name: string, value: string, event?: string) {
+  await client.create(id, 'parcel', { recipient: 'Ida', cents: 1, [name]: value });
+  if (event) await client.send(id, event);
+  return parcel.getOrder(client, id);
+}
+
+try {
+  const kept = {
+    recipient: 'Ida', cents: 2n ** 53n + 1n, size: 'x-large' as const, weight: 2, fragile: false,
+    goods: { mug: 2 }, prices: { mug: 0 }, labels: ['a'], address: { zip: 1 },
+  };
+  await parcel.create(client, 'p-1', { ...kept, due: new Date(5), reason: 'gift' }, { machineVersion: 1 });
+  await parcel.note(client, 'p-1', { reason: null }, { requestId: 'r-1' });
+  assert.ok((await parcel.note(client, 'p-1', { reason: null }, { requestId: 'r-1' })).replayed);
+  await assert.rejects(parcel.ship(client, 'p-1', { tracking: 't-1' }, { expectVersion: 1 }), VersionConflict);
+  await node.advance(30 * 60_000);
+  const order = await parcel.getOrder(client, 'p-1');
+  assert.equal(order.state, 'EXPIRED');
+  assert.deepEqual({ ...order.attributes }, { ...kept, due: 5000, reminders: 1 });
+  await client.forget('p-1', 'asked');
+  const forgotten = await parcel.getOrder(client, 'p-1');
+  assert.deepEqual([forgotten.state, forgotten.attributes.recipient], ['EXPIRED', undefined]);
+
+  await parcel.create(client, 'p-2', { recipient: 'Ida', cents: 1 }, { machineVersion: 1 });
+  await parcel.ship(client, 'p-2', { tracking: 't-2' });
+  const sent = await parcel.getOrder(client, 'p-2');
+  assert.ok(sent.state === 'SENT' && sent.attributes.tracking.startsWith('t-2'));
+
+  const fits = await later('fits', 'colour', 'red');
+  assert.deepEqual([fits.state, fits.raw.attributes.colour], ['NEW', 'red']);
+  for (const one of [await later('state', 'colour', 'red', 'lose'), await later('has', 'colour', 'red', 'ship'),
+    await later('enum', 'size', 'HUGE'), await later('type', 'weight', '2 kg')]) {
+    assert.deepEqual([one.state, Object.keys(one.attributes).length], ['@unknown', 3]);
+  }
+
+  await awkward.create(client, 'a-1', { ['__proto__']: 'x', 'order-no': 'y' });
+  const { attributes } = await awkward.getOrder(client, 'a-1');
+  assert.deepEqual([attributes['__proto__'], attributes['order-no'], attributes.toString], ['x', 'y', undefined]);
+} finally {
+  await node.stop();
+}

@@ -1,0 +1,62 @@
+package service
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"quorder.example/quorder"
+	"quorder.example/quorder/quordertest"
+	"service/machines"
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func TestParcel(t *testing.T) {
+	check := func(ok bool, about any) {
+		t.Helper()
+		if !ok {
+			t.Errorf("unexpected: %+v", about)
+		}
+	}
+	ctx, node := context.Background(), quordertest.Start(t, "parcel.yaml", "parcel@2.yaml")
+	parcels, first := machines.NewParcelClient(node.Client), quorder.WithMachineVersion(1)
+	due := time.UnixMicro(1800000000000001)
+	must(parcels.Create(ctx, "p-1", 1<<53+1, "Ida", machines.ParcelCreateOptional{
+		Size: machines.Ptr(machines.ParcelSizeXLarge), Due: &due, Weight: machines.Ptr(2.0),
+		Fragile: machines.Ptr(false), Goods: map[string]int64{"mug": 2}, Prices: map[string]int64{"mug": 0},
+		Labels: []any{"a"}, Address: map[string]any{"zip": 1}, Reason: machines.Ptr("gift")}, first))
+	note := machines.ParcelNoteOptional{RemoveReason: true}
+	must(parcels.Note(ctx, "p-1", note, quorder.WithRequestID("r-1")))
+	check(must(parcels.Note(ctx, "p-1", note, quorder.WithRequestID("r-1"))).Replayed, "no repeat")
+	_, err := parcels.Ship(ctx, "p-1", "t-1", quorder.WithExpectVersion(1))
+	check(err != nil, "no conflict")
+	node.Advance(30 * time.Minute)
+	order := must(parcels.Get(ctx, "p-1"))
+	a := order.Attributes
+	check(order.State == machines.ParcelStateExpired && a.Cents == 1<<53+1 && a.Due.Equal(due), order)
+	check(a.Reason == nil && *a.Weight == 2 && !*a.Fragile && *a.Size == "x-large" && *a.Reminders == 1, a)
+	check(a.Goods["mug"] == 2 && len(a.Prices) == 1 && a.Labels[0] == "a" && len(a.Address) == 1, a)
+	must(node.Client.Forget(ctx, "p-1", "asked"))
+	order = must(parcels.Get(ctx, "p-1"))
+	check(order.Known && order.Attributes.Recipient == nil, order)
+
+	later := func(id, name, value, event string) machines.Parcel {
+		must(node.Client.Create(ctx, id, "parcel", quorder.Attributes{"recipient": "Ida", "cents": 1, name: value}))
+		if event != "" {
+			must(node.Client.Send(ctx, id, event, nil))
+		}
+		return must(parcels.Get(ctx, id))
+	}
+	order = later("fits", "colour", "red", "")
+	check(order.State == machines.ParcelStateNew && order.Raw.Attributes["colour"] == "red", order)
+	for _, order := range []machines.Parcel{later("state", "colour", "red", "lose"), later("has", "colour", "red", "ship"),
+		later("enum", "size", "HUGE", ""), later("type", "weight", "2 kg", "")} {
+		check(!order.Known && order.State == "" && order.Raw.State != "" && len(order.Raw.Attributes) == 3, order)
+	}
+}

@@ -1,0 +1,16 @@
+import type { Client } from 'quorder';
+import * as parcel from './machines/parcel.js';
+
+export function calls(client: Client, order: parcel.Order) {
+  parcel.expire(client, 'p-1');
+  parcel.ship(client, 'p-1', {}); // wrong: a missing attribute
+  parcel.ship(client, 'p-1', { tracking: 7 }); // wrong: another type
+  parcel.ship(client, 'p-1', { tracking: null }); // wrong: cannot be removed
+  parcel.fly(client, 'p-1'); // wrong: an unknown event
+  parcel.remind(client, 'p-1'); // wrong: only for timeouts
+  parcel.note(client, 'p-1', { reason: 'a', tracking: 't-1' }); // wrong: not accepted
+  parcel.create(client, 'p-1', { recipient: 'Ida', cents: 1, size: 'HUGE' }); // wrong: not in the enum
+  if (order.state === 'NEW') order.attributes.recipient.trim();
+  if (order.state === 'NEW') order.attributes.tracking.trim(); // wrong: may be absent
+  if (order.state === 'EXPIRED') order.attributes.recipient.trim(); // wrong: may be forgotten
+}

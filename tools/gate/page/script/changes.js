@@ -84,6 +84,7 @@ function confirmChange({ title, text, fields, verb, send, corrects }) {
       problem.textContent = error.body.applied === false ? describeProblem(error, fields)
         : 'The outcome is unknown. Press the button again to find out. The change is made at most once.';
       form.elements[error.body.attribute]?.focus?.();
+      problem.scrollIntoView({ block: 'nearest' });
     }
     button.disabled = false;
   };

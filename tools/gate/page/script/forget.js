@@ -57,6 +57,7 @@ function confirmForgetting(outline) {
     if (!(error instanceof Problem)) throw error;
     problem.hidden = false;
     problem.textContent = text;
+    problem.scrollIntoView({ block: 'nearest' });
   };
   let latest = null; // The sum of the latest dry run. The results of earlier ones are ignored.
   scope.onchange = () => {

@@ -108,6 +108,9 @@ class Exports(quorder.Test):
                    "--map Order=id --map Qty=goods[SKU] --map Qty+=pieces --map 'Line total*100+=cents'", 0,
                    {"1": {"goods": {"mug": 2, "tea": 1}, "pieces": 3, "cents": 2350},
                     "2": {"goods": {"mug": 1}, "pieces": 1, "cents": 950}})
+        self.check("id,s,n\n@1,a,1\n,b,1\n@2,a,1\n@3,a,1\n", "--map n=goods[s]", 1,
+                   {"3": {"goods": {"a": 1}}}, "line 2: an adjacent row has no id")
+        self.check("id,s,n\n@1,a,1\n@\uff11,b,1\n", "--map n=goods[s]", 1, {}, "full-width")
         self.check("id,kg\n@1,0.1\n@1,0.2\n", "--map kg+=weight", 0, {"1": {"weight": 0.3}})
         self.check(f"id,n\n@1,{2**63 - 1}\n@1,1\n", "--map n+=cents", 1, {},
                    "the sum of `cents` is too large")

@@ -341,8 +341,8 @@ reject_doubtful_id(const struct records *records, struct record *record)
                             record->id, (unsigned long long)lines[0], (unsigned long long)lines[1]);
     } else if (!records->is_export && survey_similar(survey, record->id, lines)) {
         (void)record_reject(record,
-                            "the %ss in lines %llu and %llu differ only in their zeros; write each "
-                            "%s always in the same way",
+                            "the %ss in lines %llu and %llu differ only in their zeros or in "
+                            "full-width characters; write each %s always in the same way",
                             word, (unsigned long long)lines[0], (unsigned long long)lines[1], word);
     }
 }
@@ -413,6 +413,13 @@ read_joined(struct records *records, struct record *record_out)
         record_release(&records->next);
         records->has_next = read_next(records, &records->next);
     }
+    /* Without the row, the counts and sums of the order would be too low. */
+    if (record_out->id != NULL && records->columns.items_count > 0 &&
+        (records->follows_missing_id || (records->has_next && records->next.id == NULL))) {
+        (void)record_reject(record_out,
+                            "an adjacent row has no id, and may be an item of this order");
+    }
+    records->follows_missing_id = record_out->id == NULL;
     if (!records->has_next && records_failure(records) != NULL) {
         (void)record_reject(record_out, "the next row is unreadable, and may belong to this order");
     }
@@ -427,7 +434,7 @@ records_compare_rows(struct records *records)
     while (read_joined(records, &record)) {
         record_release(&record);
     }
-    records->is_comparing = false;
+    records->is_comparing = records->follows_missing_id = false;
     for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
         const struct field *field = &records->layout.fields[i];
         if (!field_is_number(records->machine, field)) {

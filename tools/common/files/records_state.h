@@ -40,7 +40,8 @@ struct records {
     struct survey *items_survey; /* Survey of a JSON file; NULL if `columns_are_fixed`. */
     struct record next;          /* The first row of the next order, if `has_next`. */
     bool has_next;
-    bool is_comparing; /* records_compare_rows() is running. */
+    bool follows_missing_id; /* The row before `next` has no id. */
+    bool is_comparing;       /* records_compare_rows() is running. */
     struct joined_lines joined[QO_DECLARED_ATTRIBUTES_MAX];
     /* The table, or the current JSON object, was written by `order export`. Its ids and strings
      * come from a cluster, so they are valid even if they look as if a spreadsheet had changed

@@ -10,6 +10,12 @@
 const char *
 survey_form(const char *id, struct buf *out)
 {
+    struct buf narrow = {0};
+    (void)value_half_width(bytes_text(id), &narrow);
+    if (narrow.size > 0) {
+        buf_put_u8(&narrow, '\0');
+        id = (const char *)narrow.data;
+    }
     size_t size = strlen(id), start = 0;
     size_t digits = strspn(id, "0123456789");
     buf_clear(out);
@@ -20,6 +26,7 @@ survey_form(const char *id, struct buf *out)
     }
     buf_append(out, id + start, size - start);
     buf_put_u8(out, '\0');
+    buf_free(&narrow);
     return (const char *)out->data;
 }
 
@@ -236,10 +243,10 @@ observe_row(struct survey *survey, const struct layout *layout, const struct csv
             continue;
         }
         struct bytes cell = row_cell(layout, row, field->source, field->content);
-        if (field_is_number(layout->machine, field)) {
-            observe_number(survey, layout, i, cell, row->line);
-        } else if (cell.size == 0 && row->cells[field->source].size > 0) {
+        if (cell.size == 0 && row->cells[field->source].size > 0) {
             survey->null_line = survey->null_line != 0 ? survey->null_line : row->line;
+        } else if (field_is_number(layout->machine, field)) {
+            observe_number(survey, layout, i, cell, row->line);
         } else if (survey_is_key(layout->machine, field->content)) {
             observe_value(survey, i, cell, row->line);
         } else if (field_is_time(layout->machine, field)) {

@@ -65,17 +65,33 @@ append_feed_events(struct reading *reading, struct wire_list *list, size_t bytes
     return page;
 }
 
+uint64_t
+events_first_seq(struct store *store, const struct principal *principal,
+                 const struct wire_names *machines)
+{
+    if (principal == NULL || principal->machines_count == 0) {
+        return feed_first_seq(store, machines->present ? machines->names.items : NULL,
+                              machines->names.count);
+    }
+    uint64_t first = 1;
+    for (uint32_t i = 0; i < principal->machines_count; i++) {
+        const struct bytes *machine = &principal->machines[i];
+        uint64_t own =
+            reading_name_passes(machines, *machine) ? feed_first_seq(store, machine, 1) : 1;
+        first = own > first ? own : first;
+    }
+    return first;
+}
+
 /* Returns the error for a feed request whose next events were removed from the store. */
 static struct wire_failure
 position_lost(const struct reading *reading)
 {
-    const struct wire_names *machines = &reading->wire->machines;
     return (struct wire_failure){
         .error = QO_POSITION_LOST,
         .epoch = store_view_applied(reading->view)->epoch,
         .first_seq =
-            feed_first_seq(reading->store, machines->present ? machines->names.items : NULL,
-                           machines->names.count),
+            events_first_seq(reading->store, reading->job->principal, &reading->wire->machines),
         .high_seq = reading->applied_seq};
 }
 

@@ -12,6 +12,10 @@ struct feed_job {
     struct feed_page page;             /* If `lost` is set, the job's `out` has the error. */
 };
 
+/* Returns feed_first_seq() for those of a request's `machines` that the principal may see.
+ * `principal` may be NULL. Thread: any. */
+uint64_t events_first_seq(struct store *store, const struct principal *principal,
+                          const struct wire_names *machines);
 /* Writes the response to feed.read. */
 void events_read(struct reading *reading);
 /* Writes the notification with the next events of a subscription. */

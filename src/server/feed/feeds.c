@@ -7,6 +7,7 @@
 #include "requests/guard.h"
 #include "requests/handler.h"
 #include "requests/readers.h"
+#include "store/principals.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -69,25 +70,28 @@ filter_bytes(const struct wire_request *wire)
 }
 
 /* Returns the lowest seq such that the filter's machines still have all their events from this seq
- * onwards. Older events may have been removed. */
+ * onwards. Older events may have been removed. Machines that the client may not see do not count.
+ * If `identity` is NULL, all count. */
 static uint64_t
-first_position(const struct node *node, const struct wire_request *wire)
+first_position(struct node *node, const struct identity *identity, const struct wire_request *wire)
 {
-    const struct wire_names *machines = &wire->machines;
-    return feed_first_seq(node->store, machines->present ? machines->names.items : NULL,
-                          machines->names.count);
+    const struct principal *principal = guard_find_checked(node, identity, wire->method);
+    uint64_t first = events_first_seq(node->store, principal, &wire->machines);
+    principal_release(principal);
+    return first;
 }
 
 /* Copies the position and the filters of a request. The strings are in `arena`. */
 static struct wire_request
-copy_filter(struct node *node, struct arena *arena, const struct wire_request *wire)
+copy_filter(struct node *node, const struct request *request, struct arena *arena,
+            const struct wire_request *wire)
 {
     return (struct wire_request){
         .method = wire->method,
         .msgid = wire->msgid,
         .limit = wire->limit,
         .from_seq = !wire->has_from_seq   ? node->view->seq + 1
-                    : wire->from_seq <= 1 ? first_position(node, wire)
+                    : wire->from_seq <= 1 ? first_position(node, request->identity, wire)
                                           : wire->from_seq,
         .shards = wire->shards,
         .machines = copy_names(arena, &wire->machines),
@@ -111,7 +115,7 @@ reject_position(struct node *node, struct request *request, const struct wire_re
         request_fail_for_now(node, request, QO_UNAVAILABLE);
         return true;
     }
-    uint64_t first = first_position(node, wire);
+    uint64_t first = first_position(node, request->identity, wire);
     bool removed = wire->has_from_seq && wire->from_seq > 1 && wire->from_seq < first;
     if ((!wire->has_epoch || wire->epoch == epoch) && !removed) {
         return false;
@@ -153,7 +157,7 @@ start_read(struct node *node, struct request *request, const struct wire_request
         return;
     }
     job->until_us = node_now_us(node) + (int64_t)wire->wait_ms * 1000;
-    job->wire = copy_filter(node, &job->arena, wire);
+    job->wire = copy_filter(node, request, &job->arena, wire);
     job->context = arena_zalloc(&job->arena, sizeof(struct feed_job));
     job->run = events_read;
     job->done = answer_or_wait;
@@ -275,8 +279,9 @@ send_more(struct node *node, struct subscription *subscription, bool heartbeat)
 {
     /* Only the job can confirm a loss, because it ignores machines that the client may not see. If
      * it has found none, the check is repeated only with each heartbeat. */
-    bool may_be_lost = (heartbeat || !subscription->spared) && subscription->wire.from_seq > 1 &&
-                       subscription->wire.from_seq < first_position(node, &subscription->wire);
+    bool may_be_lost =
+        (heartbeat || !subscription->spared) && subscription->wire.from_seq > 1 &&
+        subscription->wire.from_seq < first_position(node, NULL, &subscription->wire);
     bool news = subscription->wire.from_seq <= node->view->seq &&
                 (subscription->credit > 0 || may_be_lost) &&
                 !session_is_backlogged(node, subscription->session);
@@ -358,7 +363,7 @@ start_subscribe(struct node *node, struct request *request, const struct wire_re
     feeds->subscriptions_bytes += bytes;
     subscription->id = ++feeds->last_id;
     subscription->session = request->session;
-    subscription->wire = copy_filter(node, &subscription->arena, wire);
+    subscription->wire = copy_filter(node, request, &subscription->arena, wire);
     subscription->credit = wire->credit;
     QO_ASSERT(subscription->wire.from_seq > 0 && subscription->credit <= QO_CREDIT_MAX);
     subscription->sent_us = node_now_us(node);

@@ -75,6 +75,12 @@ needs_principal(struct node *node, enum wire_method method)
            (node->view->level >= LEVEL_6 || !has_member_with_open_status(node));
 }
 
+const struct principal *
+guard_find_checked(struct node *node, const struct identity *identity, enum wire_method method)
+{
+    return needs_principal(node, method) ? guard_find_principal(node, identity) : NULL;
+}
+
 /* The reason for a rejection. */
 struct denial {
     enum qo_error error; /* QO_OK if the request is allowed. */

@@ -27,6 +27,9 @@ struct read_job;
 /* Returns the principal of the identity, or NULL if it is no longer valid. The caller releases it
  * with principal_release(). `identity` may be NULL. */
 const struct principal *guard_find_principal(struct node *node, const struct identity *identity);
+/* Like guard_find_principal(), but returns NULL if access control does not apply to the method. */
+const struct principal *guard_find_checked(struct node *node, const struct identity *identity,
+                                           enum wire_method method);
 /* Returns whether the identity's principal still exists and, if the client has authenticated with a
  * token, still has that token. */
 bool guard_is_valid(struct node *node, const struct identity *identity);

@@ -465,6 +465,11 @@ class Access(quorder.Test):
                 self.assertNotIn("error", page)
                 received += [event["id"] for event in page["events"]]
             self.assertEqual(received, ["first", "second"])
+            # New feeds do not lose these events either.
+            for params in {"from_seq": 1}, {"from_seq": seq - 2}, {"from_seq": 1, "machines": ["ticket", "letter"]}:
+                events = reader.call("feed.read", ids=received, **params)["events"]
+                self.assertEqual([event["id"] for event in events], received)
+            self.assertEqual(reader.call("feed.subscribe", from_seq=seq - 2, credit=1)["next_seq"], seq - 2)
 
     def test_order_send_acts_as_the_principal(self):
         token = self.put("eva", may=["read", "write"])

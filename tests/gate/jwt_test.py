@@ -83,7 +83,7 @@ class Tokens(JwtTest):
         server, token, now = self.start(), self.issuer.token, time.time()
         for valid in (token(), token(header={"alg": "PS256"}), token(CURVE), token(CURVE, {"kid": None}),
                       token(aud=["billing", "quorder"]), token(exp=now - 30), token(nbf=now + 30),
-                      token(exp=1e300), self.token_of_size(8192)):
+                      token(exp=1e300), token(tenant=2**64 - 1), self.token_of_size(8192)):
             self.assertEqual(ask(server, valid).json.get("actor"), "u-1")
         self.assertEqual(ask(server, company.token("till")).json["principal"], "till")
         self.assertEqual(ask(server, "eyJ.not-a-jwt", path="/machines").headers["WWW-Authenticate"], "Bearer")

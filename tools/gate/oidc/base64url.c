@@ -37,7 +37,13 @@ base64url_read_object(struct bytes text)
         !cjose_base64url_decode((const char *)text.data, text.size, &bytes, &size, NULL)) {
         return NULL;
     }
-    json_t *object = json_loadb((const char *)bytes, size, JSON_REJECT_DUPLICATES, NULL);
+    json_error_t error;
+    json_t *object = json_loadb((const char *)bytes, size, JSON_REJECT_DUPLICATES, &error);
+    /* An integer beyond 63 bits, such as an unsigned id in some claim, is valid JSON. */
+    if (object == NULL && json_error_code(&error) == json_error_numeric_overflow) {
+        object = json_loadb((const char *)bytes, size,
+                            JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
+    }
     free(bytes);
     if (!json_is_object(object)) {
         json_decref(object);

@@ -250,6 +250,19 @@ propose_lease(struct node *node, struct request *request, const struct choice *c
 }
 
 static void
+deny_worker(struct node *node, struct request *request, struct bytes needs)
+{
+    const char *why = bytes_equal(needs, bytes_text("machine"))
+                          ? "The token does not cover all machines of this consumer: its "
+                            "`machines` must be among those of the principal."
+                          : "This needs the right `operate`, because the consumer has a `url`, or "
+                            "`workers` that do not include this principal.";
+    const struct wire_failure failure = {
+        .error = QO_FORBIDDEN, .needs = needs, .message = bytes_text(why)};
+    request_fail(node, request, &failure);
+}
+
+static void
 events_were_chosen(struct node *node, struct read_job *job)
 {
     struct choosing *choosing = job->context;
@@ -278,9 +291,7 @@ events_were_chosen(struct node *node, struct read_job *job)
                                                  .what = bytes_text("consumer")};
             request_fail(node, request, &failure);
         } else if (choice->kind == CHOICE_DENIED) {
-            const struct wire_failure failure = {.error = QO_FORBIDDEN,
-                                                 .needs = bytes_text(choice->needs)};
-            request_fail(node, request, &failure);
+            deny_worker(node, request, bytes_text(choice->needs));
         } else if (choice->kind == CHOICE_REPEAT) {
             leasing->shard = choice->shard;
             answer_lease(node, request, choice->lease, choice->until);

@@ -76,6 +76,25 @@ class Deliveries(gate.GateTest):
     def received(self, count):
         return [json.loads(self.receiver.next()[1])["data"] for _ in range(count)]
 
+    def test_more_consumers_than_fit_into_one_message(self):
+        sender, names = self.start(), [f"large-{n}" for n in range(5)]
+        for name in names:
+            self.put(sender, name, url=None, events=[f"e{n:063}" for n in range(4096)])
+        self.put(sender, "last", events=["create", *(f"e{n:063}" for n in range(4095))])
+        first = self.gate.ask("GET", "/consumers").json
+        rest = self.gate.ask("GET", f"/consumers?cursor={first['cursor']}").json
+        self.assertEqual([one["name"] for one in first["consumers"] + rest["consumers"]], [*names, "last"])
+        self.assertNotIn("cursor", rest)
+        listed = subprocess.run([CTL, "--endpoints", self.cluster.address(1), "consumer", "list"],
+                                capture_output=True, text=True, check=True)
+        self.assertEqual([line.split()[0] for line in listed.stdout.splitlines()[1:]], [*names, "last"])
+        self.create(1)
+        self.assertEqual(self.received(1)[0]["id"], f"{self.name}-0")
+
+    def test_a_string_in_place_of_a_list(self):
+        answer = self.gate.ask("PUT", f"/consumers/{self.name}", {"include": "*"})
+        self.assertEqual((answer.status, answer.json["detail"]), (400, "`include` must be a list."))
+
     def test_headers_trace_and_order(self):
         self.put(self.start(), headers={"X-Key": "k" * 3000, "X-Empty": ""}, include=["*"])
         for number, trace in enumerate((TRACE, "not a traceparent")):

@@ -86,10 +86,21 @@ func (c *Client) PutConsumer(ctx context.Context, config ConsumerConfig) (Consum
 
 // Consumers returns all consumers.
 func (c *Client) Consumers(ctx context.Context, options ...Option) ([]Consumer, error) {
-	result, err := fetch[struct {
-		Consumers []Consumer `json:"consumers"`
-	}](ctx, c, "consumer.list", newParams(options))
-	return result.Consumers, err
+	all, p := []Consumer{}, newParams(options)
+	for {
+		result, err := fetch[struct {
+			Consumers []Consumer `json:"consumers"`
+			Cursor    *string    `json:"cursor"`
+		}](ctx, c, "consumer.list", p)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, result.Consumers...)
+		if result.Cursor == nil {
+			return all, nil
+		}
+		p.set("cursor", *result.Cursor)
+	}
 }
 
 // GetConsumer returns one consumer.

@@ -129,7 +129,7 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
     wire_put_consumer(reading->out, &consumer);
 }
 
-/* Appends one consumer. Returns false if it does not exist. */
+/* Appends one consumer, if it fits. Returns false if it does not exist. */
 static bool
 read_consumer(struct reading *reading, struct wire_list *list, struct bytes name)
 {
@@ -146,28 +146,53 @@ read_consumer(struct reading *reading, struct wire_list *list, struct bytes name
     return true;
 }
 
+/* Appends the consumers from the cursor on, which is a name. Returns the cursor of the next page,
+ * or BYTES_NONE. A consumer that does not fit into an empty page is omitted, so that the listing
+ * ends. */
+static struct bytes
+read_page(struct reading *reading, struct wire_list *list)
+{
+    const struct bytes cursor = reading->wire->cursor;
+    const bool has_pages = store_view_applied(reading->view)->level >= LEVEL_6;
+    struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
+    struct consumer_key from = cursor.size > 0 ? consumer_key_main(cursor) : prefix;
+    struct bytes key, value, next = BYTES_NONE;
+    struct consumer_rows *rows =
+        store_consumer_rows_begin(reading->store, reading->view, &prefix, &from);
+    while (next.data == NULL && store_consumer_rows_next(rows, &key, &value)) {
+        struct bytes name = arena_copy(&reading->job->arena, key);
+        uint32_t count = list->count;
+        (void)read_consumer(reading, list, name);
+        next = has_pages && count > 0 && list->count == count ? name : BYTES_NONE;
+    }
+    store_consumer_rows_end(rows);
+    return next;
+}
+
 static void
 read_consumers(struct reading *reading)
 {
     const struct wire_request *wire = reading->wire;
-    struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
-    struct bytes name, value;
+    struct bytes cursor = BYTES_NONE;
+    if (wire->cursor.size > QO_NAME_MAX) {
+        reading_fail_field(reading, "cursor", "`cursor` must come from a consumer.list response.");
+        return;
+    }
     wire_put_result(reading->out, wire->msgid);
+    const size_t head = reading->out->size;
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_CONSUMERS);
-    if (wire->name.data != NULL) {
-        if (!read_consumer(reading, &list, wire->name)) {
-            reading_fail_not_found(reading, "consumer");
-            return;
-        }
-    } else {
-        struct consumer_rows *rows =
-            store_consumer_rows_begin(reading->store, reading->view, &prefix, NULL);
-        while (store_consumer_rows_next(rows, &name, &value)) {
-            (void)read_consumer(reading, &list, arena_copy(&reading->job->arena, name));
-        }
-        store_consumer_rows_end(rows);
+    if (wire->name.data == NULL) {
+        cursor = read_page(reading, &list);
+    } else if (!read_consumer(reading, &list, wire->name)) {
+        reading_fail_not_found(reading, "consumer");
+        return;
     }
     wire_end_list(&list, (struct wire_page){0});
+    if (cursor.data != NULL) {
+        reading->out->data[head]++; /* The first byte of a small map has its number of keys. */
+        wire_put_text(reading->out, bytes_text("cursor"));
+        wire_put_text(reading->out, cursor);
+    }
 }
 
 /* Thread: loop. */

@@ -118,14 +118,42 @@ add_summary(json_t *consumer)
              json_natural(json_array_size(json_object_get(consumer, "leases"))));
 }
 
-json_t *
-consumers_fetch(struct ctl *ctl, int *status_out)
+/* Appends one page. Replaces `*cursor` with that of the next page, which is JSON null at the end.
+ */
+static int
+fetch_page(struct ctl *ctl, json_t **cursor, json_t *consumers)
 {
     struct qo_request *request = consumer_request(ctl, "consumer.list", QO_EFFECT_NONE);
     ctl_set_consistency(ctl, request);
+    if (json_is_string(*cursor)) {
+        (void)qo_request_set_text(request, "cursor", json_string_value(*cursor));
+    }
     struct qo_result *result = ctl_call(ctl, request);
-    *status_out = ctl_check_result(ctl, result);
-    json_t *consumers = *status_out == EXIT_OK ? json_of_key(result, "consumers") : NULL;
+    int status = ctl_check_result(ctl, result);
+    if (status == EXIT_OK) {
+        json_t *page = json_of_key(result, "consumers");
+        (void)json_array_extend(consumers, page);
+        json_decref(page);
+        json_decref(*cursor);
+        *cursor = json_of_key(result, "cursor");
+    }
+    qo_result_free(result);
+    qo_request_free(request);
+    return status;
+}
+
+json_t *
+consumers_fetch(struct ctl *ctl, int *status_out)
+{
+    json_t *consumers = json_array(), *cursor = NULL;
+    do {
+        *status_out = fetch_page(ctl, &cursor, consumers);
+    } while (*status_out == EXIT_OK && json_is_string(cursor));
+    json_decref(cursor);
+    if (*status_out != EXIT_OK) {
+        json_decref(consumers);
+        return NULL;
+    }
     size_t index = 0;
     json_t *consumer = NULL;
     json_array_foreach(consumers, index, consumer)
@@ -134,8 +162,6 @@ consumers_fetch(struct ctl *ctl, int *status_out)
             add_summary(consumer);
         }
     }
-    qo_result_free(result);
-    qo_request_free(request);
     return consumers;
 }
 

@@ -448,6 +448,9 @@ params_read_object(json_t *given, json_t *object, struct wire_params params,
             continue; /* Null means that the parameter is missing. */
         }
         enum json_form form = param_form(param, true, &is_list);
+        if (is_list && !json_is_array(value)) {
+            return param_fail(error_out, param->name, "`%s` must be a list.", param->name);
+        }
         if (!set_param(given, param, form, convert_member(form, is_list, value), name, error_out)) {
             return false;
         }

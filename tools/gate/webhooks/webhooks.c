@@ -79,30 +79,60 @@ check_subscribers(struct webhooks *webhooks, int64_t now_us)
 
 /* -- Consumers ------------------------------------------------------------------------------- */
 
+static void handle_list(struct webhooks *webhooks, void *subject, struct qo_result *result);
+
+/* `cursor` is NULL for the first page. */
+static void
+request_page(struct webhooks *webhooks, const char *cursor)
+{
+    struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
+    (void)qo_request_set_text(list, "consistency", "local");
+    if (cursor != NULL) {
+        (void)qo_request_set_text(list, "cursor", cursor);
+    } else {
+        (void)json_array_clear(webhooks->pages);
+    }
+    list->deadline_ms = GATE_WEBHOOK_LIST_DEADLINE_MS;
+    webhooks->listing = calls_send(webhooks, list, handle_list, NULL);
+}
+
+static void
+update_subscribers(struct webhooks *webhooks)
+{
+    json_t *consumer = NULL;
+    size_t index = 0;
+    uint32_t count = 0;
+    for (struct subscriber *one = webhooks->subscribers; one != NULL; one = one->next) {
+        one->listed = false;
+    }
+    json_array_foreach(webhooks->pages, index, consumer)
+    {
+        count += subscriber_update(webhooks, consumer);
+    }
+    webhooks->share = webhooks->posts_max / (count > 0 ? count : 1) + 1;
+}
+
 static void
 handle_list(struct webhooks *webhooks, void *subject, struct qo_result *result)
 {
     (void)subject;
     enum qo_code code = qo_result_code(result);
+    webhooks->listing = false;
     if (code == QO_CODE_OK) {
-        json_t *consumers = json_of_key(result, "consumers"), *consumer = NULL;
-        size_t index = 0;
-        uint32_t count = 0;
-        for (struct subscriber *one = webhooks->subscribers; one != NULL; one = one->next) {
-            one->listed = false;
+        json_t *page = json_of_key(result, "consumers"), *cursor = json_of_key(result, "cursor");
+        (void)json_array_extend(webhooks->pages, page);
+        if (json_is_string(cursor)) {
+            request_page(webhooks, json_string_value(cursor));
+        } else {
+            update_subscribers(webhooks);
         }
-        json_array_foreach(consumers, index, consumer)
-        {
-            count += subscriber_update(webhooks, consumer);
-        }
-        webhooks->share = webhooks->posts_max / (count > 0 ? count : 1) + 1;
-        json_decref(consumers);
+        json_decref(page);
+        json_decref(cursor);
     } else if (code != webhooks->list_code && code != QO_CODE_CLOSED) {
         fprintf(stderr, "quorder-gate: cannot read the consumers for webhooks: %s\n",
                 qo_result_failure(result)->message);
     }
     webhooks->list_code = code;
-    webhooks->listing = false;
     webhooks->list_us = clock_monotonic_us() + GATE_WEBHOOK_LIST_MS * INT64_C(1000);
     qo_result_free(result);
 }
@@ -112,10 +142,7 @@ list_consumers(struct webhooks *webhooks, int64_t now_us)
 {
     if (!webhooks->listing &&
         (now_us >= webhooks->list_us || atomic_exchange(&webhooks->outdated, false))) {
-        struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
-        (void)qo_request_set_text(list, "consistency", "local");
-        list->deadline_ms = GATE_WEBHOOK_LIST_DEADLINE_MS;
-        webhooks->listing = calls_send(webhooks, list, handle_list, NULL);
+        request_page(webhooks, NULL);
     }
 }
 
@@ -169,6 +196,7 @@ webhooks_new(const struct signing_key *key, const struct targets *targets,
     struct webhooks *webhooks = mem_zalloc(sizeof *webhooks);
     webhooks->key = *key;
     webhooks->targets = *targets;
+    webhooks->pages = json_array();
     pthread_mutex_init(&webhooks->mutex, NULL);
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
     webhooks->multi = curl_multi_init();
@@ -183,6 +211,7 @@ webhooks_new(const struct signing_key *key, const struct targets *targets,
     if (error != 0) {
         qo_client_close(webhooks->client);
         (void)curl_multi_cleanup(webhooks->multi);
+        json_decref(webhooks->pages);
         mem_free(webhooks);
         errno = error;
         return NULL;
@@ -214,6 +243,7 @@ webhooks_free(struct webhooks *webhooks)
         subscriber_free(subscriber);
     }
     (void)curl_multi_cleanup(webhooks->multi);
+    json_decref(webhooks->pages);
     pthread_mutex_destroy(&webhooks->mutex);
     mem_free(webhooks);
     curl_global_cleanup();

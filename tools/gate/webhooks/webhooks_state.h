@@ -51,6 +51,7 @@ struct webhooks {
     struct lease *leases;
     uint32_t posts_max, share; /* Requests in progress: for all consumers, and for each one. */
     bool listing;
+    json_t *pages;   /* The consumers of the pages of consumer.list that have arrived. */
     int64_t list_us; /* When to read the consumers again. */
     /* The outcome of the last consumer.list, so that a repeated error is printed only once. */
     enum qo_code list_code;

@@ -304,7 +304,13 @@ export class Client {
 
   /** @type {import('../index.js').Client['listConsumers']} */
   async listConsumers(options = {}) {
-    return (await this.#read('consumer.list', {}, options)).consumers;
+    let page = await this.#read('consumer.list', {}, options);
+    const { consumers } = page;
+    while (page.cursor) {
+      page = await this.#read('consumer.list', { cursor: page.cursor }, options);
+      consumers.push(...page.consumers);
+    }
+    return consumers;
   }
 
   /** @type {import('../index.js').Client['listFailedEvents']} */

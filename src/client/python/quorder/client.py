@@ -463,7 +463,14 @@ class AsyncClient:
 
     async def consumers(self, *, timeout: Optional[float] = None) -> List[Consumer]:
         """Returns all consumers."""
-        return [Consumer(one) for one in (await self.call("consumer.list", timeout=timeout)).consumers]
+        found: List[Consumer] = []
+        cursor = None
+        while True:
+            page = await self.call("consumer.list", {"cursor": cursor}, timeout=timeout)
+            found.extend(Consumer(one) for one in page.consumers)
+            cursor = page.get("cursor")
+            if cursor is None:
+                return found
 
     def failed_events(self, name: str, /, *, dead: bool = False) -> Pages[FailedEvent]:
         """Iterates over the failed events of a consumer. With `dead`, only over its dead letters: the events

@@ -127,7 +127,7 @@ enum wire_class {
              {CONSUMER_MATCH, FROM_LEVEL(6)}, {INCLUDE, FROM_LEVEL(6)},                            \
              {CONCURRENCY, FROM_LEVEL(6)}, {HEADERS, FROM_LEVEL(6)}, {WORKERS, FROM_LEVEL(6)}))    \
     X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, 5, READ, SILENT,                          \
-      PARAMS({CONSUMER}, READ))                                                                    \
+      PARAMS({CONSUMER}, {CURSOR, FROM_LEVEL(6)}, READ))                                           \
     X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, 5, READ, SILENT,                                 \
       PARAMS({CONSUMER, REQUIRED}, {LIMIT}, {WAIT_MS}, {TAKE_REQUEST_ID}, {WORKER}))               \
     X(WIRE_CONSUMER_RENEW, "consumer.renew", WRITE, 5, READ, SILENT,                               \

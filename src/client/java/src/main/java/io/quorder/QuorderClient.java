@@ -340,8 +340,9 @@ public final class QuorderClient implements AutoCloseable {
 
   /** Returns all consumers. */
   public List<ConsumerInfo> consumers() {
-    return loop.execute(
-        new Command("consumer.list"), list -> list.objects("consumers", ConsumerInfo::of));
+    return Pages.listing(
+            loop, new Command("consumer.list"), page -> page.objects("consumers", ConsumerInfo::of))
+        .toList();
   }
 
   /** Iterates over the failed events of a consumer. */

@@ -89,15 +89,12 @@ order_move_deadline(struct apply *apply, struct bytes id, const struct prepared_
     /* order_load() looks in `group_orders` first, so a record there would hide the new one. */
     QO_PRE(apply->group_orders.count == 0);
     const struct machine *machine = order_definition(apply, record)->machine;
-    /* The deadline stays the same if another timeout of the state is due at the same time. */
-    if (deadline != record->deadline) {
-        store_leave_deadline(apply->store, record->deadline,
-                             order_deadline_given_at(machine, record));
-        record->deadline = deadline;
-        if (deadline != 0) {
-            store_put_deadline(apply->store, deadline, id, prepared->shard,
-                               record->entered_version);
-        }
+    /* The deadline stays the same if another timeout of the state is due at the same time. It still
+     * gets a new row, because the leader's scan may have passed the old one. */
+    store_leave_deadline(apply->store, record->deadline, order_deadline_given_at(machine, record));
+    record->deadline = deadline;
+    if (deadline != 0) {
+        store_put_deadline(apply->store, deadline, id, prepared->shard, record->entered_version);
     }
     buf_clear(&apply->encoded);
     order_encode(apply, record, &apply->encoded);

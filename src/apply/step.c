@@ -106,9 +106,11 @@ change_entered(const struct apply *apply, struct order_record *record,
                                : deadline_since(apply, machine, step, cause->timer, since);
         change->deadline_put = record->deadline;
     }
-    if (!change->entered && change->deadline_put == change->deadline_left) {
+    if (!change->entered && change->deadline_put == change->deadline_left &&
+        !(listed && cause->timer)) {
         /* The timeout was restarted, but got the same deadline as before, which the store already
-         * has. */
+         * has. A second timeout that is due at the same time needs a new row, because the leader's
+         * scan may have passed the old one. */
         change->deadline_put = change->deadline_left = 0;
     }
     change->entered_version = record->entered_version;

@@ -166,7 +166,10 @@ class GuardedUpdate(updates.Updates):
         self.root.call("keep.hold", name="archive", machine="letter")
         for n in 2, 1:
             self.replace(n, BUILD)
+        loose = LETTERS.replace("letter", "card").replace("indexed: true", "indexed: loose")
+        self.refused(209, self.root.call, "machine.put", source=loose)
         self.assertEqual(eventually(self.upgrade), {"level": LEVEL, "changed": True})
+        self.assertTrue(self.root.call("machine.put", source=loose)["changed"])
         self.use_features()
         self.check_members(LEVEL, self.letters[-1:])
 

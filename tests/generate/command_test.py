@@ -48,6 +48,7 @@ class Command(unittest.TestCase):
             self.assertEqual(len({name.lower() for name in created}), len(files) - 1 + (language == "go"))
             self.assertEqual(self.generate(*reversed(files), LATER, "--check", language=language),
                              dict.fromkeys(created, "current"))
+        self.assertIn("// Create creates an order.", (self.out / "awkward.go").read_text())
         self.assertIn("VERSION: Final = 2\n", (self.out / "parcel.py").read_text())
 
     def test_check(self):

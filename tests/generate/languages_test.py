@@ -39,8 +39,9 @@ class Project(unittest.TestCase):
         self.environment["QUORDERD"] = str(BUILD / "src" / "server" / "quorderd")
 
     def call(self, *command, status=(0,), folder=None):
-        done = subprocess.run([str(word) for word in command], cwd=folder or self.folder, env=self.environment,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        done = subprocess.run([str(word) for word in command], cwd=folder or self.folder, text=True,
+                              env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              check=False)
         self.assertIn(done.returncode, status, f"{command[:3]}\n{done.stdout[:6000]}")
         return done.stdout
 
@@ -94,8 +95,8 @@ class Go(Project):
                          "[][]\n")
         self.call("go", "vet", "./...")
         self.assertIn("--- PASS: TestParcel", self.call("go", "test", "-vet=off", "-v", "."))
-        self.assert_rejected(self.call("go", "build", shutil.copy(HERE / "programs" / "wrong.go", self.folder),
-                                       status=(1,)), "wrong.go")
+        shutil.copy(HERE / "programs" / "wrong.go", self.folder)
+        self.assert_rejected(self.call("go", "build", "wrong.go", status=(1,)), "wrong.go")
 
 
 class Java(Project):

@@ -299,6 +299,9 @@ emit_unit(struct unit *unit)
     struct writer *writer = unit->writer;
     const struct model *model = unit->model;
     struct scope scope = writer_scope(writer, reserved_methods);
+    if (model->functions_count > 0 && model->functions[0].event == NULL) {
+        model->function_names[0] = "Create"; /* Otherwise an event `Create` would get this name. */
+    }
     const char **methods = scope_add_all(&scope, (struct name_form){.style = STYLE_GO_PASCAL},
                                          model->function_names, model->functions_count);
     bool has_times = false;

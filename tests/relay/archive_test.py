@@ -54,6 +54,19 @@ class Files(Base):
         self.assertEqual(self.as_root("audit.read")["records"], audit["records"])
         self.assertEqual((read_archive(self.path), self.hold("plain")), (self.feed(), seq))
 
+    def test_lines_have_the_bytes_of_quorderctl(self):
+        values = [{"weight": 2}, {"weight": -19.99, "note": 'Köln "\\\n\u202e'}, {"weight": 1e100},
+                  {"weight": 0.1 + 0.2}, {"due": 7}, {}]
+        seqs = [self.create(f"g-{n}", attributes=one, actor="é", reason="a\tb", trace=TRACE)
+                for n, one in enumerate(values)]
+        running = self.archive("bytes")
+        self.wait_for(seqs[-1])
+        running.stop()
+        printed = subprocess.run([relay.QUORDERCTL, "-e", self.cluster.address(1), "feed", "tail",
+                                  "--no-follow", "-o", "jsonl"], capture_output=True, check=True).stdout
+        self.assertEqual(b"".join(gzip.decompress(file.read_bytes()) for file in archive_files(self.path)),
+                         printed)
+
     def test_position_is_the_later_of_hold_and_files(self):
         first = self.create("b-1")
         running = self.archive("later")

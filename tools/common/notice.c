@@ -2,10 +2,11 @@
 #include "tools/notice.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "tools/json.h"
-#include "tools/results.h"
+#include "common/bytes.h"
+#include "tools/print.h"
 
 /* Checks the syntax of W3C Trace Context: VERSION-TRACE-PARENT-FLAGS in lower-case hex. */
 static bool
@@ -26,6 +27,23 @@ is_traceparent(const char *text)
            (*at == '\0' || (*at == '-' && strncmp(text, "00", 2) != 0));
 }
 
+/* The names of machines and events have no characters that JSON must escape. */
+static char *
+print_body(const struct notice *notice, const struct qo_event *event)
+{
+    char *data = print_event(event);
+    const char *const parts[] = {"{\"type\":\"", notice->type,   "\",\"timestamp\":\"",
+                                 notice->time,   "\",\"data\":", data};
+    struct buf body = {0};
+    (void)buf_reserve(&body, sizeof *notice + strlen(data));
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        buf_append(&body, parts[i], strlen(parts[i]));
+    }
+    buf_append(&body, "}", sizeof "}");
+    free(data);
+    return (char *)body.data;
+}
+
 struct notice
 notice_make(const struct qo_event *event)
 {
@@ -37,11 +55,6 @@ notice_make(const struct qo_event *event)
     if (event->trace != NULL && is_traceparent(event->trace)) {
         notice.traceparent = event->trace;
     }
-    json_t *body = json_object();
-    json_set(body, "type", json_text(notice.type));
-    json_set(body, "timestamp", json_text(notice.time));
-    json_set(body, "data", json_of_event(event));
-    notice.body = json_print(body, JSON_COMPACT);
-    json_decref(body);
+    notice.body = print_body(&notice, event);
     return notice;
 }

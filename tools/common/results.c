@@ -99,17 +99,19 @@ json_of_order(const struct qo_order *order)
     return object;
 }
 
-/* Copies the optional keys of an event to `object`. An event has these keys only if it used
- * resources, was caused by another order, had optional effects that were refused, or was sent by
- * a principal for another actor. `order` is for consumers with `include`. */
+/* An event has these keys only if it used resources, was caused by another order, had optional
+ * effects that were refused, or was sent by a principal for another actor. `order` is for consumers
+ * with `include`. */
+const char *const event_optional_keys[] = {"cause",     "resources", "not_done",
+                                           "principal", "order",     NULL};
+
 static void
 set_optional_keys(json_t *object, const struct qo_event *event)
 {
-    static const char *const keys[] = {"cause", "resources", "not_done", "principal", "order"};
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+    for (const char *const *key = event_optional_keys; *key != NULL; key++) {
         struct qo_value value;
-        if (qo_event_value(event, keys[i], &value)) {
-            json_set(object, keys[i], json_of_value(&value));
+        if (qo_event_value(event, *key, &value)) {
+            json_set(object, *key, json_of_value(&value));
         }
     }
 }

@@ -9,16 +9,16 @@
 #include "gate.h"
 #include "http/named.h"
 #include "http/params.h"
-#include "http/print_order.h"
 #include "http/problems.h"
 #include "http/route.h"
 #include "http/url.h"
 #include "ids.h"
 #include "machines.h"
 #include "tools/json.h"
+#include "tools/print.h"
 #include "tools/results.h"
 
-/* Reports whether the tree of an answer is needed. `printed` is the result of print_order.h. */
+/* Reports whether the tree of an answer is needed. `printed` is the result of tools/print.h. */
 static bool
 needs_tree(const char *printed)
 {

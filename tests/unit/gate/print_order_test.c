@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 #include "http/print.h"
-#include "http/print_order.h"
 #include "tools/json.h"
+#include "tools/print.h"
 #include "tools/results.h"
 
 static const struct {
@@ -22,7 +22,10 @@ static const struct {
     {"[0, -1, 127, 128, 9223372036854775807, -9223372036854775808, true, false, null]", false},
     {"{\"\": {}, \"a\\\"\": [], \"b\": [[], {\"c\": [1, 2]}, \"x\"], \"\\u202e\": 1}", false},
     {"\"\\u0001\"", true},
-    {"{\"price\": 19.99}", true},
+    {"[19.99, 2.0, -0.5, 0.0, 0.0001, 999999999999999.0]", false},
+    {"[19.99, 0.30000000000000004]", true},
+    {"1e15", true},
+    {"0.00001", true},
 };
 
 static struct qo_value

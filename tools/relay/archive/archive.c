@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "tools/json.h"
 #include "tools/options.h"
+#include "tools/print.h"
 #include "tools/results.h"
 
 struct archive {
@@ -177,15 +178,24 @@ start_archive(struct archive *archive)
 
 /* -- Copying --------------------------------------------------------------------------------- */
 
+static char *
+print_line(const struct archive *archive, const struct qo_event *event)
+{
+    if (!archive->relay->without_personal) {
+        return print_event(event);
+    }
+    json_t *object = json_of_event(event);
+    personal_omit(&archive->personal, event, object);
+    char *text = json_print(object, JSON_COMPACT);
+    json_decref(object);
+    return text;
+}
+
 static bool
 write_event(struct archive *archive, const struct qo_event *event)
 {
     struct files *files = &archive->files;
-    json_t *object = json_of_event(event);
-    if (archive->relay->without_personal) {
-        personal_omit(&archive->personal, event, object);
-    }
-    char *text = json_print(object, JSON_COMPACT);
+    char *text = print_line(archive, event);
     struct bytes line = bytes_text(text);
     bool is_written =
         files->size + line.size + 1 <= RELAY_FILE_BYTES_MAX || files_finish_open(files);
@@ -194,7 +204,6 @@ write_event(struct archive *archive, const struct qo_event *event)
     }
     is_written = is_written && files_append(files, event, line);
     free(text);
-    json_decref(object);
     return is_written;
 }
 

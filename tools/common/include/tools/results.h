@@ -36,4 +36,7 @@ bool json_add_attribute(struct qo_attributes *attributes, const char *name, json
  * this form. */
 bool json_add_first_of(struct qo_attributes *attributes, json_t *first_of);
 
+/* The keys that json_of_event() adds if an event has them. The list ends with NULL. */
+extern const char *const event_optional_keys[];
+
 #endif

@@ -1,12 +1,15 @@
-/* See print_order.h. Thread: any. */
-#include "print_order.h"
+/* See tools/print.h. Thread: any. */
+#include "tools/print.h"
 
 #include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bytes.h"
 #include "common/limits.h"
 #include "tools/json.h"
+#include "tools/results.h"
 #include "wire/reader.h"
 
 enum { USUAL_SIZE = 1000, DIGITS_MAX = 20 };
@@ -44,6 +47,20 @@ static void
 print_natural(struct printer *printer, uint64_t value)
 {
     print_integer(printer, value > INT64_MAX ? INT64_MAX : (int64_t)value);
+}
+
+/* If one number needs more than 15 digits, json_print() prints all numbers with 17. */
+static void
+print_real(struct printer *printer, double value)
+{
+    char text[2 * DIGITS_MAX];
+    (void)snprintf(text, sizeof text, "%.15g", value);
+    printer->needs_tree |=
+        text[strspn(text, "-.0123456789")] != '\0' || strtod(text, NULL) != value;
+    print_raw(printer, text);
+    if (strchr(text, '.') == NULL) {
+        print_raw(printer, ".0");
+    }
 }
 
 static void
@@ -90,6 +107,8 @@ print_scalar(struct printer *printer, const struct wire_token *token)
         print_string(printer, token->bytes);
     } else if (token->kind == WIRE_INTEGER) {
         print_integer(printer, token->integer);
+    } else if (token->kind == WIRE_FLOAT) {
+        print_real(printer, token->number);
     } else if (token->kind == WIRE_BOOLEAN) {
         print_raw(printer, token->boolean ? "true" : "false");
     } else if (token->kind == WIRE_NIL) {
@@ -166,16 +185,16 @@ end_object(struct printer *printer)
 }
 
 static void
-print_attributes(struct printer *printer, const struct qo_order *order)
+print_attributes(struct printer *printer, const struct qo_attribute *attributes, size_t count)
 {
     print_raw(printer, ",\"attributes\":{");
-    for (size_t i = 0; i < order->attributes_count; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (i > 0) {
             print_raw(printer, ",");
         }
-        print_text(printer, order->attributes[i].name);
+        print_text(printer, attributes[i].name);
         print_raw(printer, ":");
-        print_value(printer, &order->attributes[i].value);
+        print_value(printer, &attributes[i].value);
     }
     print_raw(printer, "}");
 }
@@ -188,7 +207,7 @@ print_order(const struct qo_order *order, uint64_t applied_seq)
     print_text(&printer, order->state);
     print_raw(&printer, ",\"version\":");
     print_natural(&printer, order->version);
-    print_attributes(&printer, order);
+    print_attributes(&printer, order->attributes, order->attributes_count);
     print_raw(&printer, ",\"created_at\":");
     print_integer(&printer, order->created_at_us);
     print_raw(&printer, ",\"updated_at\":");
@@ -243,4 +262,66 @@ print_receipt(const struct qo_receipt *receipt)
         print_value(&printer, &receipt->chosen_value);
     }
     return end_object(&printer);
+}
+
+static void
+print_optional_keys(struct printer *printer, const struct qo_event *event)
+{
+    for (const char *const *key = event_optional_keys; *key != NULL; key++) {
+        struct qo_value value;
+        if (qo_event_value(event, *key, &value)) {
+            print_raw(printer, ",");
+            print_text(printer, *key);
+            print_raw(printer, ":");
+            print_value(printer, &value);
+        }
+    }
+}
+
+char *
+print_event(const struct qo_event *event)
+{
+    struct printer printer = {.is_ascii = true};
+    (void)buf_reserve(&printer.out, USUAL_SIZE);
+    print_raw(&printer, "{\"seq\":");
+    print_natural(&printer, event->seq);
+    print_raw(&printer, ",\"kind\":");
+    print_text(&printer, event->kind);
+    print_raw(&printer, ",\"epoch\":");
+    print_natural(&printer, event->epoch);
+    print_raw(&printer, ",\"id\":");
+    print_text(&printer, event->id);
+    print_raw(&printer, ",\"machine\":");
+    print_text(&printer, event->machine);
+    print_raw(&printer, ",\"machine_version\":");
+    print_natural(&printer, event->machine_version);
+    print_raw(&printer, ",\"shard\":");
+    print_natural(&printer, event->shard);
+    print_raw(&printer, ",\"version\":");
+    print_natural(&printer, event->version);
+    print_raw(&printer, ",\"event\":");
+    print_text(&printer, event->event);
+    print_raw(&printer, ",\"from\":");
+    print_text(&printer, event->from);
+    print_raw(&printer, ",\"to\":");
+    print_text(&printer, event->to);
+    print_raw(&printer, ",\"at\":");
+    print_integer(&printer, event->at_us);
+    print_raw(&printer, ",\"actor\":");
+    print_text(&printer, event->actor);
+    print_raw(&printer, ",\"reason\":");
+    print_text(&printer, event->reason);
+    print_raw(&printer, ",\"request_id\":");
+    print_text(&printer, event->request_id);
+    print_raw(&printer, ",\"trace\":");
+    print_text(&printer, event->trace);
+    print_attributes(&printer, event->attributes, event->attributes_count);
+    print_optional_keys(&printer, event);
+    char *text = end_object(&printer);
+    if (text == NULL) {
+        json_t *tree = json_of_event(event);
+        text = json_print(tree, JSON_COMPACT);
+        json_decref(tree);
+    }
+    return text;
 }

@@ -91,6 +91,14 @@ class Deliveries(gate.GateTest):
         self.create(1)
         self.assertEqual(self.received(1)[0]["id"], f"{self.name}-0")
 
+    def test_every_consumer_fits_into_one_message(self):
+        path = f"/consumers/{self.name}"
+        lists = dict.fromkeys(("machines", "states", "events"), [f"e{n:063}" for n in range(4096)])
+        self.put(self.gate, url=None, **lists)
+        self.assertEqual(self.status()["events"], lists["events"])
+        answer = self.gate.ask("PUT", path, {**lists, "enters": lists["states"][:100]})
+        self.assertEqual((answer.status, answer.json["limit"]), (400, 784 * 1024))
+
     def test_a_string_in_place_of_a_list(self):
         answer = self.gate.ask("PUT", f"/consumers/{self.name}", {"include": "*"})
         self.assertEqual((answer.status, answer.json["detail"]), (400, "`include` must be a list."))

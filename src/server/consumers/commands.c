@@ -99,11 +99,21 @@ write_definition(struct node *node, struct request *request, const struct wire_r
     if (!consumer_put_check(node, request, wire)) {
         return;
     }
+    const struct consumer_command command = consumer_put_command(node, wire);
+    if (command.filters.size + command.options.size > QO_CONSUMER_BYTES_MAX) {
+        const struct wire_failure failure = {
+            .error = QO_BAD_REQUEST,
+            .field = bytes_text("message"),
+            .has_limit = true,
+            .limit = (int64_t)QO_CONSUMER_BYTES_MAX,
+            .message = bytes_text("The definition is too large: use fewer names in its lists.")};
+        request_refuse(node, request, &failure);
+        return;
+    }
     request->state = mem_zalloc(sizeof(struct buf));
     if (node->view->level >= LEVEL_6) {
         consumer_put_warnings(node, wire, request->state);
     }
-    const struct consumer_command command = consumer_put_command(node, wire);
     consumer_write(node, request, &command, 1, wire);
 }
 

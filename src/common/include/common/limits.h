@@ -97,6 +97,9 @@
 #define QO_CONSUMER_PAUSE_MS_MAX 3600000u   /* The longest pause that a worker can request. */
 #define QO_CONSUMER_WARNINGS_MAX 100u       /* Warnings in one result of consumer.put. */
 #define QO_CONSUMER_WAITING_MAX 256u        /* Waiting workers that are listed for one consumer. */
+/* The encoded filters and options of a consumer. With its leases and waiting workers, it then fits
+ * into one result of consumer.list. */
+#define QO_CONSUMER_BYTES_MAX QO_KIB(784u)
 #define QO_HOLDS_MAX 16u
 /* keep.status counts a machine's ended orders whose retention period is over, up to this number. */
 #define QO_KEEP_COUNT_MAX 20000u

@@ -11,7 +11,7 @@
 logs=$PWD/run/tests
 # shellcheck disable=SC2034 # Both scripts use it.
 jobs=$(nproc)
-mode=default # default, quick or full
+mode=default # default, quick, thorough or full
 only=()      # The steps of --only.
 pattern=     # The argument of --test.
 script=      # tests/run or .ci/run
@@ -37,7 +37,7 @@ read_options() { # script, its steps as one argument, options
     shift 2
     while (($# > 0)); do
         case $1 in
-        --quick | --full) mode=${1#--} ;;
+        --quick | --thorough | --full) mode=${1#--} ;;
         --help) usage && exit 0 ;;
         --test)
             pattern=${2:-}
@@ -104,7 +104,7 @@ run_tests() { # preset, number of parallel tests, options of ctest that select t
 step() { # name
     local current=$1 begin=$SECONDS status passed=0 failed=0 skipped=0
     local base=$logs/$1 repeat="$script --only $1"
-    [[ $mode == full ]] && repeat="$script --full --only $1"
+    [[ $mode == full || $mode == thorough ]] && repeat="$script --$mode --only $1"
     rm -rf "${logs:?}/$1" "$base".{xml,report}
     echo "== $1"
     "step_$1" </dev/null 2>&1 | tee "$base.log" |

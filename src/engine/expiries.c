@@ -21,8 +21,8 @@ find_in_consumer(struct store_view *view, struct arena *arena, struct bytes name
     QO_ASSERT(found);
     for (uint32_t i = 0; i < state.shards_count && state.record.stopped.data == NULL; i++) {
         const struct consumer_shard *shard = &state.shards[i];
-        if (shard->leased && shard->until + 1 < first->at) {
-            first->at = shard->until + 1;
+        if (shard->leased && shard->until < first->at) {
+            first->at = shard->until;
             first->command = (struct consumer_command){.action = CONSUMER_EXPIRE,
                                                        .name = arena_copy(arena, name),
                                                        .consumer = state.record.number,

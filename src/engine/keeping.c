@@ -183,7 +183,7 @@ search_removal(struct keeping *keeping, struct store_view *view, uint16_t machin
     uint64_t start = search_start(keeping, view, machine);
     uint64_t limit = keep_limit(store_view_keep(view), machine);
     int64_t time = keeping->until - period, oldest;
-    uint64_t expired = keep_find_time(view, start, time, &oldest);
+    uint64_t expired = keep_find_time(view, start, time + 1, &oldest);
     uint64_t end = limit < expired ? limit : expired;
     end = end <= start ? 0 : end_of_expired(keeping, view, machine, start, end);
     if (expired > start && (end != 0 || limit < expired)) {
@@ -431,8 +431,8 @@ next_removal(struct engine *engine, int64_t now, int64_t limit)
     for (uint32_t i = 0; i < machines; i++) {
         uint16_t machine = (uint16_t)i;
         int64_t period = keep_period(registry, REGISTRY_PUBLISHED, machine, now);
-        int64_t at = period == 0 ? INT64_MAX : first_event_since(view, machine, now - period);
-        limit = at < limit - period ? at + period + 1 : limit;
+        int64_t at = period == 0 ? INT64_MAX : first_event_since(view, machine, now - period + 1);
+        limit = at < limit - period ? at + period : limit;
         limit = end_of_period(registry, machine, now, limit);
     }
     store_view_end(view);

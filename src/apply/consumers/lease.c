@@ -102,6 +102,14 @@ consumer_lease(struct consumer *consumer, const struct consumer_command *command
     result->until = shard.until;
 }
 
+/* From level 6 on, a lease can end exactly at `until`, where a manual clock stops. */
+static bool
+has_expired(const struct apply *apply, const struct consumer_shard *shard)
+{
+    return shard->until < apply->applied.time ||
+           (shard->until == apply->applied.time && apply->applied.level >= LEVEL_6);
+}
+
 /* Ends an expired lease. One of its events may have crashed the worker. To find out which one, the
  * events are delivered again one by one. If the lease has only one event, this event counts as
  * failed. */
@@ -112,7 +120,7 @@ consumer_expire(struct consumer *consumer, const struct consumer_command *comman
     struct consumer_shard shard = consumer_shard_load(consumer, command->shard);
     result->again = true;
     if (consumer->record.number != command->consumer || !shard.leased ||
-        shard.changes != command->changes || shard.until >= consumer->apply->applied.time) {
+        shard.changes != command->changes || !has_expired(consumer->apply, &shard)) {
         return;
     }
     if (shard.events_count > 1) {

@@ -45,7 +45,7 @@ append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us)
     (void)machine_keep(latest->machine, &kept.keep);
     if (period > 0) {
         int64_t oldest;
-        uint64_t end = keep_find_time(reading->view, first, now - period, &oldest);
+        uint64_t end = keep_find_time(reading->view, first, now - period + 1, &oldest);
         kept.orders =
             keep_count_ended(reading->view, machine, end, QO_KEEP_COUNT_MAX, &kept.complete);
     }

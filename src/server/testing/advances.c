@@ -48,7 +48,7 @@ begin_advance(struct node *node, struct request *request)
                                           : "The clock cannot move beyond the year 9999.");
         return false;
     }
-    /* The time may move from here on, so a timeout is `unknown_outcome`: clients do not retry. */
+    /* The time may move from here on, so a timeout is `unknown_outcome`. */
     request->core.proposed = true;
     manual_clock_begin(node->engine, target);
     return true;

@@ -176,7 +176,7 @@ class Clock(quorder.Test):
         self.call("order.forget", id="k", reason="a request")
         self.advance(30 * DAY)
         self.assertEqual(self.times("k")[-2:], [("cancel", 150 * MINUTE), ("@forget", 150 * MINUTE)])
-        self.advance(150 * MINUTE)
+        self.advance(150 * MINUTE - 1)
         self.assertEqual(self.call("order.get", id="k")["state"], "C")
         self.advance(1)
         self.refused(200, self.call, "order.get", id="k")
@@ -188,7 +188,10 @@ class Clock(quorder.Test):
         seq = self.call("order.create", id="t", machine="toggle")["seq"]
         self.call("consumer.put", name="mail", from_seq=seq, lease_ms=60_000, retry_ms=[600_000, 600_000])
         self.assertEqual(take()["until"], self.begin + MINUTE)
-        self.advance(11 * MINUTE)  # The delay of the retry counts from the end of the lease.
+        self.advance(MINUTE)
+        self.assertEqual(self.call("consumer.parked", name="mail")["parked"][0]["retry_at"],
+                         self.begin + 11 * MINUTE)
+        self.advance(10 * MINUTE - 1)
         self.assertEqual(take()["events"], [])
         with self.cluster.connect(1, HANG) as worker:
             waiting = worker.send("consumer.take", {"name": "mail", "wait_ms": 60_000})
@@ -227,6 +230,10 @@ class Clock(quorder.Test):
                          "The time is 2100-01-01T00:00:00Z; 0 timeouts fired.\n")
         self.assertIn("never goes back", run("2026-01-01T00:00:00Z").stderr)
         self.assertEqual(run("soon").returncode, 2)
+        self.call("order.create", id="endless", machine="loop")
+        self.assertIn("did not finish", run("10000d", "--timeout", "500ms").stderr)
+        self.call("order.transition", id="endless", event="end")
+        self.assertIn("0 timeouts fired", run("0s").stdout)
 
 
 if __name__ == "__main__":

@@ -49,6 +49,23 @@ print_result(const struct ctl *ctl, const struct qo_result *result)
     json_decref(object);
 }
 
+/* Replaces the usual advice to repeat the command, which would move the time too far. */
+static void
+report_unfinished(const struct ctl *ctl, const struct qo_result *result)
+{
+    fputs("quorderctl: the advance did not finish, and the time may have moved part of the way.\n"
+          "`quorderctl clock advance 0s` prints the time. A long chain of timeouts needs a higher "
+          "--timeout.\n",
+          stderr);
+    if (ctl->format != FORMAT_TABLE) {
+        json_t *object = json_object(), *error = json_of_failure(qo_result_failure(result));
+        json_set(error, "applied", json_null());
+        json_set(object, "error", error);
+        ctl_print_json(ctl, object);
+        json_decref(object);
+    }
+}
+
 /* Unlike ctl_call(), gives all of --timeout to one attempt: an advance is never repeated. */
 static int
 advance(struct ctl *ctl, struct qo_request *request)
@@ -60,6 +77,11 @@ advance(struct ctl *ctl, struct qo_request *request)
     request->timeout_ms = ctl->timeout_ms < QO_TIMEOUT_MS_MAX ? ctl->timeout_ms : QO_TIMEOUT_MS_MAX;
     request->node = ctl->node;
     struct qo_result *result = qo_call(ctl->client, request);
+    if (result != NULL && qo_result_outcome(result) == QO_OUTCOME_UNKNOWN) {
+        report_unfinished(ctl, result);
+        qo_result_free(result);
+        return EXIT_UNKNOWN;
+    }
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         print_result(ctl, result);

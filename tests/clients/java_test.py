@@ -12,38 +12,29 @@ Method: run these tests with its player. One JVM plays all scenarios, because st
 """
 
 import atexit
-import hashlib
-import hmac
 import itertools
 import json
 import os
-import select
-import socket
 import ssl
 import subprocess
 import sys
 import tempfile
 import threading
-import time
 import types
 
 from bed import ROOT, integration
 import jvm
-import network
-import pki
 import scenarios_test
+from secure_test import TOKEN, Secure, issue_certificates, require_tokens, write_secret
 
 PLAYER = "io.quorder.Player"
-SECRET = "a secret of the cluster"
-RIGHTS = ["read", "write", "amend", "operate", "admin", "impersonate"]
-TOKEN = "the token of the player"
 
 
 class Session(scenarios_test.Player):
     """A player with its own client, in a JVM that all sessions share: see Player.java."""
 
     shared = None
-    environment = {}
+    environment = None  # Replaces the environment of this process.
 
     def __init__(self, line, endpoints, copy_ms, call_ms):
         if Session.shared is None:
@@ -54,7 +45,7 @@ class Session(scenarios_test.Player):
         answers = itertools.takewhile(str.strip, iter(self.jvm.stdout.readline, ""))
         self.process = types.SimpleNamespace(stdin=self.jvm.stdin, stdout=answers, kill=self.abort)
         start = {"arguments": [",".join(endpoints), str(copy_ms), str(call_ms)],
-                 "environment": self.environment}
+                 "environment": dict(os.environ) if self.environment is None else self.environment}
         self.process.stdin.write(json.dumps(start) + "\n")
         self.call_ms, self.asked, self.waiting, self.lock = call_ms, 0, {}, threading.Lock()
         self.is_closed = False
@@ -73,103 +64,6 @@ class Session(scenarios_test.Player):
         if not self.is_closed:
             self.jvm.kill()
             Session.shared = None
-
-
-def decrypt(outer, inner):
-    """Copies between a TLS socket and a plain one. One thread does both, as OpenSSL requires."""
-    with outer, inner:
-        try:
-            while True:
-                source = outer if outer.pending() else select.select([outer, inner], [], [])[0][0]
-                data = source.recv(1 << 16)
-                if not data:
-                    return
-                (inner if source is outer else outer).sendall(data)
-        except OSError:
-            pass  # Either side may reset its connection.
-
-
-class TlsStream(network.Stream):
-    """A connection whose gate ends TLS, because the scenarios must read the messages that they delay."""
-
-    context = None
-    handshakes = 0
-
-    def serve(self):
-        try:
-            if self.dialled.recv(1, socket.MSG_PEEK) == b"\x16":  # The first byte of a handshake.
-                outer = self.context.wrap_socket(self.dialled, server_side=True)
-                TlsStream.handshakes += 1
-                self.dialled, inner = socket.socketpair()
-                threading.Thread(target=decrypt, args=(outer, inner), daemon=True).start()
-        except OSError:
-            self.dialled.close()
-            return
-        super().serve()
-
-
-def issue_certificates(directory):
-    files = pki.Pki(directory / "pki")
-    files.issue("ca", extensions=pki.AUTHORITY)
-    files.issue("node", "ca", extensions=pki.HOST)
-    files.issue("player", "ca")
-    return files
-
-
-def write_secret(cluster):
-    secret = cluster.directory / "secret"
-    secret.touch(mode=0o600)
-    secret.write_text(SECRET)
-    return "--secret-file", str(secret)
-
-
-def require_tokens(cluster):
-    """Turns on access control. From then on, the test's own connections send the token too."""
-    class Authorized(integration.Connection):
-        def __init__(self, *args, **options):
-            super().__init__(*args, **options)
-            self.call("hello", token=TOKEN)
-
-    at = int(time.time())
-    proof = hmac.new(SECRET.encode(), f"quorder root {at}".encode(), "sha256").hexdigest()
-    with cluster.connect(cluster.leader()) as root:
-        root.call("hello", token=f"root.{at}.{proof}")
-        root.call("access.put", name="player", may=RIGHTS,
-                  tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
-        root.call("access.set", enabled=True)
-    integration.Connection = Authorized
-
-
-class Secure(scenarios_test.Scenarios):
-    @classmethod
-    def setUpClass(cls):
-        super().setUpClass()
-        files = issue_certificates(cls.cluster.directory)
-        TlsStream.context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=files.cert("ca"))
-        TlsStream.context.load_cert_chain(files.cert("node"), files.key("node"))
-        TlsStream.context.verify_mode = ssl.CERT_REQUIRED
-        network.Stream = TlsStream
-        # Nodes that restart during a scenario keep their last options.
-        secret = write_secret(cls.cluster)
-        cls.cluster.kill_at_once(cls.cluster.all())
-        for n in cls.cluster.all():
-            cls.cluster.restart(n, "--listen", cls.network.real_addresses()[n - 1], *cls.flags, *secret)
-        cls.cluster.leader()
-        require_tokens(cls.cluster)
-        cls.other.close()
-        Session.environment = {
-            "QUORDER_TOKEN": TOKEN, "QUORDER_CA_FILE": str(files.cert("ca")),
-            "QUORDER_CERT_FILE": str(files.cert("player")), "QUORDER_KEY_FILE": str(files.key("player"))}
-
-    def filled(self, value):
-        """With access control, an event without an actor names the principal."""
-        if isinstance(value, dict) and value.get("actor", "") is None:
-            value = dict(value, actor="player")
-        return super().filled(value)
-
-    def tearDown(self):
-        self.assertGreater(TlsStream.handshakes, 0)
-        TlsStream.handshakes = 0
 
 
 class Security(integration.Test):
@@ -241,12 +135,12 @@ def main(name):
     else:
         Scenarios.player_line = line
         scenarios_test.add_scenarios(Scenarios.play, os.environ.get("QO_SCENARIO", ""))
-    sys.argv[1:] = [CLASSES[name]]
+    sys.argv[1:] = [CLASSES[name].__name__]
     integration.main()
 
 
 Scenarios = scenarios_test.Scenarios
-CLASSES = {"scenarios": "Scenarios", "believing": "Scenarios", "secure": "Secure", "security": "Security"}
+CLASSES = {"scenarios": Scenarios, "believing": Scenarios, "secure": Secure, "security": Security}
 
 if __name__ == "__main__":
     if len(sys.argv) != 2 or sys.argv[1] not in (*CLASSES, "shop", "consume", "outdated", "tls"):

@@ -1,4 +1,4 @@
-"""Generates the types of results and the tables of methods in the clients for Python and Node.js."""
+"""Generates the types of results and the tables of methods in the clients."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from description import NIL, ROOT, Description, Key, Type
 
 PYTHON = ROOT / "src" / "client" / "python" / "quorder"
 NODE = ROOT / "src" / "client" / "node"
+GO = ROOT / "src" / "client" / "go"
 JAVA = ROOT / "src" / "client" / "java" / "src" / "main" / "java" / "io" / "quorder"
 WIDTH = 110
 
@@ -148,6 +149,11 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
         found = [f'          "{one["name"]}"' for one in tables["methods"] if one["kind"] == kind]
         return f"  static final Set<String> {kind.upper()} =\n      Set.of(\n" + ",\n".join(found) + ");\n\n"
 
+    def go_names(kind: str, _: str) -> str:
+        found = [f'"{one["name"]}":' for one in tables["methods"] if one["kind"] == kind]
+        rows = [f"\t{name.ljust(max(map(len, found)))} true,\n" for name in found]
+        return f"var {kind}Methods = map[string]bool{{\n{''.join(rows)}}}\n\n"
+
     subscriptions = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
     callable_methods = [one for one in description.methods if one not in subscriptions]
     generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
@@ -155,6 +161,7 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
             "results": lambda *_: "\n\n".join(python_class(description, name) for name in CLASSES)},
         PYTHON / "methods.py": {
             "methods": lambda kind, _: f"{kind.upper()} = frozenset({{\n" + names(kind, '"', 4) + "})\n"},
+        GO / "methods.go": {"methods": go_names},
         JAVA / "Methods.java": {"methods": java_names},
         NODE / "index.d.ts": {"results": lambda *_: typescript_results(description, callable_methods)},
         NODE / "lib" / "methods.js": {

@@ -171,3 +171,22 @@ func TestManagement(t *testing.T) {
 	equal(t, []any{*consumer.Stopped, consumer.Lease}, []any{"why", time.Minute})
 	is(t, errors.Join(q.StartConsumer(ctx, "c"), q.ResetConsumer(ctx, "c", 1), q.RemoveConsumer(ctx, "c")), nil)
 }
+
+func TestOperationsKeepTheirAttributes(t *testing.T) {
+	_, q := start(t)
+	var operations []quorder.Operation
+	reused := quorder.Attributes{}
+	for _, id := range []string{"a", "b"} {
+		reused["owner"] = id
+		operations = append(operations, quorder.CreateOp(id, "parcel", reused))
+	}
+	must(q.AtomicBatch(ctx, operations))
+	equal(t, must(q.Get(ctx, "a")).Attributes, quorder.Attributes{"owner": "a"})
+}
+
+func TestClockOutlivesTheClient(t *testing.T) {
+	node, q := start(t)
+	begin := node.Now()
+	q.Close()
+	equal(t, node.Advance(time.Hour).At, begin.Add(time.Hour))
+}

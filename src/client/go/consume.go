@@ -43,7 +43,7 @@ type IncludedOrder struct {
 
 // Then adds operations that follow if the handler returns nil. The cluster executes them and marks
 // the event as done in one atomic step, so they happen exactly once. If one is refused, the event
-// has failed. Their attributes must not be changed afterwards.
+// has failed.
 func (d *Delivery) Then(operations ...Operation) { d.operations = append(d.operations, operations...) }
 
 // Consume calls handler for the events of a consumer, until ctx ends or the cluster refuses the

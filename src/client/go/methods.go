@@ -61,14 +61,46 @@ func (k *call) identify(p *params) {
 	}
 }
 
-// readMethods and localMethods have no effect. A node answers the local ones itself.
+// The following methods have no effect. A node answers the local ones itself.
+
+// generated: methods read (tests/reference/update)
 var readMethods = map[string]bool{
-	"order.get": true, "order.get_many": true, "order.history": true, "order.list": true, "order.count": true, "order.refusals": true,
-	"order.forgotten": true, "machine.get": true, "machine.list": true, "resource.get": true, "resource.list": true, "keep.status": true,
-	"consumer.list": true, "consumer.parked": true, "access.list": true, "audit.read": true, "backup.point": true,
+	"order.get":       true,
+	"order.get_many":  true,
+	"order.history":   true,
+	"order.list":      true,
+	"order.count":     true,
+	"order.refusals":  true,
+	"order.forgotten": true,
+	"machine.get":     true,
+	"machine.list":    true,
+	"resource.get":    true,
+	"resource.list":   true,
+	"keep.status":     true,
+	"consumer.list":   true,
+	"consumer.parked": true,
+	"access.list":     true,
+	"audit.read":      true,
+	"backup.point":    true,
 }
 
+// end
+
+// generated: methods local (tests/reference/update)
 var localMethods = map[string]bool{
-	"hello": true, "ping": true, "feed.read": true, "keep.clean": true,
-	"cluster.status": true, "backup.begin": true, "backup.read": true, "backup.end": true, "backup.log": true,
+	"hello":            true,
+	"ping":             true,
+	"feed.read":        true,
+	"feed.subscribe":   true,
+	"feed.credit":      true,
+	"feed.unsubscribe": true,
+	"keep.clean":       true,
+	"cluster.status":   true,
+	"backup.begin":     true,
+	"backup.read":      true,
+	"backup.end":       true,
+	"backup.log":       true,
+	"test.fault":       true,
 }
+
+// end

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"maps"
 
 	"quorder.example/quorder/internal/codec"
 )
@@ -53,25 +54,26 @@ func (c *Client) PreviewAmend(ctx context.Context, id, reason string, attributes
 	return fetch[Order](ctx, c, "order.amend", p)
 }
 
-// An Operation is a command in a batch, or the result of a consumer's handler.
+// An Operation is a command in a batch, or the result of a consumer's handler. It has its own copy
+// of the attributes, but shares the slices and maps in them.
 type Operation struct{ params params }
 
 // CreateOp returns the operation for [Client.Create].
 func CreateOp(id, machine string, attributes Attributes, options ...Option) Operation {
-	return Operation{append(createParams(id, machine, attributes, options), Option{"op", "create"})}
+	return Operation{append(createParams(id, machine, maps.Clone(attributes), options), Option{"op", "create"})}
 }
 
 // SendOp returns the operation for [Client.Send].
 func SendOp(id, event string, attributes Attributes, options ...Option) Operation {
-	return Operation{append(sendParams(id, event, attributes, options), Option{"op", "transition"})}
+	return Operation{append(sendParams(id, event, maps.Clone(attributes), options), Option{"op", "transition"})}
 }
 
 func withOperations(operations []Operation) Option {
-	maps := make([]map[string]any, len(operations))
+	list := make([]map[string]any, len(operations))
 	for i, operation := range operations {
-		maps[i] = operation.params.asMap()
+		list[i] = operation.params.asMap()
 	}
-	return Option{"operations", maps}
+	return Option{"operations", list}
 }
 
 // AtomicBatch executes all of 1 to 1,024 operations, or none. If one is refused, [Error.Index] is

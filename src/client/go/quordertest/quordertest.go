@@ -20,7 +20,7 @@ import (
 	"quorder.example/quorder"
 )
 
-// patience limits the start and the end of a node.
+// patience limits the start and the end of a node, and one advance.
 const patience = time.Minute
 
 // A Fault is a failure that the next write meets.
@@ -42,6 +42,8 @@ type Node struct {
 	Address string
 
 	t testing.TB
+	// A fault closes the connection of Client, and the code under test may close Client itself.
+	control *quorder.Client
 }
 
 // Start starts a node whose clock stands at the present second, and stores the definitions in the
@@ -55,22 +57,30 @@ func Start(t testing.TB, files ...string) *Node {
 func StartAt(t testing.TB, clock time.Time, files ...string) *Node {
 	t.Helper()
 	n := &Node{Address: run(t, clock), t: t}
-	var err error
-	n.Client, err = quorder.New(quorder.Config{Endpoints: []string{n.Address}, IgnoreEnvironment: true})
-	if err != nil {
-		t.Fatalf("quordertest: %v", err)
-	}
-	t.Cleanup(func() { _ = n.Client.Close() })
+	n.Client = n.connect(quorder.Config{})
+	// An advance must fit into one attempt, because a repeat would move the time too far.
+	n.control = n.connect(quorder.Config{Timeout: patience, AttemptTimeout: patience})
 	for _, file := range files {
 		source, err := os.ReadFile(file)
 		if err == nil {
-			_, err = n.Client.PutMachine(context.Background(), string(source))
+			_, err = n.control.PutMachine(context.Background(), string(source))
 		}
 		if err != nil {
 			t.Fatalf("quordertest: cannot store %s: %v", file, err)
 		}
 	}
 	return n
+}
+
+func (n *Node) connect(config quorder.Config) *quorder.Client {
+	n.t.Helper()
+	config.Endpoints, config.IgnoreEnvironment = []string{n.Address}, true
+	client, err := quorder.New(config)
+	if err != nil {
+		n.t.Fatalf("quordertest: %v", err)
+	}
+	n.t.Cleanup(func() { _ = client.Close() })
+	return client
 }
 
 // run starts the process and returns its address.
@@ -127,6 +137,14 @@ func (n *Node) AdvanceTo(to time.Time) (result Advanced) {
 	return result
 }
 
+// Now returns the node's time.
+func (n *Node) Now() time.Time {
+	n.t.Helper()
+	var result Advanced
+	n.call("ping", nil, &result)
+	return result.At
+}
+
 // Fault makes the next write fail, on any connection. The client repeats the call, so a test can
 // check that the service's work is still done once.
 func (n *Node) Fault(next Fault) {
@@ -136,7 +154,7 @@ func (n *Node) Fault(next Fault) {
 
 func (n *Node) call(method string, params map[string]any, result any) {
 	n.t.Helper()
-	if err := n.Client.Call(context.Background(), method, params, result); err != nil {
+	if err := n.control.Call(context.Background(), method, params, result); err != nil {
 		n.t.Fatalf("quordertest: %s: %v", method, err)
 	}
 }

@@ -11,10 +11,9 @@ import java.util.function.Function;
  * started, unless one has to be repeated.
  *
  * <p>A future fails with a {@link QuorderException}. Callbacks run on the {@link
- * QuorderClient.Builder#executor}; one that blocks delays the other calls that ended at the same
- * time. Cancelling a future stops its retries, but a write may still be executed. At most 65,536
- * calls and 64 MiB of requests may be in progress; further calls fail with {@link
- * LocalOverloadedException}.
+ * QuorderClient.Builder#executor}, and may block. Cancelling a future stops its retries, but a
+ * write may still be executed. At most 65,536 calls and 64 MiB of requests may be in progress;
+ * further calls fail with {@link LocalOverloadedException}.
  */
 public final class AsyncQuorderClient {
   private final EventLoop loop;

@@ -89,4 +89,14 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
   public ConsumerConfig secretVersion(long version) {
     return param("secret_version", version);
   }
+
+  /** Sets headers for the requests of the webhook. If omitted, a consumer keeps its headers. */
+  public ConsumerConfig headers(Map<String, String> headers) {
+    return param("headers", headers);
+  }
+
+  /** Names the principals that may work for the consumer. If omitted, it keeps its list. */
+  public ConsumerConfig workers(String... principals) {
+    return param("workers", List.of(principals));
+  }
 }

@@ -30,6 +30,8 @@ final class EventLoop {
   /** Runs blocking work: connecting, and by default the callbacks of futures. */
   private final ExecutorService helpers = Executors.newCachedThreadPool(daemons("quorder-async"));
 
+  private final Completions completions = new Completions(this::runCallbacks);
+
   /** The calls that have ended in this turn. */
   private final List<Call<?>> ended = new ArrayList<>();
 
@@ -175,7 +177,7 @@ final class EventLoop {
   private void turn() throws IOException {
     runInbox();
     long due = cluster.run(Clock.now());
-    publish();
+    due = Math.min(due, publish());
     selector.select(this::ready, Math.max(1, due - Clock.now()));
     publish();
   }
@@ -195,33 +197,32 @@ final class EventLoop {
     tasks.forEach(Runnable::run);
   }
 
-  /** Completes the futures of the ended calls. One task completes all that may have callbacks. */
-  private void publish() {
-    if (ended.isEmpty()) {
-      return;
-    }
-    synchronized (this) {
-      callCount -= ended.size();
-      for (Call<?> call : ended) {
-        requestBytes -= call.request.size();
+  /** Completes the futures of the ended calls. Returns when to run again. */
+  private long publish() {
+    if (!ended.isEmpty()) {
+      synchronized (this) {
+        callCount -= ended.size();
+        for (Call<?> call : ended) {
+          requestBytes -= call.request.size();
+        }
       }
     }
-    List<Call<?>> external = new ArrayList<>(ended.size());
     for (Call<?> call : ended) {
       if (call.isInternal) {
         call.publish();
       } else {
-        external.add(call);
+        completions.add(call);
       }
     }
     ended.clear();
-    if (!external.isEmpty()) {
-      Runnable task = () -> external.forEach(Call::publish);
-      try {
-        (settings.executor() == null ? helpers : settings.executor()).execute(task);
-      } catch (RejectedExecutionException e) {
-        helpers.execute(task);
-      }
+    return completions.run(Clock.now());
+  }
+
+  private void runCallbacks(Runnable task) {
+    try {
+      (settings.executor() == null ? helpers : settings.executor()).execute(task);
+    } catch (RejectedExecutionException e) {
+      helpers.execute(task);
     }
   }
 }

@@ -12,10 +12,10 @@ public final class FeedOptions extends Options<FeedOptions> {
 
   /**
    * Gives the epoch of a stored position, so that the cluster detects a position from before a
-   * restore.
+   * restore. 0 means that it is not known.
    */
   public FeedOptions epoch(long epoch) {
-    return param("epoch", epoch);
+    return param("epoch", epoch == 0 ? null : epoch);
   }
 
   /** Selects the events of these machines. */

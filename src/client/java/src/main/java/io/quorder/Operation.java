@@ -1,9 +1,13 @@
 package io.quorder;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A creation or a transition in a batch, or in the result of an {@link OperationHandler}. */
+/**
+ * A creation or a transition in a batch, or in the result of an {@link OperationHandler}. It has
+ * its own copy of the attributes, but shares the lists and maps in them.
+ */
 public final class Operation {
   private final Map<String, Object> params;
 
@@ -20,7 +24,7 @@ public final class Operation {
             .with("op", op)
             .with("id", id)
             .with(key, value)
-            .withAttributes(attributes)
+            .withAttributes(attributes == null ? null : new HashMap<>(attributes))
             .params;
   }
 

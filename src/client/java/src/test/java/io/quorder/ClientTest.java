@@ -1,5 +1,6 @@
 package io.quorder;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,6 +91,42 @@ class ClientTest {
               .map(Event::event)
               .toList());
     }
+  }
+
+  @Test
+  void theClockOutlivesTheClient() {
+    client.close();
+    node.advance(Duration.ofHours(1));
+    assertEquals(TestNode.DEFAULT_START.plus(Duration.ofHours(1)), node.now());
+  }
+
+  @Test
+  void operationsKeepTheirAttributes() {
+    Map<String, Object> reused = new HashMap<>(Map.of("owner", "ann"));
+    Operation first = Operation.create("p", "parcel", reused);
+    reused.put("owner", "bob");
+    client.batch(List.of(first));
+    Event created = client.feed(new FeedOptions().fromSeq(1).epoch(0)).iterator().next();
+    assertEquals(Map.of("owner", "ann"), created.attributes());
+  }
+
+  @Test
+  void callbacksMayWaitForOtherCalls() throws InterruptedException {
+    int count = 20;
+    CountDownLatch all = new CountDownLatch(count);
+    TakeOptions waiting = new TakeOptions().maxWait(Duration.ofMinutes(1));
+    for (int i = 0; i < count; i++) {
+      client
+          .async()
+          .take("parcel", "NEW", "drop", waiting)
+          .thenRun(
+              () -> {
+                all.countDown();
+                assertDoesNotThrow(() -> all.await());
+              });
+    }
+    createParcels(count); // The answers arrive together.
+    all.await();
   }
 
   @Test
@@ -220,7 +258,7 @@ class ClientTest {
 
   @Test
   void failedEventsCanBeRetried() {
-    client.putConsumer("mail", new ConsumerConfig().retries());
+    client.putConsumer("mail", new ConsumerConfig().retries().workers("mailer"));
     client.create("p", "parcel");
     client.consume(
         "mail",

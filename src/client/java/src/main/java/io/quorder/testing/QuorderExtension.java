@@ -76,6 +76,11 @@ public final class QuorderExtension
     return node().advanceTo(time);
   }
 
+  /** See {@link TestNode#now}. */
+  public Instant now() {
+    return node().now();
+  }
+
   /** See {@link TestNode#fault}. */
   public void fault(String next) {
     node().fault(next);

@@ -35,11 +35,18 @@ public final class TestNode implements AutoCloseable {
   private final String address;
   private final QuorderClient client;
 
+  /** A fault closes the connection of {@link #client}, and the code under test may close it. */
+  private final QuorderClient control;
+
   private TestNode(Process process, String address) {
     this.process = process;
     this.address = address;
     // The environment may have the token and the certificates of another cluster.
-    client = QuorderClient.builder().environment(Map.of()).endpoints(address).build();
+    QuorderClient.Builder plain = QuorderClient.builder().environment(Map.of()).endpoints(address);
+    client = plain.build();
+    // An advance must fit into one attempt, because a repeat would move the time too far.
+    Duration patience = Duration.ofSeconds(PATIENCE_SECONDS);
+    control = plain.timeout(patience).copyTimeout(patience).build();
   }
 
   /** Starts a node at {@link #DEFAULT_START}, and stores the definitions in these files. */
@@ -112,7 +119,7 @@ public final class TestNode implements AutoCloseable {
 
   private void store(String file) {
     try {
-      client.putMachine(Files.readString(Path.of(file)));
+      control.putMachine(Files.readString(Path.of(file)));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot read the definition " + Path.of(file).toAbsolutePath(), e);
@@ -149,8 +156,13 @@ public final class TestNode implements AutoCloseable {
     return moveClock(Map.of("to", time));
   }
 
+  /** Returns the node's time. */
+  public Instant now() {
+    return Times.toInstant((Long) control.call("ping", Map.of()).get("at"));
+  }
+
   private Advance moveClock(Map<String, ?> params) {
-    Map<String, Object> result = client.call("clock.advance", params);
+    Map<String, Object> result = control.call("clock.advance", params);
     return new Advance(Times.toInstant((Long) result.get("at")), (Long) result.get("fired"));
   }
 
@@ -159,13 +171,14 @@ public final class TestNode implements AutoCloseable {
    * without an answer; "unavailable" rejects it with that error. Clients then repeat the call.
    */
   public void fault(String next) {
-    client.call("test.fault", Map.of("next", next));
+    control.call("test.fault", Map.of("next", next));
   }
 
   /** Closes the client, and waits until the node has ended. */
   @Override
   public void close() {
     client.close();
+    control.close();
     try {
       process.getOutputStream().close();
       if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {

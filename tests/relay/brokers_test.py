@@ -312,6 +312,16 @@ class Kafka(Common, relay.Test):
         running.stop()
         self.assertEqual((self.broker.read("small"), self.consumer("small")["lag"]), ([], 2))
 
+    def test_backlog_is_split_for_a_small_topic(self):
+        self.broker.create("narrow", **{"max.message.bytes": "3000"})
+        self.call("consumer.put", name="narrow")
+        orders = [f"n-{n}" for n in range(60)]
+        self.call("order.batch", atomic=False,
+                  operations=[{"op": "create", "machine": "parcel", "id": order} for order in orders])
+        running = self.out("narrow")
+        self.check_delivery("narrow", self.feed(ids=orders))
+        self.assertNotIn("too large", running.log())
+
     def test_other_group_repeats_without_an_effect(self):
         name = "long." * 20 + "topic"  # Too long for a request id.
         for topic in name, "first.refused", "second.refused":
@@ -346,6 +356,13 @@ class RabbitMQ(Common, relay.Test):
         self.out("full").says("it rejects messages")
         eventually(lambda: len(self.broker.read("full")) == 4)
         self.check_delivery("full", self.feed(ids=["l-1"]))
+
+    def test_wrong_ports_are_explained(self):
+        address, port = self.broker.to("ports"), str(self.broker.port)
+        for text, wrong in (("needs amqps://", address.replace(port, str(self.broker.tls_port))),
+                            ("its port for TLS", address.replace("amqp:", "amqps:")),
+                            ("cannot connect", address.replace(port, str(self.broker.base + 17)))):
+            self.out("ports", to=wrong).says(text)
 
     def test_message_ids(self):
         for name in "ids", "ids.refused":

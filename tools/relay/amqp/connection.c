@@ -33,6 +33,9 @@ rabbit_check_status(struct rabbit *rabbit, int status)
         return rabbit_fail(rabbit, "its certificate is expired, not for this host, or not from a "
                                    "trusted authority (--amqp-ca-file)");
     }
+    if (status == AMQP_STATUS_SSL_CONNECTION_FAILED) {
+        return rabbit_fail(rabbit, "the TLS handshake failed; check that this is its port for TLS");
+    }
     return status == AMQP_STATUS_OK || rabbit_fail(rabbit, "%s", amqp_error_string2(status));
 }
 
@@ -129,6 +132,33 @@ amqp_check_options(const struct relay *relay)
 }
 
 static bool
+check_connect(struct rabbit *rabbit, int status)
+{
+    return status == AMQP_STATUS_SOCKET_ERROR
+               ? rabbit_fail(rabbit, "cannot connect; check that it runs at this host and port")
+               : rabbit_check_status(rabbit, status);
+}
+
+static bool
+check_login(struct rabbit *rabbit, amqp_rpc_reply_t reply)
+{
+    const struct relay *relay = rabbit->relay;
+    if (reply.reply_type == AMQP_RESPONSE_LIBRARY_EXCEPTION && !relay->address.tls) {
+        return rabbit_fail(rabbit, "the login did not complete (%s); a port for TLS needs amqps://",
+                           amqp_error_string2(reply.library_error));
+    }
+    if (reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION &&
+        reply.reply.id == AMQP_CONNECTION_CLOSE_METHOD &&
+        ((const amqp_connection_close_t *)reply.reply.decoded)->reply_code == AMQP_ACCESS_REFUSED) {
+        return rabbit_fail(
+            rabbit,
+            "ACCESS_REFUSED for the user '%s'; check the name, and the password in --password-file",
+            relay->address.user);
+    }
+    return check_rpc(rabbit, reply);
+}
+
+static bool
 log_in(struct rabbit *rabbit, const char *password)
 {
     const struct address *address = &rabbit->relay->address;
@@ -143,10 +173,10 @@ log_in(struct rabbit *rabbit, const char *password)
         {amqp_cstring_bytes("connection_name"),
          {.kind = AMQP_FIELD_KIND_UTF8, .value.bytes = amqp_cstring_bytes("quorder-relay")}}};
     const amqp_table_t properties = {sizeof entries / sizeof entries[0], entries};
-    if (!check_rpc(rabbit, amqp_login_with_properties(rabbit->state, address->vhost, 0,
-                                                      AMQP_DEFAULT_FRAME_SIZE, RELAY_HEARTBEAT_S,
-                                                      &properties, AMQP_SASL_METHOD_PLAIN,
-                                                      address->user, password))) {
+    if (!check_login(rabbit, amqp_login_with_properties(rabbit->state, address->vhost, 0,
+                                                        AMQP_DEFAULT_FRAME_SIZE, RELAY_HEARTBEAT_S,
+                                                        &properties, AMQP_SASL_METHOD_PLAIN,
+                                                        address->user, password))) {
         return false;
     }
     if (amqp_channel_open(rabbit->state, RABBIT_CHANNEL) != NULL) {
@@ -169,8 +199,7 @@ rabbit_open(struct relay *relay)
     amqp_socket_t *socket = create_socket(relay, rabbit->state);
     int port = (int)strtol(server->port, NULL, 10);
     if (socket == NULL || !read_password(relay, password) ||
-        !rabbit_check_status(rabbit,
-                             amqp_socket_open_noblock(socket, server->host, port, &limit)) ||
+        !check_connect(rabbit, amqp_socket_open_noblock(socket, server->host, port, &limit)) ||
         !log_in(rabbit, password)) {
         rabbit->is_broken = true;
         rabbit_close(rabbit);

@@ -32,7 +32,21 @@ static void
 report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
 {
     relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s", kafka->topic,
-                  kafka->relay->address.brokers, rd_kafka_err2str(error));
+                  kafka->relay->address.brokers,
+                  error == RD_KAFKA_RESP_ERR__TRANSPORT
+                      ? "no broker answers; check the address, and TLS and login in --kafka-config"
+                      : rd_kafka_err2str(error));
+}
+
+static void
+handle_rejection(struct kafka *kafka, rd_kafka_resp_err_t error)
+{
+    if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
+        kafka->is_too_large = true; /* A new producer would only repeat confirmed messages. */
+    } else {
+        report_topic(kafka, error);
+        kafka->is_broken = true;
+    }
 }
 
 static void
@@ -43,9 +57,7 @@ handle_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, void *con
     (void)handle;
     *is_confirmed = message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
     if (!*is_confirmed) {
-        report_topic(kafka, message->err);
-        /* After a message that is too large, a new producer would only repeat confirmed ones. */
-        kafka->is_broken |= message->err != RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE;
+        handle_rejection(kafka, message->err);
     }
 }
 
@@ -173,8 +185,7 @@ kafka_produce(struct kafka *kafka, const struct kafka_message *message)
     }
     rd_kafka_resp_err_t code = rd_kafka_error_code(error);
     if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL) { /* Otherwise the next wave has room. */
-        report_topic(kafka, code);
-        kafka->is_broken |= code != RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE;
+        handle_rejection(kafka, code);
     }
     rd_kafka_error_destroy(error);
     rd_kafka_headers_destroy(message->headers);

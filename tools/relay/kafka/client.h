@@ -11,6 +11,7 @@ struct kafka {
     rd_kafka_t *handle;
     const char *topic; /* A producer's. */
     bool is_broken;    /* The producer must be replaced. */
+    bool is_too_large; /* A request exceeded the topic's limit. The caller logs and clears this. */
 };
 
 /* Returns NULL after logging the reason. */

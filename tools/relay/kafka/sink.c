@@ -9,6 +9,7 @@
 struct kafka_out {
     struct kafka *producer;
     char source[2 * QO_NAME_MAX]; /* `ce_source`. Together with it, `ce_id` is globally unique. */
+    size_t part_max;              /* Events that are sent together. */
 };
 
 static void *
@@ -22,6 +23,7 @@ open_kafka_out(struct relay *relay)
     if (producer != NULL) {
         out = mem_zalloc(sizeof *out);
         out->producer = producer;
+        out->part_max = SIZE_MAX;
         (void)snprintf(out->source, sizeof out->source, "/quorder/%s", hello->cluster_id);
     }
     qo_result_free(result);
@@ -56,13 +58,42 @@ produce_event(struct kafka_out *out, struct outgoing *outgoing)
 }
 
 static bool
+publish_part(struct kafka_out *out, struct outgoing **part, size_t count)
+{
+    out->producer->is_too_large = false;
+    for (size_t i = 0; i < count && !out->producer->is_broken; i++) {
+        if (!part[i]->is_confirmed) {
+            produce_event(out, part[i]);
+        }
+    }
+    return kafka_flush(out->producer);
+}
+
+/* A topic's max.message.bytes limits a whole batch, and librdkafka does not split a rejected one.
+ * So the parts of a wave are halved until they fit. */
+static bool
 publish_to_kafka(void *connection, struct outgoing **wave, size_t count)
 {
     struct kafka_out *out = connection;
-    for (size_t i = 0; i < count && !out->producer->is_broken; i++) {
-        produce_event(out, wave[i]);
+    for (size_t done = 0; done < count;) {
+        size_t size = count - done < out->part_max ? count - done : out->part_max;
+        if (relay_is_overdue(out->producer->relay) || !publish_part(out, wave + done, size)) {
+            return false;
+        }
+        if (out->producer->is_too_large && size > 1) {
+            out->part_max = size / 2;
+            continue;
+        }
+        if (out->producer->is_too_large) {
+            relay_problem(SUBJECT_BROKER,
+                          "waiting for the topic '%s': the event with seq %llu is too large for "
+                          "it; raise its max.message.bytes",
+                          out->producer->topic, (unsigned long long)wave[done]->event->seq);
+            out->part_max = SIZE_MAX; /* Small parts do not help with this event. */
+        }
+        done += size;
     }
-    return kafka_flush(out->producer);
+    return true;
 }
 
 static bool

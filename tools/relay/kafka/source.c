@@ -97,6 +97,12 @@ refuse_to_kafka(void *connection, const struct incoming *incoming, const char *c
             if (!kafka_flush(in->producer)) {
                 kafka_close(in->producer);
                 in->producer = NULL;
+            } else if (in->producer->is_too_large) {
+                in->producer->is_too_large = false;
+                relay_problem(SUBJECT_BROKER,
+                              "waiting for the topic '%s': the refused message %s is too large for "
+                              "it; raise its max.message.bytes",
+                              in->relay->refused, incoming->id);
             }
         }
         relay_pause(in->relay, is_confirmed ? 0 : RELAY_RETRY_MS);

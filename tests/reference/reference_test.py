@@ -17,6 +17,8 @@ from pages import REFERENCE
 
 # A member reports these keys only during the moments in which it fetches the state of another one.
 RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate"}
+# This key needs 1 MiB of consumers: see tests/gate/deliveries_test.py.
+RARE_KEYS.add("Consumers.cursor")
 # This error needs a log that is long enough to be truncated.
 RARE_ERRORS = {("backup.log", "not_found")}
 
@@ -85,6 +87,7 @@ class Reference(unittest.TestCase):
     def test_the_tools_write_the_described_keys(self):
         source = (ROOT / "tools" / "common" / "results.c").read_text()
         functions = dict(re.findall(r"^(\w+)\(.*?^{$(.*?)^}$", source, re.M | re.S))
+        functions["set_optional_keys"] += re.search(r"event_optional_keys\[\] = {(.*?)}", source, re.S)[1]
         for name, (records, omitted) in TOOLS.items():
             called = [functions[one] for one in re.findall(r"\b(set_\w+)\(", functions[name])]
             written = set(re.findall(r'"(\w+)"', "".join([functions[name], *called])))

@@ -243,10 +243,12 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
 {
     enum expression_operation operation = term->operation;
     const char *remedy = remedy_for_types(operation, left, right);
-    if (remedy != NULL) {
-        bool two = term->right != NULL && left != right;
-        (void)TERM_ERROR(writer, term, "`%s` does not work on %s%s%s: %s", QUOTE(term->text),
-                         type_name(left), two ? " and " : "", two ? type_name(right) : "", remedy);
+    if (remedy != NULL && term->right != NULL && (left != right || left == CODE_LIST)) {
+        (void)TERM_ERROR(writer, term, "`%s` cannot combine %s with %s: %s", QUOTE(term->text),
+                         type_name(left), type_name(right), remedy);
+    } else if (remedy != NULL) {
+        (void)TERM_ERROR(writer, term, "`%s` does not work on %s: %s", QUOTE(term->text),
+                         type_name(left), remedy);
     } else if (operation >= EXPRESSION_NOT) {
         bool first = left != CODE_BOOLEAN;
         (void)TERM_ERROR(writer, first ? term->left : term->right,

@@ -85,7 +85,7 @@ rejects_wrong_expressions(void **state)
         {"another function", WHEN("^round(n1) > 1"), "use sum, size, min or max"},
         {"a string first", ENTRY("set: {tags: name ^+ tags}"), "write a list first"},
         {"an integer as item", ENTRY("set: {tags: tags ^+ 1}"), "one string after it"},
-        {"two lists", ENTRY("set: {tags: tags ^- ids}"), "one string after it"},
+        {"two lists", ENTRY("set: {tags: tags ^- ids}"), "a list with a list: write a list"},
         {"an integer in a list", WHEN("n1 ^in tags"), "test a string against a list"},
         {"not in", WHEN("name ^not in tags"), "`not x in list`"},
         {"a chain", WHEN("name in tags ^= true"), "do not chain"},

@@ -28,6 +28,19 @@ events:
   end: {from: MOVING, to: DONE}
 """
 
+CALL = """
+machine: call
+version: {version}
+initial: OPEN
+attributes:
+  phone: {{type: string, indexed: {phone}}}
+  tags: {{type: list, indexed: {tags}}}
+states: {{OPEN: {{}}, DONE: {{final: true}}}}
+events:
+  edit: {{from: OPEN, accepts: [phone, tags]}}
+  end: {{from: OPEN, to: DONE}}
+"""
+
 VISIT = """
 machine: {machine}
 version: 1
@@ -174,6 +187,28 @@ class Feed(gate.GateTest):
                               ("machine=ride&match=seats=x", 400), ("machine=ride&match=plate=x", 404),
                               ("machine=none&match=driver=d-7", 404)):
             self.assertEqual(ask("GET", f"/feed?{query}").status, status, query)
+
+    def test_a_match_compares_like_the_index(self):
+        """Loose and list indexes apply to streams, also if only an earlier version declares them."""
+        for version, phone, tags in ((3, "loose", "true"), (4, "true", "false")):
+            source = CALL.format(version=version, phone=phone, tags=tags)
+            self.assertEqual(self.gate.ask("PUT", "/machines", source).status, 200)
+        wanted = {"phone": "A-1 23", "tags": ["x", 5, "vip"]}
+        with self.cluster.client() as client:
+            client.call("order.create", id="c-1", machine="call", attributes=wanted)
+            streams = [gate.Stream(self.gate, f"?machine=call&match={match}")
+                       for match in ("phone=(a)123", "tags=vip")]
+            for stream in streams:
+                self.addCleanup(stream.close)
+                self.assertTrue(stream.opened.wait(60))
+            client.call("order.create", id="c-2", machine="call", attributes=wanted)
+            client.call("order.create", id="c-3", machine="call", attributes={"phone": "a1", "tags": ["VIP"]})
+            for change in ({"phone": "a12/3", "tags": ["vip"]}, {}, {"phone": "b", "tags": []}, {}, wanted):
+                client.call("order.transition", id="c-1", event="edit", attributes=change)
+        events = [("c-2", 1), ("c-1", 2), ("c-1", 3), ("c-1", 4), ("c-1", 6)]
+        for stream in streams:
+            got = [stream.next()[2] for _ in events]
+            self.assertEqual([(event["id"], event["version"]) for event in got], events)
 
     def read_some(self, path, blocks, **headers):
         """Returns the first blocks of a stream. A block is an event or a comment, and ends with an

@@ -21,6 +21,7 @@ struct machines {
     pthread_mutex_t mutex;
     struct machine *items[QO_DEFINITIONS_MAX];
     uint32_t count;
+    json_t *forms; /* See machines_keep_forms(). At most QO_DEFINITIONS_MAX entries. */
 };
 
 struct machines *
@@ -28,6 +29,7 @@ machines_new(void)
 {
     struct machines *machines = mem_zalloc(sizeof *machines);
     pthread_mutex_init(&machines->mutex, NULL);
+    machines->forms = json_object();
     return machines;
 }
 
@@ -37,6 +39,7 @@ machines_free(struct machines *machines)
     for (uint32_t i = 0; i < machines->count; i++) {
         machine_close(machines->items[i]);
     }
+    json_decref(machines->forms);
     pthread_mutex_destroy(&machines->mutex);
     mem_free(machines);
 }
@@ -76,6 +79,38 @@ machines_open(struct machines *machines, const struct qo_result *result)
     }
     pthread_mutex_unlock(&machines->mutex);
     return found;
+}
+
+void
+machines_add_forms(const struct machine *machine, json_t *forms)
+{
+    for (uint16_t i = 0; machine != NULL && i < machine_attribute_count(machine); i++) {
+        if (match_form(machine, i) != 0) {
+            json_t *name = json_bytes(machine_attribute_name(machine, i));
+            json_int_t known = json_integer_value(json_object_get(forms, json_string_value(name)));
+            json_set(forms, json_string_value(name), json_integer(known | match_form(machine, i)));
+            json_decref(name);
+        }
+    }
+}
+
+void
+machines_keep_forms(struct machines *machines, const char *checksum, const json_t *forms)
+{
+    pthread_mutex_lock(&machines->mutex);
+    if (json_object_size(machines->forms) < QO_DEFINITIONS_MAX) {
+        json_set(machines->forms, checksum, json_deep_copy(forms));
+    }
+    pthread_mutex_unlock(&machines->mutex);
+}
+
+json_t *
+machines_find_forms(struct machines *machines, const char *checksum)
+{
+    pthread_mutex_lock(&machines->mutex);
+    json_t *forms = json_deep_copy(json_object_get(machines->forms, checksum));
+    pthread_mutex_unlock(&machines->mutex);
+    return forms;
 }
 
 /* -- Values ---------------------------------------------------------------------------------- */

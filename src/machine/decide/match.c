@@ -28,6 +28,19 @@ ignored_size(const uint8_t *text, size_t size)
     return size >= 3 && text[0] == 0xe2 && text[1] == 0x80 && text[2] == 0xaf ? 3 : 0; /* U+202F */
 }
 
+void
+match_loosen(struct buf *out, struct bytes text)
+{
+    for (size_t at = 0; at < text.size;) {
+        size_t ignored = ignored_size(text.data + at, text.size - at);
+        uint8_t c = text.data[at];
+        if (ignored == 0) {
+            buf_put_u8(out, c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c);
+        }
+        at += ignored == 0 ? 1 : ignored;
+    }
+}
+
 /* Appends the loose form of a string as MessagePack, and returns it. It is never longer than the
  * encoded string. */
 static struct bytes
@@ -35,14 +48,7 @@ put_loose(struct buf *out, struct bytes text)
 {
     struct buf loose = {0};
     size_t start = out->size;
-    for (size_t at = 0; at < text.size;) {
-        size_t ignored = ignored_size(text.data + at, text.size - at);
-        uint8_t c = text.data[at];
-        if (ignored == 0) {
-            buf_put_u8(&loose, c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c);
-        }
-        at += ignored == 0 ? 1 : ignored;
-    }
+    match_loosen(&loose, text);
     wire_put_text(out, loose.size == 0 ? bytes_text("") : buf_bytes(&loose));
     buf_free(&loose);
     return bytes_make(out->data + start, out->size - start);

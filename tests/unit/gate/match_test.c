@@ -123,13 +123,15 @@ equal_numbers_are_equal_strings(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
         json_t *value = json_loads(table[i].json, JSON_DECODE_ANY, NULL);
-        char *text = match_print_value(value);
-        assert_string_equal(text, table[i].text);
-        mem_free(text);
+        json_t *values = match_print_values(value, 0);
+        assert_string_equal(json_object_iter_key(json_object_iter(values)), table[i].text);
+        json_decref(values);
         json_decref(value);
     }
-    json_t *list = json_array();
-    assert_null(match_print_value(list));
+    json_t *list = json_pack("[s]", "a");
+    json_t *none = match_print_values(list, 0);
+    assert_int_equal(json_object_size(none), 0);
+    json_decref(none);
     json_decref(list);
 }
 

@@ -41,6 +41,9 @@ filter_read_query(const json_t *given)
     if (json_object_get(given, "match") != NULL) {
         json_set(wanted, "match", json_incref(json_object_get(given, "match")));
     }
+    if (json_object_get(given, "match_form") != NULL) {
+        json_set(wanted, "form", json_incref(json_object_get(given, "match_form")));
+    }
     return wanted;
 }
 
@@ -105,6 +108,7 @@ add_filter(struct filters *filters, struct filter *filter)
     filters->general_count += has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
         index_add(&filters->by_value, filter->match->key, filter);
+        filters->forms_count[filter->match->form]++;
         /* match_set() adds the matching orders to `by_id`. Ids in the query need no entries there,
          * because they only select among those orders. */
         return;
@@ -126,6 +130,7 @@ remove_filter(struct filters *filters, struct filter *filter)
     filters->general_count -= has_ids_or_match(filter) ? 0 : 1;
     if (filter->match != NULL) {
         index_remove(&filters->by_value, filter->match->key, filter);
+        filters->forms_count[filter->match->form]--;
         match_free(filter->match, &filters->by_id, filter);
         return;
     }
@@ -182,7 +187,8 @@ filter_join(struct filters *filters, const json_t *given, uint64_t epoch)
         filter = mem_zalloc(sizeof *filter);
         *filter = (struct filter){.key = key, .wanted = wanted, .epoch = epoch};
         if (match != NULL) {
-            filter->match = match_new(machine_of(wanted), match);
+            uint8_t form = (uint8_t)json_integer_value(json_object_get(wanted, "form"));
+            filter->match = match_new(machine_of(wanted), match, form);
         }
         add_filter(filters, filter);
     }
@@ -242,6 +248,28 @@ filter_learn(struct filters *filters, struct filter *filter, const struct frame 
     json_decref(attributes);
 }
 
+/* Applies an event to the filters that want the value which it gives to the attribute `name`, and
+ * that compare in this form. */
+static void
+learn_value(struct filters *filters, const struct frame *frame, const json_t *attributes,
+            const char *name, uint8_t form)
+{
+    json_t *values = match_print_values(json_object_get(attributes, name), form);
+    for (void *at = json_object_iter(values); at != NULL; at = json_object_iter_next(values, at)) {
+        char *key = match_make_key(frame->machine, name, json_object_iter_key(at));
+        const struct index_entry *entry = index_find(&filters->by_value, key);
+        for (; entry != NULL; entry = index_next(entry)) {
+            struct filter *filter = entry->filter;
+            if (filter->epoch == filters->epoch && filter->match->form == form) {
+                match_learn(filter->match, &filters->by_id, filter, frame, attributes,
+                            filters->latest_seq);
+            }
+        }
+        mem_free(key);
+    }
+    json_decref(values);
+}
+
 /* Applies an event to the filters with `match` that it can affect: filters that already follow the
  * event's order, and filters whose attribute value the event sets. */
 static void
@@ -262,17 +290,11 @@ learn_event(struct filters *filters, const struct frame *frame)
     }
     json_object_foreach(attributes, name, changed)
     {
-        char *value = match_print_value(changed);
-        char *key = value != NULL ? match_make_key(frame->machine, name, value) : NULL;
-        entry = key != NULL ? index_find(&filters->by_value, key) : NULL;
-        for (; entry != NULL; entry = index_next(entry)) {
-            if (entry->filter->epoch == filters->epoch) {
-                match_learn(entry->filter->match, &filters->by_id, entry->filter, frame, attributes,
-                            latest_seq);
+        for (unsigned form = 0; form < MATCH_FORMS; form++) {
+            if (filters->forms_count[form] > 0) {
+                learn_value(filters, frame, attributes, name, (uint8_t)form);
             }
         }
-        mem_free(key);
-        mem_free(value);
     }
     json_decref(attributes);
 }

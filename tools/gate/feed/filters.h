@@ -18,6 +18,7 @@
 
 #include "common/list.h"
 #include "index.h"
+#include "machine/match.h"
 #include "match.h"
 #include "window.h"
 
@@ -44,13 +45,14 @@ struct filters {
     uint32_t general_count;
     struct filter *found; /* Filters whose `found_seq` is not 0. */
     struct index by_key, by_id, by_value;
+    uint32_t forms_count[MATCH_FORMS]; /* The filters in `by_value`, by the form of their match. */
     /* The position of the latest event that filters_find() has received. */
     uint64_t epoch, latest_seq;
 };
 
 /* Converts the query parameters `given` to a JSON object that describes the filter. The optional
- * lists `id`, `machine`, `state` and `shard` become sets, and `match` is unchanged. The caller
- * releases the object with json_decref(). */
+ * lists `id`, `machine`, `state` and `shard` become sets, and `match` and its form (search.h) are
+ * unchanged. The caller releases the object with json_decref(). */
 json_t *filter_read_query(const json_t *given);
 
 /* Returns a feed.read request for the events that the filter `wanted` selects. The caller releases

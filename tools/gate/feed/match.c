@@ -7,6 +7,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
+#include "machine/match.h"
 #include "tools/json.h"
 
 static char *
@@ -27,10 +28,20 @@ match_make_key(const char *machine, const char *name, const char *value)
     return key;
 }
 
-char *
-match_print_value(const json_t *value)
+/* Returns a scalar as a string, which the caller releases with mem_free(). Returns NULL for a list,
+ * a map and nil. */
+static char *
+print_value(const json_t *value, uint8_t form)
 {
     char digits[40];
+    if (json_is_string(value) && (form & MATCH_LOOSE) != 0) {
+        struct buf loose = {0};
+        match_loosen(&loose, bytes_text(json_string_value(value)));
+        buf_put_u8(&loose, 0);
+        char *text = duplicate_text((const char *)loose.data);
+        buf_free(&loose);
+        return text;
+    }
     if (json_is_string(value)) {
         return duplicate_text(json_string_value(value));
     }
@@ -51,14 +62,40 @@ match_print_value(const json_t *value)
     return duplicate_text(digits);
 }
 
+static void
+add_value(json_t *values, const json_t *value, uint8_t form)
+{
+    char *text = print_value(value, form);
+    if (text != NULL) {
+        json_set(values, text, json_true());
+    }
+    mem_free(text);
+}
+
+json_t *
+match_print_values(const json_t *value, uint8_t form)
+{
+    json_t *values = json_object();
+    size_t count = (form & MATCH_ITEMS) != 0 ? json_array_size(value) : 0;
+    add_value(values, value, form);
+    for (size_t i = 0, strings = 0; i < count && strings < MACHINE_INDEXED_ITEMS_MAX; i++) {
+        if (json_is_string(json_array_get(value, i))) {
+            add_value(values, json_array_get(value, i), form);
+            strings++;
+        }
+    }
+    return values;
+}
+
 struct match *
-match_new(const char *machine, const json_t *match)
+match_new(const char *machine, const json_t *match, uint8_t form)
 {
     void *only = json_object_iter((json_t *)(uintptr_t)match);
     QO_PRE(only != NULL);
     struct match *made = mem_zalloc(sizeof *made);
     made->name = duplicate_text(json_object_iter_key(only));
-    made->value = match_print_value(json_object_iter_value(only));
+    made->form = form;
+    made->value = print_value(json_object_iter_value(only), form);
     QO_ASSERT(made->value != NULL);
     made->key = match_make_key(machine, made->name, made->value);
     made->orders = json_object();
@@ -124,15 +161,15 @@ match_learn(struct match *match, struct index *by_id, struct filter *filter,
     if (changed == NULL) {
         return;
     }
-    char *value = match_print_value(changed);
-    bool has_value = value != NULL && strcmp(value, match->value) == 0;
+    json_t *values = match_print_values(changed, match->form);
+    bool has_value = json_object_get(values, match->value) != NULL;
     bool is_known = json_object_get(match->orders, frame->id) != NULL;
     json_int_t seq = (json_int_t)frame->seq;
     json_int_t first_seq = seq_of(match, frame->id, 0);
     json_int_t last_seq = seq_of(match, frame->id, 1);
     uint64_t known_seq = match->known_seq > latest_seq ? match->known_seq : latest_seq;
     bool is_past = frame->seq <= known_seq;
-    mem_free(value);
+    json_decref(values);
     /* A stream that is behind may pass an old event (`is_past`). Such an event must not undo the
      * changes that later events have made to the match. */
     if (has_value) {

@@ -18,9 +18,10 @@
 #include "window.h"
 
 struct match {
-    char *name;  /* The attribute's name. */
-    char *value; /* The wanted value, as a string. */
-    char *key;   /* Machine, attribute and value; see match_make_key(). */
+    char *name;   /* The attribute's name. */
+    char *value;  /* The wanted value, as a string in the form of the index. */
+    char *key;    /* Machine, attribute and value; see match_make_key(). */
+    uint8_t form; /* The form of the attribute's index (machine/match.h). */
     /* For each order id, the seqs of the first and the last event that belong to the match. The
      * first seq is 0 if the order comes from the cluster's list. The last seq is MATCH_LASTS as
      * long as the order still has the value. Orders are stored in the sequence in which they were
@@ -34,12 +35,12 @@ struct match {
 /* Returns "machine/name=value", the key under which the index `by_value` (filters.h) finds the
  * filters that want this value. The caller releases it with mem_free(). */
 char *match_make_key(const char *machine, const char *name, const char *value);
-/* Returns a scalar as a string, which the caller releases with mem_free(). Returns NULL for a list,
- * a map and nil. Equal numbers give equal strings. */
-char *match_print_value(const json_t *value);
+/* Returns the values by which an index of this form finds an attribute with `value`, as the keys of
+ * a JSON object, which the caller releases. Equal numbers give equal strings. */
+json_t *match_print_values(const json_t *value, uint8_t form);
 
 /* Creates a match without orders. `match` is a JSON object with one attribute and its value. */
-struct match *match_new(const char *machine, const json_t *match);
+struct match *match_new(const char *machine, const json_t *match, uint8_t form);
 /* Frees the match, and removes its orders from `by_id`, the index that finds filters by order
  * id. */
 void match_free(struct match *match, struct index *by_id, struct filter *filter);

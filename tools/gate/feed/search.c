@@ -59,8 +59,45 @@ add_page(struct exchange *exchange)
     return ends ? exchange->searched(exchange) : request_page(exchange, page->cursor);
 }
 
+/* Stores the form of the index that `match` uses, and requests the matching orders. */
+static enum MHD_Result
+begin_search(struct exchange *exchange, const json_t *forms)
+{
+    json_t *match = json_object_get(exchange->given, "match");
+    json_t *form = json_object_get(forms, json_object_iter_key(json_object_iter(match)));
+    json_set(exchange->given, "match_form", json_integer(json_integer_value(form)));
+    json_decref(exchange->kept);
+    exchange->kept = NULL;
+    return request_page(exchange, NULL);
+}
+
+/* An index has the forms that any version declares, so this function reads the versions one by one,
+ * from the latest to the first. It does so only for the first stream after each new version. */
+static enum MHD_Result
+add_version(struct exchange *exchange)
+{
+    struct machines *machines = exchange->gate->machines;
+    json_t *forms = json_object_get(exchange->kept, "forms");
+    if (exchange_succeeded(exchange)) {
+        size_t count = 0;
+        uint64_t version = qo_result_machines(exchange->result, &count)->version;
+        machines_add_forms(machines_open(machines, exchange->result), forms);
+        if (version > 1) {
+            struct qo_request request = {.method = QO_METHOD_MACHINE_GET,
+                                         .machine = machine_of(exchange),
+                                         .machine_version = version - 1};
+            return exchange_try(exchange, &request, add_version);
+        }
+    } else if (exchange->result == NULL || qo_result_code(exchange->result) != QO_CODE_NOT_FOUND) {
+        return exchange_failed(exchange);
+    }
+    machines_keep_forms(machines, json_string_value(json_object_get(exchange->kept, "latest")),
+                        forms);
+    return begin_search(exchange, forms);
+}
+
 /* Continues search_orders() when the cluster has returned the machine's definition. Converts the
- * value in the parameter `match` to its attribute's type, and requests the matching orders. */
+ * value in the parameter `match` to its attribute's type, and finds the form of its index. */
 static enum MHD_Result
 convert_match(struct exchange *exchange)
 {
@@ -68,7 +105,14 @@ convert_match(struct exchange *exchange)
     if (!machines_convert_values(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
-    return request_page(exchange, NULL);
+    size_t count = 0;
+    const char *latest = qo_result_machines(exchange->result, &count)->checksum;
+    json_t *known = machines_find_forms(exchange->gate->machines, latest);
+    json_t *forms = known != NULL ? known : json_object();
+    exchange->kept = json_object();
+    json_set(exchange->kept, "latest", json_text(latest));
+    json_set(exchange->kept, "forms", forms);
+    return known != NULL ? begin_search(exchange, forms) : add_version(exchange);
 }
 
 enum MHD_Result

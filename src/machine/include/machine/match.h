@@ -17,10 +17,14 @@
 enum {
     MATCH_ITEMS = 1, /* A list is found by each of its first MACHINE_INDEXED_ITEMS_MAX strings. */
     MATCH_LOOSE = 2, /* Strings have no upper-case ASCII letters, spaces, `-`, `/` or brackets. */
+    MATCH_FORMS = 4, /* The number of forms. */
 };
 
 /* Returns the form that one version of a machine declares for an attribute. */
 uint8_t match_form(const struct machine *machine, uint16_t attribute);
+
+/* Appends the bytes of a string that an index with MATCH_LOOSE compares. */
+void match_loosen(struct buf *out, struct bytes text);
 
 /* Distinct values in canonical MessagePack. They point into `memory`, or into the attribute. */
 struct match_values {

@@ -195,8 +195,8 @@ class Feed(gate.GateTest):
             self.assertEqual(self.gate.ask("PUT", "/machines", source).status, 200)
         wanted = {"phone": "A-1 23", "tags": ["x", 5, "vip"]}
         with self.cluster.client() as client:
-            client.call("order.create", id="c-1", machine="call", attributes=wanted)
-            streams = [gate.Stream(self.gate, f"?machine=call&match={match}")
+            seq = client.call("order.create", id="c-1", machine="call", attributes=wanted)["seq"]
+            streams = [gate.Stream(self.gate, f"?machine=call&match={match}&from_seq={seq + 1}")
                        for match in ("phone=(a)123", "tags=vip")]
             for stream in streams:
                 self.addCleanup(stream.close)

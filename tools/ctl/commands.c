@@ -112,7 +112,8 @@ const struct command commands[] = {
      "  quorderctl order batch operations.jsonl --atomic\n",
      run_order_batch},
     {"order", "import", "FILE|-", 1, 1,
-     OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) | ORDER_TABLES,
+     OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) |
+         OWN(KEY_KEEP_EQUAL_ROWS) | ORDER_TABLES,
      "Import existing orders, with their states, from a table (CSV) or JSON.",
      "  quorderctl order import orders.csv --machine order --map 'Order no=id' --dry-run\n"
      "  quorderctl order import orders.csv --machine order --map 'Ordered on=created_at'\n"

@@ -72,6 +72,7 @@ enum ctl_key {
     KEY_DECIMAL_MARK,
     KEY_DATE_ORDER,
     KEY_TIME_ZONE,
+    KEY_KEEP_EQUAL_ROWS,
     KEY_REFUSED,
     KEY_DRY_RUN,
     KEY_ALL,

@@ -83,6 +83,8 @@ const struct option_spec option_specs[] = {
     {KEY_TIME_ZONE, 0, "time-zone", "ZONE",
      "zone of the file's times that have no offset, such as Europe/Berlin\nor +02:00 (default: "
      "UTC)"},
+    {KEY_KEEP_EQUAL_ROWS, 0, "keep-equal-rows", NULL,
+     "count identical rows of an order as separate items (default: refuse\nthe order)"},
     {KEY_REFUSED, 0, "refused", "FILE",
      "write refused orders to FILE with the reason, so that you can\ncorrect and import them"},
     {KEY_DRY_RUN, 0, "dry-run", NULL, "read and check everything, but change nothing"},

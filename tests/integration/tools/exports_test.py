@@ -127,6 +127,25 @@ class Exports(quorder.Test):
                    "Seller ID : s\n", "--map Qty=goods[Item?] --map Qty+=pieces --map Total*100=cents", 0,
                    {"1": {"goods": {"71": 1, "72": 2}, "pieces": 3, "cents": 900}})
 
+    def test_rows_that_are_apart_or_equal(self):
+        items = "--map n=goods[s]"
+        self.check("id,s,n,text\n@1,a,1,\n@2,a,2,\n@1,b,3,x\n@1,a,4,\n@2,b,5,\n", items, 0,
+                   {"1": {"goods": {"a": 5, "b": 3}, "text": "x"}, "2": {"goods": {"a": 2, "b": 5}}},
+                   "Joining the rows of 2 orders")
+        two = {"2": {"goods": {"a": 2}}}
+        for rest, message in (("@1,b,x", "line 4 of the same order"), ("@1,b,1,9", "has 4 columns"),
+                              ("@1,a,1", "--keep-equal-rows"), ("id,s,n\n@1,b,1", "move these rows together")):
+            self.check(f"id,s,n\n@1,a,1\n@2,a,2\n{rest}\n", items, 1, two, message)
+        self.check("id,s,n\n@1,a,1\n@2,a,2\n@3,a,1\n,c,1\n@1,b,1\n", items, 1, two, "adjacent row has no id")
+        self.check("id,s,n\n@1,a,1\n@1,a,1\n@2,a,2\n@1,a,1\n3 record(s) downloaded\n",
+                   f"{items} --keep-equal-rows", 0, {"1": {"goods": {"a": 3}}, **two})
+
+    def test_an_order_is_created_with_its_first_item(self):
+        self.check("id,n,created_at\n@1,1,2024-03-05 8:27\n@1,2,2024-03-05 8:26\n"
+                   "@2,1,2024-03-05 8:27\n@2,2,2024-03-06 8:27\n", "--map n+=pieces", 1, {"1": {"pieces": 3}},
+                   "different times")
+        self.assertEqual(self.orders("cart")[f"n{Exports.imports}-1"]["created_at"], utc("2024-03-05 08:26"))
+
     def test_a_column_of_items_is_not_a_value_of_the_order(self):
         table = "id,sku,pieces\n@1,a,6\n@1,b,6\n@2,a,1\n@2,b,{}\n@3,a,5\n"
         self.check(table.format("2"), "", 1, {"3": {"pieces": 5}}, "line 2: lines 4 and 5 of another",
@@ -154,11 +173,14 @@ class Exports(quorder.Test):
         self.check('{"id": "@1", "T": "£1,250.00"}', factor, 0, {"1": {"cents": 125000}})
         for text in "id,T\n@1,$1\n@2,1 €\n", '\n{"id": "@1", "T": "$1"}\n{"id": "@2", "T": "1 €"}':
             self.check(text, factor, 1, {}, "two currencies, $ in line 2 and EUR in line 3")
+        self.check("id,T\n@1,16.448\n@2,1.50\n", factor, 1, {"2": {"cents": 150}}, "has more than 2 decimals")
         self.check("id,T\n@1,5 KGS\n@2,$5k\n@3,($5.00)\n@4,€1.250\n@5,$.50\n", factor, 1, {})
 
     def test_one_decimal_comma_does_not_decide(self):
         self.check('id,weight\n@1,1.250\n@2,2.500\n@3,"0,5"\n', "", 1, {"3": {"weight": 0.5}},
                    "--decimal-mark")
+        self.check('id,weight\n@1,1.250\n@2,2.500\n@3,"0,5"\n@4,"1,5"\n', "", 1,
+                   {"3": {"weight": 0.5}, "4": {"weight": 1.5}}, "--decimal-mark")
         self.check("id;weight\n@1;1.250\n@2;2,5\n@3;0,5\n", "", 0,
                    {"1": {"weight": 1250}, "2": {"weight": 2.5}, "3": {"weight": 0.5}})
 
@@ -178,6 +200,9 @@ class Exports(quorder.Test):
                    0,
                    {"1": {}, "2": {"text": "NULL"}, "3": {"text": "01067"}, "4": {"text": "007"},
                     "5": {"text": "'24"}, "6": {"text": "Null"}}, "such as NULL as empty, first in line 2")
+        for cell in "None", "(null)", "#REF!":
+            self.check(f"id,text\n@1,{cell}\n", "", 0, {"1": {"text": cell}}, f"such as '{cell}' as strings")
+        self.check("id,text\n@1,'1012 AB\n@2,'90s\n", "", 0, {"1": {"text": "1012 AB"}, "2": {"text": "'90s"}})
         self.check('id\ttext\n@1\t"Big" mug\n', "", 0, {"1": {"text": '"Big" mug'}})
         self.check('id\ttext\n@1\t"Big mug\n@2\tpot 4"\n', "", 1, {}, "closed only in a later row")
         self.check("id,text\n@1," + "é" * 600000, "", 1, {}, "is longer than")
@@ -216,7 +241,15 @@ class Exports(quorder.Test):
         self.check(text, "--map by.id=text --map lines.n+=pieces", 0,
                    {"1": {"text": "7"}, "2": {"pieces": 4}},
                    "has no attribute: a, b.")
+        self.check('{"id": "@1", "text": 26}', "", 1, {}, "--map text=text")
+        self.check('{"id": "@1", "text": 26}', "--map text=text", 0, {"1": {"text": "26"}})
         self.check(text, "--map lines.n=pieces", 1, {"1": {}}, "has a value for each item")
+
+    def test_send_does_not_drop_items(self):
+        done = self.ctl("order", "send", "-", "-m", "cart", "--state", "SENT", "--map", "n=goods[s]",
+                        text="id,s,n\nold,a,1\nold,b,2\n")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("their items cannot be added up", done.stderr)
 
     def test_send_stores_the_time_of_the_state(self):
         self.ctl("order", "import", "-", "-m", "cart", "--state", "NEW",

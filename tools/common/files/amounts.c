@@ -123,12 +123,12 @@ amount_observe(struct amount_style *style, struct bytes cell)
 }
 
 void
-amount_weigh(struct amount_style *style)
+amount_weigh(struct amount_style *style, bool needs_majority)
 {
     uint64_t thousands = style->unclear_counts[style->has_commas ? 0 : 1];
-    style->is_doubtful = style->has_points != style->has_commas && !style->has_groups &&
-                         thousands > 0 &&
-                         (style->clear_count < 2 || style->clear_count < thousands);
+    style->is_doubtful =
+        style->has_points != style->has_commas && !style->has_groups && thousands > 0 &&
+        (style->clear_count < 2 || style->clear_count < thousands + (needs_majority ? 1 : 0));
 }
 
 /* Returns the decimal mark of a table, or 0 if it is unknown. */

@@ -34,8 +34,8 @@ struct bytes amount_cut_currency(struct bytes cell, char currency_out[AMOUNT_CUR
 
 /* Call after the last amount_observe(). One mistyped `0,5` must not turn `1.250` into 1250. So such
  * numbers stay ambiguous, unless at least as many numbers, and at least two, show the decimal
- * mark. */
-void amount_weigh(struct amount_style *style);
+ * mark. With `needs_majority`, a tie is not enough. */
+void amount_weigh(struct amount_style *style, bool needs_majority);
 
 /* Returns whether a result of amount_plain() has decimals as amounts of money do: 20.00 or 20.0000.
  * Programs write whole numbers as 20.0, and quantities as 20.000. */

@@ -349,6 +349,11 @@ read_multiplied(const struct records *records, const struct field *field, struct
                        "cannot be multiplied, because the comma in '%.*s' is neither the file's "
                        "decimal mark nor a thousands separator",
                        BYTES_FORMAT(number));
+    } else if (value == NULL && zeros > 0 && amount_has_fraction(product)) {
+        (void)snprintf(why, VALUE_WHY_SIZE,
+                       "must be a whole number, but '%.*s' has more than %u decimals; round it, or "
+                       "use a larger factor",
+                       BYTES_FORMAT(number), zeros);
     }
     buf_free(&shifted);
     return value;
@@ -459,12 +464,18 @@ convert_member(const struct records *records, const struct member *member, char 
     uint16_t attribute = (uint16_t)member->field.content;
     (void)snprintf(name, sizeof name, "%.*s",
                    BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
-    /* A path such as `customer.id` often leads to an id that is written as a number. */
-    json_t *value =
-        member->is_nested && json_is_integer(member->value) && is_text_attribute(records, attribute)
-            ? text_of(member->value)
-            : json_incref(member->value);
+    /* Shops write ids such as `customer_id` as numbers. A --map confirms that they are strings. */
+    const struct columns *columns = &records->columns;
+    bool is_id = json_is_integer(member->value) && is_text_attribute(records, attribute) &&
+                 !records->options->columns_are_fixed;
+    bool is_mapped = csv_find_name(bytes_text(member->key), (const char *const *)columns->names,
+                                   columns->maps_count) >= 0;
+    json_t *value = is_id && is_mapped ? text_of(member->value) : json_incref(member->value);
     if (!typed_convert(records->machine, name, &value, why)) {
+        if (is_id) {
+            size_t size = strlen(why);
+            (void)snprintf(why + size, VALUE_WHY_SIZE - size, ", or add --map %s=%s", name, name);
+        }
         json_decref(value);
         return NULL;
     }

@@ -149,6 +149,24 @@ join_number(int64_t *value, int64_t more)
     return agrees;
 }
 
+/* Like join_number(), for `created_at`. Some shops record when each item was added. If the items
+ * were added on the same day, the order was created with the first of them. */
+static bool
+join_created(const struct records *records, struct record *record, const struct record *more)
+{
+    if (record->created_us == 0) {
+        record->created_day = more->created_day;
+    }
+    if (join_number(&record->created_us, more->created_us)) {
+        return true;
+    }
+    if (more->created_us < record->created_us) {
+        record->created_us = more->created_us;
+    }
+    return records->columns.items_count > 0 && record->created_day.us != 0 &&
+           record->created_day.us == more->created_day.us;
+}
+
 /* Adds a row to `record->lines`. If the order already has an identical row, returns the line number
  * of that row, and otherwise 0. Looks the row up by its text, because comparing all pairs of rows
  * is too slow: an order with thousands of rows would need millions of comparisons. */
@@ -181,18 +199,18 @@ records_join(struct records *records, struct record *record, struct record *more
         (void)add_line(record, record->source, record->line);
     }
     unsigned long long equal = add_line(record, more->source, more->line);
-    if (equal != 0) {
-        (void)record_reject(record,
-                            "lines %llu and %llu are equal; delete one of them, or add up "
-                            "their counts",
-                            equal, next);
+    if (equal != 0 && !records->options->keeps_equal_rows) {
+        (void)record_reject(
+            record, "lines %llu and %llu are equal; delete one of them%s", equal, next,
+            records->options->rows_are_resources ? ", or add up their counts"
+                                                 : ", or add --keep-equal-rows if both are items");
     }
     if (record->state >= 0 && more->state >= 0 && record->state != more->state) {
         (void)record_reject(record, "lines %llu and %llu of the same order have different states",
                             line, next);
     }
     record->state = record->state >= 0 ? record->state : more->state;
-    if (!join_number(&record->created_us, more->created_us) ||
+    if (!join_created(records, record, more) ||
         !join_number(&record->entered_us, more->entered_us)) {
         (void)record_reject(record, "lines %llu and %llu of the same order have different times",
                             line, next);

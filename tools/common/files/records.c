@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/assert.h"
@@ -334,7 +335,8 @@ reject_doubtful_id(const struct records *records, struct record *record)
     if (record->id == NULL || survey == NULL) {
         return;
     }
-    if (!records->options->rows_are_steps && survey_apart(survey, record->id, lines)) {
+    if (!records->options->rows_are_steps && records->distant_rows == NULL &&
+        survey_apart(survey, record->id, lines)) {
         (void)record_reject(record,
                             "order '%s' appears in lines %llu and %llu; move these rows together, "
                             "or delete one of them",
@@ -398,26 +400,129 @@ read_next(struct records *records, struct record *record_out)
     return true;
 }
 
-/* Reads the next row, and joins it with the rows of the same id that follow it. */
+/* -- Orders with several rows ---------------------------------------------------------------- */
+
+/* If the distant rows of a table are larger than this, their orders are rejected. */
+enum { DISTANT_SIZE_MAX = 1024 * 1024 * 1024 };
+
+static const char adjacent_problem[] =
+    "an adjacent row has no id, and may be an item of this order";
+
+/* Returns whether other rows separate this row from the first row of its order. */
+static bool
+is_distant(const struct records *records, const struct record *row)
+{
+    uint64_t lines[2];
+    return row->id != NULL && survey_apart(records->survey, row->id, lines) &&
+           row->line >= lines[1];
+}
+
+/* Adds the row to `distant_rows`. Returns its size there. */
+static size_t
+keep_distant_row(struct records *records, const struct record *row)
+{
+    json_t *entry = json_pack("[Is?O]", (json_int_t)row->line, row->problem, row->source);
+    char *text = json_dumps(entry, JSON_COMPACT);
+    QO_ASSERT(text != NULL); /* The input is valid UTF-8 (tools/input.h). */
+    size_t size = strlen(text);
+    if (json_object_get(records->distant_rows, row->id) == NULL) {
+        (void)json_object_set_new_nocheck(records->distant_rows, row->id, json_array());
+    }
+    json_add(json_object_get(records->distant_rows, row->id), json_stringn_nocheck(text, size));
+    free(text);
+    json_decref(entry);
+    return size;
+}
+
+void
+records_collect_distant_rows(struct records *records)
+{
+    struct record row, next = {.id = NULL};
+    size_t size = 0;
+    bool follows_missing_id = false;
+    records->is_comparing = true;
+    records->distant_rows = json_object();
+    for (bool has_next = read_next(records, &next); has_next;) {
+        row = next;
+        has_next = read_next(records, &next);
+        if (follows_missing_id || (has_next && next.id == NULL)) {
+            (void)record_reject(&row, "%s", adjacent_problem);
+        }
+        if (size <= DISTANT_SIZE_MAX && is_distant(records, &row)) {
+            size += keep_distant_row(records, &row);
+        }
+        follows_missing_id = row.id == NULL;
+        record_release(&row);
+    }
+    records->is_comparing = false;
+    if (size > DISTANT_SIZE_MAX || records_failure(records) != NULL) {
+        json_decref(records->distant_rows);
+        records->distant_rows = NULL;
+        return;
+    }
+    fprintf(stderr, "Joining the rows of %zu order%s although they are not adjacent.\n",
+            json_object_size(records->distant_rows),
+            json_object_size(records->distant_rows) == 1 ? "" : "s");
+}
+
+static void
+join_distant_row(struct records *records, struct record *record, const char *text)
+{
+    json_t *entry = json_loads(text, JSON_ALLOW_NUL, NULL), *source = json_array_get(entry, 2);
+    struct bytes cells[CSV_COLUMNS_MAX];
+    const struct csv_row row = {.line = (uint64_t)json_integer_value(json_array_get(entry, 0)),
+                                .problem = json_string_value(json_array_get(entry, 1)),
+                                .cells = cells,
+                                .count = (uint32_t)json_array_size(source)};
+    QO_ASSERT(row.count > 0 && row.count <= CSV_COLUMNS_MAX);
+    for (uint32_t i = 0; i < row.count; i++) {
+        json_t *cell = json_array_get(source, i);
+        cells[i] = bytes_make(json_string_value(cell), json_string_length(cell));
+    }
+    struct record more = {.line = row.line, .state = -1, .attributes = json_object()};
+    read_row(records, &more, &row);
+    records_join(records, record, &more);
+    record_release(&more);
+    json_decref(entry);
+}
+
+/* Reads the next row that is not in `distant_rows` into `records->next`. */
+static bool
+read_ahead(struct records *records)
+{
+    while (read_next(records, &records->next)) {
+        if (records->distant_rows == NULL || !is_distant(records, &records->next)) {
+            return true;
+        }
+        record_release(&records->next);
+    }
+    return false;
+}
+
+/* Reads the next row, and joins it with the other rows of the same id. */
 static bool
 read_joined(struct records *records, struct record *record_out)
 {
-    if (!records->has_next && !read_next(records, &records->next)) {
+    if (!records->has_next && !read_ahead(records)) {
         return false;
     }
     *record_out = records->next;
-    records->has_next = read_next(records, &records->next);
+    records->has_next = read_ahead(records);
     while (records->has_next && record_out->id != NULL && records->next.id != NULL &&
            strcmp(record_out->id, records->next.id) == 0) {
         records_join(records, record_out, &records->next);
         record_release(&records->next);
-        records->has_next = read_next(records, &records->next);
+        records->has_next = read_ahead(records);
+    }
+    json_t *distant =
+        record_out->id != NULL ? json_object_get(records->distant_rows, record_out->id) : NULL;
+    for (size_t i = 0; i < json_array_size(distant); i++) {
+        join_distant_row(records, record_out, json_string_value(json_array_get(distant, i)));
     }
     /* Without the row, the counts and sums of the order would be too low. */
     if (record_out->id != NULL && records->columns.items_count > 0 &&
         (records->follows_missing_id || (records->has_next && records->next.id == NULL))) {
-        (void)record_reject(record_out,
-                            "an adjacent row has no id, and may be an item of this order");
+        (void)record_reject(record_out, "%s", adjacent_problem);
     }
     records->follows_missing_id = record_out->id == NULL;
     if (!records->has_next && records_failure(records) != NULL) {
@@ -666,6 +771,7 @@ records_close(struct records *records)
     }
     columns_free(&records->columns);
     seen_free(&records->seen);
+    json_decref(records->distant_rows);
     if (records->survey != NULL) {
         survey_free(records->survey);
         mem_free(records->survey);

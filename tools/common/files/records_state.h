@@ -41,7 +41,10 @@ struct records {
     struct record next;          /* The first row of the next order, if `has_next`. */
     bool has_next;
     bool follows_missing_id; /* The row before `next` has no id. */
-    bool is_comparing;       /* records_compare_rows() is running. */
+    bool is_comparing;       /* A pass before the last one is running, and prints no rows. */
+    /* For each id, the rows that are not adjacent to the order's first rows. Each is the JSON text
+     * of [line, problem, cells], which is smaller than the values. NULL if they are not joined. */
+    json_t *distant_rows;
     struct joined_lines joined[QO_DECLARED_ATTRIBUTES_MAX];
     /* The table, or the current JSON object, was written by `order export`. Its ids and strings
      * come from a cluster, so they are valid even if they look as if a spreadsheet had changed
@@ -76,6 +79,8 @@ bool records_merge(const struct records *records, struct record *record, uint16_
                    json_t *value);
 /* Merges `more`, which is the next row of the same order, into `record`. */
 void records_join(struct records *records, struct record *record, struct record *more);
+/* Reads the rest of the table to fill `distant_rows`. */
+void records_collect_distant_rows(struct records *records);
 /* Reads the rest of the table to fill `joined`, and prints the columns that may need a sum. */
 void records_compare_rows(struct records *records);
 /* Appends the --map that adds up the column of an attribute. */

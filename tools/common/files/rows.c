@@ -51,13 +51,13 @@ is_enum_value(const struct machine *machine, int32_t content, struct bytes cell)
 }
 
 /* Returns whether the text is a postal code, a phone number or the like. Two digits are too few,
- * because '24 is a year. */
+ * because '24 is a year. Letters may follow four digits, as in the Dutch code 1012 AB. */
 static bool
 is_digits(struct bytes text)
 {
     for (size_t i = 0; i < text.size; i++) {
         if (memchr("0123456789- ", text.data[i], i == 0 ? 10 : 12) == NULL) {
-            return false;
+            return i > 3;
         }
     }
     return text.size > 2;
@@ -164,7 +164,12 @@ header_role(const struct csv *csv, const struct csv_row *row, uint32_t id_column
 static bool
 is_footer(const struct csv_row *row)
 {
-    return begins_with(row->cells[0], "Seller ID :") ||
+    const struct bytes first = row->cells[0];
+    const uint8_t *space = memchr(first.data, ' ', first.size);
+    return begins_with(first, "Seller ID :") ||
+           (space != NULL &&
+            begins_with(bytes_make(space, first.size - (size_t)(space - first.data)),
+                        " record(s) downloaded")) ||
            (row->count > 1 && begins_with(row->cells[1], "record(s) downloaded"));
 }
 

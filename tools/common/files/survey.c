@@ -234,6 +234,19 @@ survey_similar_value(const struct survey *survey, uint32_t column, struct bytes 
 
 /* -- The table ------------------------------------------------------------------------------- */
 
+/* Returns whether a program may have written the cell in place of a missing value. Unlike NULL,
+ * such a cell may also be a real string. Case and punctuation are ignored, as in (null) or N/A. */
+static bool
+is_placeholder(struct bytes cell)
+{
+    static const char *const words[] = {"null", "none", "nan", "na", "undefined"};
+    static const char *const errors[] = {"ref", "value", "name", "div0", "num"};
+    return cell.size > 2 && cell.size < 10 && cell.data[0] != '\'' &&
+           (csv_find_name(cell, words, sizeof words / sizeof words[0]) >= 0 ||
+            (cell.data[0] == '#' &&
+             csv_find_name(cell, errors, sizeof errors / sizeof errors[0]) >= 0));
+}
+
 static void
 observe_row(struct survey *survey, const struct layout *layout, const struct csv_row *row)
 {
@@ -243,6 +256,11 @@ observe_row(struct survey *survey, const struct layout *layout, const struct csv
             continue;
         }
         struct bytes cell = row_cell(layout, row, field->source, field->content);
+        if (field->content >= 0 && !layout->is_exact && cell.size > 0 &&
+            machine_attribute_type(layout->machine, (uint16_t)field->content) == MACHINE_STRING &&
+            is_placeholder(row->cells[field->source])) {
+            remember(&survey->placeholder, cell, row->line);
+        }
         if (cell.size == 0 && row->cells[field->source].size > 0) {
             survey->null_line = survey->null_line != 0 ? survey->null_line : row->line;
         } else if (field_is_number(layout->machine, field)) {
@@ -266,6 +284,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
         bool is_detailed = false;
         enum row_role role = row_role(layout, csv, &row, &is_detailed);
         survey->header_line = role == ROW_OTHER_HEADER ? row.line : 0;
+        survey->has_repeated_header = survey->has_repeated_header || role == ROW_HEADER;
         if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER) {
             continue;
         }
@@ -290,7 +309,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
     }
     /* A single row cannot disagree with others, and commas between cells go with decimal points. */
     if (rows > 1 && (csv_delimiter(csv) != ',' || survey->style.has_commas)) {
-        amount_weigh(&survey->style);
+        amount_weigh(&survey->style, csv_delimiter(csv) == ',');
     }
     buf_free(&last);
     buf_free(&form);

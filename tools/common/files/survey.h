@@ -53,7 +53,10 @@ struct survey {
         dates[(int)QO_DECLARED_ATTRIBUTES_MAX - COLUMN_ENTERED]; /* See survey_dates(). */
     /* The lines of the rows described above, and of the first NULL. 0 if there is no such line. */
     uint64_t units_line, totals_line, header_line, null_line;
-    bool has_joins; /* An order has several rows. */
+    /* The first cell such as None or #REF! in a column of strings. */
+    struct survey_decimals placeholder;
+    bool has_joins;           /* An order has several adjacent rows. */
+    bool has_repeated_header; /* The table consists of several files. */
     /* For JSON, as the keys of objects: the unknown keys, and the keys and paths of the others. */
     json_t *unknown_keys, *known_keys;
     /* All ids, and their normalised forms. For example, survey_form() normalises 000123 to 123. */

@@ -282,6 +282,23 @@ report_lines_above(const struct records *records)
     }
 }
 
+static void
+report_missing_values(const struct survey *survey)
+{
+    if (survey->null_line != 0) {
+        fprintf(stderr,
+                "Reading cells such as NULL as empty, first in line %llu. To store this "
+                "string, write 'NULL.\n",
+                (unsigned long long)survey->null_line);
+    }
+    if (survey->placeholder.line != 0) {
+        fprintf(stderr,
+                "Storing cells such as '%s' as strings, first in line %llu. If they mean no value, "
+                "empty them.\n",
+                survey->placeholder.text, (unsigned long long)survey->placeholder.line);
+    }
+}
+
 /* Reads the whole table to find problems that no single row shows (survey.h), then opens it again
  * at its first row. */
 static bool
@@ -297,18 +314,30 @@ survey_table(struct records *records)
                 (unsigned long long)survey->header_line);
         return false;
     }
-    report_added_decimals(records);
-    if (survey->null_line != 0) {
+    if (records->options->rows_are_steps && records->columns.items_count > 0 &&
+        (survey->has_joins || survey->apart.count > 0)) {
         fprintf(stderr,
-                "Reading cells such as NULL as empty, first in line %llu. To store this "
-                "string, write 'NULL.\n",
-                (unsigned long long)survey->null_line);
+                "%s: '%s' has several rows for one order, but each row is a separate event, so "
+                "their items cannot be added up; write one row or JSON object for each order.\n",
+                records->options->program, records->options->path);
+        return false;
     }
+    report_added_decimals(records);
+    report_missing_values(survey);
     char mark = records->options->decimal_mark;
     if (mark != '\0') {
         survey->style = (struct amount_style){.has_points = mark == '.', .has_commas = mark == ','};
     }
-    if (survey->has_joins && !records->options->rows_are_steps) {
+    /* Only maps of items show that a repeated id is not a mistake. Files that were appended to each
+     * other may overlap, so that their items would count twice. */
+    if (survey->apart.count > 0 && records->columns.items_count > 0 &&
+        !survey->has_repeated_header && !records->options->rows_are_steps) {
+        if (!reopen_table(records)) {
+            return false;
+        }
+        records_collect_distant_rows(records);
+    }
+    if ((survey->has_joins || records->distant_rows != NULL) && !records->options->rows_are_steps) {
         if (!reopen_table(records)) {
             return false;
         }

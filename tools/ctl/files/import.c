@@ -714,6 +714,7 @@ run_order_import(struct ctl *ctl)
                                               .states = ctl->states,
                                               .maps_count = ctl->maps_count,
                                               .states_count = ctl->states_count};
+    import->options.keeps_equal_rows = (ctl->given & OWN(KEY_KEEP_EQUAL_ROWS)) != 0;
     import->cache.ctl = ctl;
     import->progress_us = clock_monotonic_us();
     import->status = open_records(import);

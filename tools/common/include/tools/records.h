@@ -11,6 +11,7 @@
  * as its id.
  *
  * Thread: main. Memory: one record at a time, which belongs to the caller until record_release().
+ * With maps of items, the rows of an order need not be adjacent; such rows are kept in memory.
  */
 #ifndef TOOLS_RECORDS_H
 #define TOOLS_RECORDS_H
@@ -39,6 +40,7 @@ struct record_options {
     uint32_t maps_count, states_count;
     char decimal_mark; /* For numbers in a table: '.' or ','; 0 to detect it. */
     enum date_order date_order;
+    bool keeps_equal_rows; /* Identical rows of an order are separate items, not duplicates. */
     /* Set by programs that do not have the options --map and --state. Then every column in `maps`
      * is required, other columns are ignored, and messages do not suggest the options. */
     bool columns_are_fixed;

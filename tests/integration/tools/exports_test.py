@@ -134,7 +134,8 @@ class Exports(quorder.Test):
                    "Joining the rows of 2 orders")
         two = {"2": {"goods": {"a": 2}}}
         for rest, message in (("@1,b,x", "line 4 of the same order"), ("@1,b,1,9", "has 4 columns"),
-                              ("@1,a,1", "--keep-equal-rows"), ("id,s,n\n@1,b,1", "move these rows together")):
+                              ("@1,a,1", "--keep-equal-rows"),
+                              ("id,s,n\n@1,b,1", "move these rows together")):
             self.check(f"id,s,n\n@1,a,1\n@2,a,2\n{rest}\n", items, 1, two, message)
         self.check("id,s,n\n@1,a,1\n@2,a,2\n@3,a,1\n,c,1\n@1,b,1\n", items, 1, two, "adjacent row has no id")
         self.check("id,s,n\n@1,a,1\n@1,a,1\n@2,a,2\n@1,a,1\n3 record(s) downloaded\n",
@@ -202,7 +203,8 @@ class Exports(quorder.Test):
                     "5": {"text": "'24"}, "6": {"text": "Null"}}, "such as NULL as empty, first in line 2")
         for cell in "None", "(null)", "#REF!":
             self.check(f"id,text\n@1,{cell}\n", "", 0, {"1": {"text": cell}}, f"such as '{cell}' as strings")
-        self.check("id,text\n@1,'1012 AB\n@2,'90s\n", "", 0, {"1": {"text": "1012 AB"}, "2": {"text": "'90s"}})
+        self.check("id,text\n@1,'1012 AB\n@2,'90s\n", "", 0,
+                   {"1": {"text": "1012 AB"}, "2": {"text": "'90s"}})
         self.check('id\ttext\n@1\t"Big" mug\n', "", 0, {"1": {"text": '"Big" mug'}})
         self.check('id\ttext\n@1\t"Big mug\n@2\tpot 4"\n', "", 1, {}, "closed only in a later row")
         self.check("id,text\n@1," + "é" * 600000, "", 1, {}, "is longer than")

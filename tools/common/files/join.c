@@ -200,10 +200,10 @@ records_join(struct records *records, struct record *record, struct record *more
     }
     unsigned long long equal = add_line(record, more->source, more->line);
     if (equal != 0 && !records->options->keeps_equal_rows) {
-        (void)record_reject(
-            record, "lines %llu and %llu are equal; delete one of them%s", equal, next,
-            records->options->rows_are_resources ? ", or add up their counts"
-                                                 : ", or add --keep-equal-rows if both are items");
+        (void)record_reject(record,
+                            "lines %llu and %llu are equal; delete one of them, or add "
+                            "--keep-equal-rows if both are items",
+                            equal, next);
     }
     if (record->state >= 0 && more->state >= 0 && record->state != more->state) {
         (void)record_reject(record, "lines %llu and %llu of the same order have different states",

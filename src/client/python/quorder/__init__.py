@@ -10,7 +10,7 @@ AsyncClient has the same methods for asyncio. To read this package, start with e
 decides whether a call is repeated after an answer) and core.py.
 """
 
-from . import testing
+from . import testing as testing  # noqa: F401 (not in __all__, which lists only classes)
 from .blocking import Client
 from .client import AsyncClient
 from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insufficient, Internal,
@@ -28,5 +28,5 @@ __all__ = [
     "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError", "QuorderError", "Receipt",
     "Record", "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceTaken", "Retention",
     "Status", "Timeout", "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome",
-    "Unreachable", "VersionConflict", "testing",
+    "Unreachable", "VersionConflict",
 ]

@@ -69,12 +69,12 @@ a_stopping_gateway_provides_no_client_for_a_token(void **state)
     struct qo_options options = {.endpoints = endpoint};
     struct callers *callers = callers_new(&options);
     (void)state;
-    struct caller *caller = callers_acquire(callers, "known");
-    assert_non_null(caller);
+    struct caller *caller = callers_add_file(callers, "/dev/null");
+    struct qo_client *client = NULL;
+    assert_non_null(caller_client(caller));
     callers_end(callers);
-    assert_null(callers_acquire(callers, "known"));
-    assert_null(callers_acquire(callers, "new"));
-    callers_release(callers, caller);
+    assert_null(caller_client(caller));
+    assert_null(waiting_acquire(caller_waiting(caller), &client));
     callers_free(callers);
     close(fd);
 }

@@ -11,6 +11,7 @@ import json
 import pathlib
 import socket
 import socketserver
+import subprocess
 import tempfile
 import threading
 
@@ -148,8 +149,10 @@ class Http(gate.GateTest):
         self.assertIn("Allow: GET, HEAD, POST, PUT, DELETE, OPTIONS\r\n", text)
 
     def test_at_most_one_host(self):
-        """Simple health checks send no `Host` header."""
-        for head, status in (("HTTP/1.1\r\n", 200), ("HTTP/1.1\r\nHost: a\r\nHost: b\r\n", 400),
+        """Simple health checks send no `Host` header. libmicrohttpd 1.0 allows that only in HTTP/1.0."""
+        strict = subprocess.call(["pkg-config", "--atleast-version=1.0", "libmicrohttpd"]) == 0
+        for head, status in (("HTTP/1.1\r\n", 400 if strict else 200),
+                             ("HTTP/1.1\r\nHost: a\r\nHost: b\r\n", 400),
                              ("HTTP/1.1\r\nHost: a\r\n", 200), ("HTTP/1.0\r\n", 200)):
             self.assertIn(f" {status} ", self.raw(f"GET /livez {head}\r\n")[:20], head)
 

@@ -95,9 +95,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(400, {"error": "invalid_grant"})
 
     def answer(self, status, body):
+        data = json.dumps(body).encode()
         self.send_response(status)
+        self.send_header("Content-Length", str(len(data)))
         self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        self.wfile.write(data)
 
     def log_message(self, *_):
         pass

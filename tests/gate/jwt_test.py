@@ -284,7 +284,7 @@ class Keys(JwtTest):
         self.addCleanup(issuer.end)
         self.assertEqual(ask(self.start(issuer=issuer), issuer.token()).status, 503)
         trusting = self.start("--oidc-ca-file", folder / "ca.pem", issuer=issuer, port=11)
-        self.assertEqual(ask(trusting, issuer.token()).status, 200)
+        self.assertEqual(ask(trusting, issuer.token()).status, 200, trusting.log.read_text())
 
 
 class Sharing(JwtTest):

@@ -55,9 +55,12 @@ leaves_its_local_port_to_listeners(void **state)
 {
     (void)state;
     int listener = listen_at(loopback()), dialled = dial_socket(AF_INET);
+    struct sockaddr_in own = loopback();
+    /* connect() alone may choose a port that another program uses for another destination. */
+    assert_int_equal(bind(dialled, (struct sockaddr *)&own, sizeof own), 0);
     connect_to(dialled, socket_name(listener));
     assert_false(dial_met_itself(dialled));
-    struct sockaddr_in own = socket_name(dialled);
+    own = socket_name(dialled);
     (void)close(listen_at(own));
     /* The side that closes first keeps the port for a while. */
     int accepted = accept(listener, NULL, NULL);

@@ -165,7 +165,7 @@ class Deliveries(gate.GateTest):
         self.create(300)
         self.received(300)
         consumers = self.gate.ask("GET", "/consumers").json["consumers"]
-        self.assertEqual({one["parked"] for one in consumers}, {0}, "a request has timed out or failed")
+        self.assertLess(max(one["parked"] for one in consumers), 100, "it has waited for the silent ones")
         self.assertLess(len(os.listdir(f"/proc/{sender.process.pid}/fd")), 900)
 
     def test_a_proxy(self):

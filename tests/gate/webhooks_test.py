@@ -32,6 +32,7 @@ class Receiver(http.server.ThreadingHTTPServer):
     none."""
 
     daemon_threads = True
+    request_queue_size = 128  # The gateway opens many connections at once.
 
     def __init__(self, context=None):
         super().__init__(("127.0.0.1", 0), Handler)

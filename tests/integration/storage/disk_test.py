@@ -74,7 +74,8 @@ class Disk(quorder.Test):
                               capture_output=True, text=True, timeout=quorder.HANG, check=False,
                               restore_signals=False)  # SIGXFSZ stays ignored.
         self.assertEqual(done.returncode, STORAGE, done.stderr)
-        self.assertIn("the disk is full or damaged", done.stderr)
+        # RocksDB 9.10 has no such assertion, and reports the next file that it cannot write.
+        self.assertRegex(done.stderr, "the disk is full or damaged|File too large")
         self.cluster.restart(stopped)
 
 

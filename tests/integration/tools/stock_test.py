@@ -125,8 +125,8 @@ class Stock(quorder.Test):
                     "line 7: no machine uses resources of the kind 'Zürich'.",
                     "line 8: 'stock/two' appears in lines 8 and 9; write one row for it.",
                     "line 9: 'stock/two' appears in lines 8 and 9; write one row for it.",
-                    "line 10: the names in lines 10 and 11 differ only in their zeros; write each name "
-                    "always in the same way.",
+                    "line 10: the names in lines 10 and 11 differ only in their zeros or in full-width "
+                    "characters; write each name always in the same way.",
                     "line 12: the kind is missing; --kind KIND sets it for all resources.")
         with tempfile.TemporaryDirectory() as folder:
             refused = pathlib.Path(folder) / "refused.csv"

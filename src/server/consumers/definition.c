@@ -1,7 +1,6 @@
 /* See definition.h. Thread: loop. */
 #include "consumers/definition.h"
 
-#include <ctype.h>
 #include <stdio.h>
 
 #include "common/level.h"
@@ -46,7 +45,8 @@ host_of(struct node *node, struct bytes text)
     }
     uint8_t *host = arena_alloc(&node->arena, url.host.size);
     for (size_t i = 0; i < url.host.size; i++) {
-        host[i] = (uint8_t)tolower(url.host.data[i]);
+        uint8_t c = url.host.data[i];
+        host[i] = c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
     }
     return bytes_make(host, url.host.size);
 }

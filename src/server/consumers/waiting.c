@@ -1,6 +1,7 @@
 /* See waiting.h. Thread: loop, except waiting_actors(). */
 #include "consumers/waiting.h"
 
+#include "common/assert.h"
 #include "common/level.h"
 #include "consensus/parcels.h"
 #include "consumers/leases.h"
@@ -33,6 +34,7 @@ waiting_open(void)
 static struct bytes
 cut_report(struct bytes workers)
 {
+    QO_PRE(workers.data != NULL || workers.size == 0);
     struct cursor cursor = cursor_of(workers);
     size_t size = 0;
     while (size < workers.size) {

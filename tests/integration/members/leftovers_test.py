@@ -105,15 +105,15 @@ class Consumers(updates.Updates):
                 client.call("consumer.remove", name="mixed")
             self.cluster.digests()
             self.assertEqual(client.call("consumer.list")["consumers"], [before])
-            for key, value in (("enters", ["DONE"]), ("skip_imported", True), ("match", {}), ("include", ["*"]),
-                               ("concurrency", 2), ("headers", {}), ("workers", [])):
+            for key, value in (("enters", ["DONE"]), ("skip_imported", True), ("match", {}),
+                               ("include", ["*"]), ("concurrency", 2), ("headers", {}), ("workers", [])):
                 details = self.refused(100, client.call, "consumer.put", name="new", **{key: value})
                 self.assertEqual((details["field"], details["reason"]), (key, "level"))
             eventually(self.upgrade, what="the upgrade")
             self.cluster.caught_up()
             self.assertEqual(client.call("consumer.list")["consumers"], [dict(
-                before, enters=None, skip_imported=False, match=None, include=None, concurrency=1, headers=None,
-                workers=None, paused_until=None, lost=0, waiting=[])])
+                before, enters=None, skip_imported=False, match=None, include=None, concurrency=1,
+                headers=None, workers=None, paused_until=None, lost=0, waiting=[])])
             self.assertEqual(client.call("consumer.take", name="old")["events"][0]["event"], "@import")
             client.call("consumer.put", name="old", enters=["DONE"])
             self.assertEqual(client.call("consumer.list")["consumers"][0]["secret_version"], 4)

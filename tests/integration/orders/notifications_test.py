@@ -176,7 +176,8 @@ class OneNode(Base):
         self.ctl("put", "--include", "*")
         self.call("order.forget", id=f"{self.name}/a", reason="request")
         events = self.drain()
-        self.assertEqual([event["order"]["attributes"] for event in events], [{"cents": 5, "shop": "north"}] * 3)
+        self.assertEqual([event["order"]["attributes"] for event in events],
+                         [{"cents": 5, "shop": "north"}] * 3)
         self.assertNotIn("eva@", repr(events))
         self.act("put")
         self.create("b")
@@ -214,7 +215,8 @@ class OneNode(Base):
 
     def test_invalid_parameters(self):
         too_many = {f"X-{n}": "" for n in range(17)}
-        headers = [{name: "x"} for name in ("hOST", "Webhook-Id", "TraceParent", "Expect", "a b", "a:", "", "ü")]
+        headers = [{name: "x"}
+                   for name in ("hOST", "Webhook-Id", "TraceParent", "Expect", "a b", "a:", "", "ü")]
         headers += [{"A": value} for value in ("x\r\nB: y", "\t", "\x7f", "\x85", 1, None, "x" * 4096)]
         urls = ["htps//shop", "ftp://shop/", "https://", "https:///in", "http://a b/", "http://shop:99999",
                 "http://shop:x/", "http://a@b@c/", "http://[::1/", "shop.example"]
@@ -225,7 +227,8 @@ class OneNode(Base):
                 self.assertTrue(field.startswith(key), (value, field))
         self.act("put", url="HTTP://[::1]:80?x", headers={"A": "x" * 4095})
         self.assertEqual(self.refused(100, self.act, "retry", again=True)["field"], "seqs")
-        self.assertEqual(self.refused(100, self.act, "renew", lease="x", pause_ms=3_600_001)["limit"], 3_600_000)
+        self.assertEqual(self.refused(100, self.act, "renew", lease="x", pause_ms=3_600_001)["limit"],
+                         3_600_000)
         self.assertNotIn("k-4711", self.ctl("put", "--header", "k-4711", status=2))
 
     def test_warnings(self):
@@ -294,7 +297,8 @@ class OneNode(Base):
             seqs.append(self.create(order))
             times.append(self.call("order.get", id=f"{self.name}/{order}")["created_at"])
             self.create(f"{order} between", "letter")
-        for since, first in ((times[0], 0), (times[2] - 1, 2), (times[2], 2), (times[2] + 1, 3), (times[3] + 1, 4)):
+        for since, first in ((times[0], 0), (times[2] - 1, 2), (times[2], 2), (times[2] + 1, 3),
+                             (times[3] + 1, 4)):
             self.ctl("reset", "--since", since)
             self.assertEqual(self.seqs(), seqs[first:])
         self.ctl("reset", "--since", "now", "--from-seq", 1, status=2)
@@ -353,7 +357,8 @@ class ThreeNodes(Base):
             for _ in range(2):
                 worker.send("consumer.take", {"name": self.name, "wait_ms": 60000, "actor": f"w-{n}"})
         for n in self.cluster.all():
-            eventually(lambda: self.listed("waiting") == [[f"w-{n}" for n in workers]], what=f"{list(workers)}")
+            eventually(lambda: self.listed("waiting") == [[f"w-{n}" for n in workers]],
+                       what=f"{list(workers)}")
             workers.pop(n).close()
         eventually(lambda: self.listed("waiting") == [[]], what="no waiting worker")
 
@@ -399,10 +404,12 @@ class ThreeNodes(Base):
             lease = {"name": self.name, "lease": allowed.call("consumer.take", name=self.name)["lease"]}
             for verb, params in (("take", {"name": self.name}), ("renew", lease), ("done", lease)):
                 if refused:
-                    self.assertEqual(self.refused(103, refused.call, f"consumer.{verb}", **params)["needs"], needs)
+                    error = self.refused(103, refused.call, f"consumer.{verb}", **params)
+                    self.assertEqual(error["needs"], needs)
             allowed.call("consumer.done", **lease)
         self.assertEqual(self.listed("url", "headers"), [URL, {"X-Key": "k-4711"}])
-        [seen] = mailer.call("consumer.list", name=self.name, consistency="local", min_seq=self.create("a"))["consumers"]
+        [seen] = mailer.call("consumer.list", name=self.name, consistency="local",
+                             min_seq=self.create("a"))["consumers"]
         self.assertEqual((seen["url"], seen["headers"]), ("https://Shop.example:8443", {"X-Key": None}))
         self.assertNotIn("hunter2", "".join(self.cluster.log(n).read_text() for n in self.cluster.all()))
 
@@ -440,8 +447,9 @@ class ThreeNodes(Base):
         self.cluster.digests()
 
         address, data = f"127.0.0.1:{self.cluster.base + 8}", self.cluster.directory / "restored"
-        subprocess.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1", "--cluster", "again",
-                        f"--member=1={address}"], check=True, capture_output=True, timeout=HANG)
+        subprocess.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+                        "--cluster", "again", f"--member=1={address}"],
+                       check=True, capture_output=True, timeout=HANG)
         with subprocess.Popen([QUORDERD, "--data", data], stderr=subprocess.DEVNULL) as process:
             try:
                 with quorder.Client([address]) as self.client:

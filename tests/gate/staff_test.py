@@ -105,6 +105,9 @@ class Staff(page.PageTest):
         self.picture("items")
         self.click("#line summary")
         self.see("Mill Lane", "#line")
+        self.ask("POST", "/orders/items/amend", {"attributes": {"customer": "c-2"}, "reason": "a redraw"})
+        self.see("a redraw", "#line")
+        self.assertIn("Mill Lane", self.text("#line"))
 
     def test_creates_and_finds_orders_with_amounts_lists_and_loose_values(self):
         self.open("#shop")

@@ -16,11 +16,13 @@ const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.a
 
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
 
-function eventValues(facts, outline) {
+function eventValues(seq, facts, outline) {
+  const id = `values-${seq}`; // A redraw finds the earlier element, and keeps it unfolded.
   const lines = facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeValue(value, typeOf(outline, name))}`);
   const text = lines.join(' · ');
   return text.length <= VALUES_LENGTH_MAX ? element('div', { className: 'soft small whole' }, text)
-    : element('details', { className: 'soft small whole' }, element('summary', {}, facts.map(([name]) => name).join(', ')),
+    : element('details', { id, className: 'soft small whole', open: Boolean($(`#${id}`)?.open) },
+      element('summary', {}, facts.map(([name]) => name).join(', ')),
       ...lines.map((line) => element('div', {}, line)));
 }
 
@@ -35,7 +37,7 @@ function historyItem(event, outline) {
     event.actor && element('div', { className: 'soft small whole' }, `by ${event.actor}`),
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
     event.reason && element('div', { className: 'small whole' }, `“${event.reason}”`),
-    facts.length > 0 && eventValues(facts, outline),
+    facts.length > 0 && eventValues(event.seq, facts, outline),
     freed.length ? element('div', { className: 'soft small whole' }, freed.join(' · ')) : null,
     ...(event.not_done || []).map((effect) => element('div', { className: 'small whole' }, `${effect.event} was refused for `, linkTo(effect.order), `: ${effect.code}`)));
 }

@@ -10,7 +10,8 @@ AsyncClient has the same methods for asyncio. To read this package, start with e
 decides whether a call is repeated after an answer) and core.py.
 """
 
-from . import testing as testing  # noqa: F401 (not in __all__, which lists only classes)
+# Not in __all__, which lists only classes.
+from . import testing as testing  # noqa: F401 # pylint: disable=useless-import-alias
 from .blocking import Client
 from .client import AsyncClient
 from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insufficient, Internal,

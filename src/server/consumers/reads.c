@@ -208,12 +208,7 @@ start_list(struct node *node, struct request *request, const struct wire_request
     job->context = listing;
     job->run = read_consumers;
     job->done = read_job_answer;
-    if (wire->class == WIRE_CLASS_LOCAL) {
-        job->may_lack_entries = consensus_may_lack_entries(node->consensus);
-        read_job_start(node, job);
-    } else {
-        engine_read(node->engine, &job->read);
-    }
+    read_job_dispatch(node, job, wire->class == WIRE_CLASS_LOCAL);
 }
 
 /* -- consumer.parked --------------------------------------------------------------------------- */

@@ -30,12 +30,7 @@ start_request(struct node *node, struct request *request, const struct wire_requ
     }
     job->run = request->handler->read;
     job->done = read_job_answer;
-    if (wire->class == WIRE_CLASS_LOCAL) {
-        job->may_lack_entries = consensus_may_lack_entries(node->consensus);
-        read_job_start(node, job);
-    } else {
-        engine_read(node->engine, &job->read);
-    }
+    read_job_dispatch(node, job, wire->class == WIRE_CLASS_LOCAL);
 }
 
 /* -- Requests that a leader answers ------------------------------------------------------------ */

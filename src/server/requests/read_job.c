@@ -190,6 +190,17 @@ read_job_start(struct node *node, struct read_job *job)
 }
 
 void
+read_job_dispatch(struct node *node, struct read_job *job, bool is_local)
+{
+    if (is_local) {
+        job->may_lack_entries = consensus_may_lack_entries(node->consensus);
+        read_job_start(node, job);
+    } else {
+        engine_read(node->engine, &job->read);
+    }
+}
+
+void
 read_jobs_progress(struct node *node)
 {
     if (node->read_jobs->waiting_seq <= node->view->seq) {

@@ -75,6 +75,8 @@ void read_job_answer(struct node *node, struct read_job *job);
 /* Starts a job that has a request, once the store has `min_seq` and the client's rights allow it.
  * For a linearizable read, call engine_read() instead, which leads here. */
 void read_job_start(struct node *node, struct read_job *job);
+/* Starts a job as a local read, or else as a linearizable one. */
+void read_job_dispatch(struct node *node, struct read_job *job, bool is_local);
 /* Called when the watermark has moved. */
 void read_jobs_progress(struct node *node);
 

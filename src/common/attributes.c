@@ -70,19 +70,6 @@ attributes_find(struct bytes list, struct bytes name, struct attribute *attribut
     return false;
 }
 
-bool
-attributes_have(struct bytes list, struct bytes wanted)
-{
-    struct attributes_iterator iterator = attributes_begin(wanted);
-    struct attribute one, found;
-    while (attributes_next(&iterator, &one)) {
-        if (!attributes_find(list, one.name, &found) || !bytes_equal(found.value, one.value)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 struct attributes_builder
 attributes_build(struct buf *buf)
 {

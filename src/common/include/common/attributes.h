@@ -46,8 +46,6 @@ struct attributes_iterator attributes_begin(struct bytes list);
 bool attributes_next(struct attributes_iterator *iterator, struct attribute *attribute_out);
 uint16_t attributes_count(struct bytes list);
 bool attributes_find(struct bytes list, struct bytes name, struct attribute *attribute_out);
-/* Returns whether the list has every attribute of `wanted`, with the same value. */
-bool attributes_have(struct bytes list, struct bytes wanted);
 
 /* Builds a list at the end of `buf`. Attributes must be appended in sorted order. */
 struct attributes_builder {

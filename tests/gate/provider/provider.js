@@ -16,7 +16,7 @@ const provider = new Provider(`http://localhost:${port}`, {
   cookies: { keys: ['test'] },
   clients: [{ client_id: 'quorder-page', token_endpoint_auth_method: 'none', redirect_uris: [`${gateway}login/callback`] }],
   extraTokenClaims: (context, token) => users[token.accountId],
-  // The company trusts its own page, so nobody is asked for consent.
+  // The company trusts its own page, so the provider does not ask for consent.
   async loadExistingGrant({ oidc }) {
     const grant = new provider.Grant({ clientId: oidc.client.clientId, accountId: oidc.session.accountId });
     grant.addOIDCScope('openid profile');

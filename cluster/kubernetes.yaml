@@ -53,7 +53,7 @@ spec:
                 matchLabels: {app: quorder}
       containers:
         - name: quorderd
-          image: quorder:0.2.0 # A fixed version, so that a restarted pod never updates by itself.
+          image: quorder:0.3.0 # A fixed version, so that a restarted pod never updates by itself.
           args: [--listen, "0.0.0.0:7401"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}

@@ -8,7 +8,7 @@ import sys
 import quorder
 from quorder import ROOT
 
-LEVEL = 6  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
+LEVEL = 7  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 
 # This machine needs level 4.

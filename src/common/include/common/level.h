@@ -14,9 +14,10 @@
 #define LEVEL_1 1u
 #define LEVEL_4 4u /* No cluster has level 2 or 3. */
 #define LEVEL_5 5u /* The release of commit 2556c6c0. */
-#define LEVEL_6 6u /* Everything that was added after the release of commit 2556c6c0. */
+#define LEVEL_6 6u /* Release 0.2.0, commit 8028be82. */
+#define LEVEL_7 7u /* Release 0.3.0. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
-#define LEVEL_NEWEST LEVEL_6
+#define LEVEL_NEWEST LEVEL_7
 
 #endif

@@ -1,6 +1,7 @@
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-add_library(qo_test_support STATIC support/seed.c)
+add_library(qo_test_support STATIC support/ports.c support/seed.c)
+set_source_files_properties(support/ports.c PROPERTIES COMPILE_DEFINITIONS QO_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_include_directories(qo_test_support PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(qo_test_support PUBLIC PkgConfig::CMOCKA qo_common PRIVATE qo_flags)
 

@@ -30,6 +30,9 @@ import unittest
 import msgpack
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests" / "support"))
+from ports import reserve as reserve_ports  # noqa: E402
+
 LOCAL = str(ROOT / "cluster" / "local")
 
 # The size of the tests: `short` with sanitizers, `default` in tests/run, `full` in tests/run --full.
@@ -352,9 +355,6 @@ def eventually(check, within=HANG, what="the expected state"):
 class Cluster:
     """A cluster that the script cluster/local has started on free ports, in a new directory below run/."""
 
-    # The sockets with which this process has reserved ranges of ports, by the first port of the range.
-    claims = {}
-
     def __init__(self, name, nodes=3, flags=(), environment=""):
         self.begin(name, nodes)
         self.flags = list(flags)
@@ -365,34 +365,12 @@ class Cluster:
             QUORDER_POINTER=str(self.directory / "pointer"),
             QUORDER_NODE_ENV=environment,
         )
-        for self.base in self.free_ports():
-            done = self.run("start", "--nodes", str(nodes), "--base-port", str(self.base),
-                            *(["--", *self.flags] if self.flags else []), check=False)
-            if "is taken" not in done.stderr:
-                break
+        self.base = reserve_ports()
+        done = self.run("start", "--nodes", str(nodes), "--base-port", str(self.base),
+                        *(["--", *self.flags] if self.flags else []), check=False)
         if done.returncode != 0:
             self.end()
             raise AssertionError(f"cluster/local start: {done.stdout}{done.stderr}{self.logs()}")
-
-    @classmethod
-    def free_ports(cls):
-        """Yields the first port of each range of 20 ports that no other test has reserved."""
-        first = int(os.environ.get("QO_TEST_PORT", 20000 + os.getpid() % 500 * 20))
-        return filter(cls.claim, range(first, first + 200, 20))
-
-    @classmethod
-    def claim(cls, base):
-        """Reserves a range of ports. Returns false if another test has reserved the range. A reservation
-        lasts even while the test's nodes are down."""
-        if base not in cls.claims:
-            claim = socket.socket(socket.AF_UNIX)
-            try:
-                claim.bind(f"\0quorder-test-{base}")  # This name disappears with the process.
-            except OSError:
-                claim.close()
-                return False
-            cls.claims[base] = claim
-        return True
 
     def begin(self, name, nodes):
         """Creates an empty directory, and sets the fields that describe the members."""

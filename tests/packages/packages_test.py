@@ -14,16 +14,20 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
 import yaml
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests" / "support"))
+import ports  # noqa: E402
+
 BUILD = pathlib.Path(os.environ.get("QUORDER_BUILD", "build/release"))
 # The only libraries that pkg-config may find.
 CLIENT_NEEDS = ("libisal", "libssl", "libcrypto", "libxxhash", "msgpack", "msgpack-c")
-ADDRESS = f'127.0.0.1:{os.environ.get("QO_TEST_PORT", 20000 + os.getpid() % 500 * 20)}'
+ADDRESS = f"127.0.0.1:{ports.reserve()}"
 
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)

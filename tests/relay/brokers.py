@@ -105,7 +105,7 @@ class Broker:
 
     def __init__(self, directory):
         self.directory = directory
-        self.base = next(base for base in quorder.Cluster.free_ports() if self.is_free(base))
+        self.base = quorder.reserve_ports()
         self.port, self.tls_port = self.base + 15, self.base + 16
         self.process = None
         self.certificates = pki.Pki(directory)
@@ -117,10 +117,6 @@ class Broker:
     def listens(port):
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", port)) == 0
-
-    def is_free(self, base):
-        """Clusters use the lower ports of a range, so a broker can share it with one."""
-        return not any(self.listens(port) for port in range(base + 15, base + 20))
 
     def write_settings(self, name, template):
         (self.directory / name).write_text(template.format(

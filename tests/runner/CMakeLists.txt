@@ -1,2 +1,4 @@
-add_test(NAME runner/reports COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/reports_test.py")
-set_tests_properties(runner/reports PROPERTIES LABELS unit TIMEOUT 600)
+foreach(name ports reports)
+    add_test(NAME runner/${name} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
+    set_tests_properties(runner/${name} PROPERTIES LABELS unit)
+endforeach()

@@ -289,7 +289,7 @@ class RelayBetweenMembers(unittest.TestCase):
             subprocess.run([CTL, "cert", *words], check=True, capture_output=True)
         (self.directory / "secret").touch(mode=0o600)
         (self.directory / "secret").write_text("a secret of the cluster\n")
-        base = next(quorder.Cluster.free_ports())
+        base = quorder.reserve_ports()
         ports = {n: base + n for n in (1, 2)}
         server, client = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         server.load_cert_chain(certs / "node.pem", certs / "node.key")

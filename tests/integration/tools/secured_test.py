@@ -37,7 +37,7 @@ class Secured(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.directory)
         self.data = self.directory / "a cluster"
         # The gateway listens at the base port plus 80.
-        self.base = next(base for base in quorder.Cluster.free_ports() if quorder.Cluster.claim(base + 80))
+        self.base = quorder.reserve_ports(81)
         self.place = ("--data", self.data, "--base-port", str(self.base))
         self.environment = {name: value for name, value in os.environ.items() if "QUORDER_" not in name}
         self.environment["QUORDER_BUILD"] = str(quorder.BUILD)

@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "files/trees.h"
 #include "node.h"
+#include "support/ports.h"
 
 enum { MEMBERS = 3, ANSWER_MS = 30000, LEADER_MS = 60000 };
 enum { WAIT_US = 120000000 };
@@ -34,14 +35,10 @@ struct cluster {
 static int
 set_up(void **state)
 {
-    static uint16_t port;
     struct cluster *cluster = mem_zalloc(sizeof *cluster);
-    if (port == 0) { /* Several copies of this test may run at the same time. */
-        port = (uint16_t)(20000 + (unsigned)getpid() % 120 * 8);
-    }
     (void)snprintf(cluster->root, sizeof cluster->root, "/tmp/quorder-cluster-XXXXXX");
     assert_non_null(mkdtemp(cluster->root));
-    node_create_all(cluster->nodes, MEMBERS, cluster->root, port);
+    node_create_all(cluster->nodes, MEMBERS, cluster->root, ports_first());
     *state = cluster;
     return 0;
 }

@@ -18,6 +18,7 @@
 #include "sessions/encrypted.h"
 #include "sessions/http.h"
 #include "support/leaks.h"
+#include "support/ports.h"
 #include "tls/issue.h"
 #include "tls/stream.h"
 
@@ -90,18 +91,6 @@ loopback(uint16_t number)
                                 .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 }
 
-static uint16_t
-find_free_port(void)
-{
-    struct sockaddr_in address = loopback(0);
-    socklen_t size = sizeof address;
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(bind(fd, (struct sockaddr *)&address, size), 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
-    assert_int_equal(close(fd), 0);
-    return ntohs(address.sin_port);
-}
-
 static struct identity *
 find_no_identity(struct node *of, const char *name, struct offered_token *token)
 {
@@ -134,7 +123,7 @@ start_node(void **state)
     assert_int_equal(uv_loop_init(&node.loop), 0);
     node.certificate = certificate_open(&node);
     node.sessions = sessions_open(&node, &handler);
-    port = find_free_port();
+    port = ports_first();
     (void)snprintf(address, sizeof address, "127.0.0.1:%u", port);
     sessions_listen(&node, address, ignore_listening);
     return 0;

@@ -17,6 +17,7 @@
 #include "common/level.h"
 #include "sessions/http.h"
 #include "sessions/session_state.h"
+#include "support/ports.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -139,18 +140,6 @@ loopback(uint16_t port)
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
 }
 
-static uint16_t
-find_free_port(void)
-{
-    struct sockaddr_in address = loopback(0);
-    socklen_t size = sizeof address;
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(bind(fd, (struct sockaddr *)&address, size), 0);
-    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
-    assert_int_equal(close(fd), 0);
-    return ntohs(address.sin_port);
-}
-
 static int
 listen_on_port(void **state)
 {
@@ -160,7 +149,7 @@ listen_on_port(void **state)
                                                    .ended = count_end};
     static char address[32];
     (void)state;
-    test.port = find_free_port();
+    test.port = ports_first();
     test.view.level = LEVEL_NEWEST;
     test.node.view = &test.view;
     assert_int_equal(uv_loop_init(&test.node.loop), 0);

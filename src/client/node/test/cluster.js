@@ -1,6 +1,7 @@
 // A real cluster in run/, started by cluster/local.
 
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { Client } from 'quorder';
@@ -31,7 +32,9 @@ events:
 
 export class TestCluster {
   directory = `${root}run/test-node-${process.pid}`;
-  #port = Number(process.env.QO_TEST_PORT ?? 20_000 + (process.pid % 500) * 20);
+  #port = 0;
+  /** @type {import('node:stream').Readable | undefined} */
+  #reservation;
 
   get addresses() {
     return [1, 2, 3].map((n) => `127.0.0.1:${this.#port + n}`);
@@ -47,18 +50,17 @@ export class TestCluster {
   /** @param {string[]} flags options for the nodes */
   async start(...flags) {
     const more = flags.length > 0 ? ['--', ...flags] : [];
-    for (const last = this.#port + 200; ; this.#port += 20) {
-      const error = await this.#local('start', '--base-port', `${this.#port}`, ...more).catch((why) => why);
-      if (!error) break;
-      if (this.#port > last || !/is taken/.test(error.message)) throw error;
-    }
+    this.#reservation = spawn(`${root}tests/support/ports.py`).stdout;
+    const [line] = await once(this.#reservation, 'data');
+    this.#port = Number(line);
+    await this.#local('start', '--base-port', `${this.#port}`, ...more);
     const client = new Client(this.addresses);
     await client.putMachine(TOGGLE);
     await client.close();
   }
 
   async end() {
-    await this.#local('stop');
+    await this.#local('stop').finally(() => this.#reservation?.destroy());
     await rm(this.directory, { recursive: true, force: true });
   }
 }

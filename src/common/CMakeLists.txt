@@ -1,7 +1,8 @@
 qo_module(common
-    SOURCES arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c error.c hash.c histogram.c
-        host_port.c log.c moment.c nearest.c right.c ring.c source.c thread.c
+    SOURCES abbreviation.c arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c error.c
+        hash.c histogram.c host_port.c log.c moment.c nearest.c right.c ring.c source.c thread.c
     HEADERS
+        include/common/abbreviation.h
         include/common/arena.h include/common/assert.h include/common/attributes.h
         include/common/bytes.h include/common/clock.h include/common/dial.h
         include/common/directory.h include/common/error.h

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/abbreviation.h"
 #include "common/assert.h"
 #include "common/limits.h"
 #include "common/moment.h"
@@ -145,6 +146,33 @@ static const struct option options[] = {
     {NULL, 0, NULL, 0},
 };
 
+/* A fixed list: see common/abbreviation.h. */
+static const char abbreviations[] =
+    "hel[p] v[ersion] de[v] te[mporary] clo[ck] co[nfig] cl[uster] i[d] memb[er] sh[ards] f[rom] "
+    "st[andby] n[o-start] loo[k] u[ntil] dr[op-tokens] da[ta] l[isten] se[cret-file] "
+    "o[ld-secret-file] t[ls-cert-file] tls-k[ey-file] tls-cl[ient-ca-file] tls-r[equired] "
+    "lo[g-level] di[sk-reserve] log-b[ytes] ca[che-bytes] b[lock-cache-bytes] memt[able-bytes] "
+    "com[paction-bytes-per-s] tr[ansfer-bytes-per-s] hea[rtbeat-ms] e[lection-ms]";
+
+/* Returns the result of getopt_long() for the next option, and sets `name_out` to its full name. */
+static int
+next_option(int count, char **values, const char **name_out)
+{
+    struct bytes typed = abbreviation_next_typed(count, values, optind);
+    struct option meant[2] = {{0}};
+    for (const struct option *option = options; option->name != NULL; option++) {
+        if (bytes_equal(typed, bytes_text(option->name))) {
+            meant[0] = *option;
+            break;
+        }
+        if (abbreviation_means(abbreviations, typed, option->name)) {
+            meant[0] = *option;
+        }
+    }
+    *name_out = meant[0].name;
+    return getopt_long(count, values, "", meant, NULL);
+}
+
 void
 arguments_set(struct config *config, const char *flag, const char *value)
 {
@@ -261,9 +289,10 @@ static void
 read_config_files(struct config *config, int count, char **values)
 {
     int chosen;
+    const char *name;
     char why[CONFIG_WHY_MAX];
     opterr = 0;
-    while ((chosen = getopt_long(count, values, "", options, NULL)) != -1) {
+    while ((chosen = next_option(count, values, &name)) != -1) {
         if (chosen == 'c' && !config_read(config, optarg, why)) {
             arguments_reject(why, NULL);
         }
@@ -275,11 +304,12 @@ read_config_files(struct config *config, int count, char **values)
 void
 arguments_parse(struct arguments *arguments, int count, char **values)
 {
-    int chosen, place;
+    int chosen;
+    const char *name;
     *arguments = (struct arguments){.identity = {.shards = QO_SHARDS_DEFAULT}};
     config_init(&arguments->config);
     read_config_files(&arguments->config, count, values);
-    while ((chosen = getopt_long(count, values, "", options, &place)) != -1) {
+    while ((chosen = next_option(count, values, &name)) != -1) {
         switch (chosen) {
         case 'h':
             arguments_print_help();
@@ -332,7 +362,7 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             arguments->look = true;
             break;
         case 'S':
-            set_setting(arguments, options[place].name, optarg);
+            set_setting(arguments, name, optarg);
             break;
         default:
             exit(EXIT_USAGE); /* getopt has printed the error. */

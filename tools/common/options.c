@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/abbreviation.h"
 #include "common/assert.h"
 #include "common/limits.h"
 #include "common/nearest.h"
@@ -14,11 +15,6 @@
 /* For a long option, getopt_long() returns KEY_BASE plus the `key` of its struct option_spec. For a
  * short option, it returns the letter. */
 enum { KEY_BASE = 256 };
-
-/* getopt_long() returns this value for `--token`, which no tool accepts. Without an entry for it,
- * getopt_long() would read `--token` as an abbreviation of `--token-file`, and use the token as the
- * name of a file. */
-enum { TOKEN_TYPED = 1 << 20 };
 
 static const struct option_spec *
 find_spec(const struct options *options, int found)
@@ -32,45 +28,37 @@ find_spec(const struct options *options, int found)
     return NULL;
 }
 
-/* `word` is `-x` or `--name`, possibly with `=value`. */
-static void
-report_invalid_option(const struct options *options, int found, const char *word)
+/* Returns the long option that `typed` means, or NULL. */
+static const struct option_spec *
+resolve_name(const struct options *options, struct bytes typed)
 {
-    if (found == ':') {
-        fprintf(stderr, "%s: option '%s' needs a value.\n", options->program, word);
-        return;
-    }
-    struct nearest nearest = {.typed = BYTES_NONE};
-    if (strncmp(word, "--", 2) == 0) {
-        nearest.typed = bytes_make(word + 2, strcspn(word + 2, "="));
-        for (uint32_t i = 0; i < options->specs_count; i++) {
-            nearest_try(&nearest, bytes_text(options->specs[i].name));
+    const struct option_spec *exact = NULL, *abbreviated = NULL;
+    for (uint32_t i = 0; i < options->specs_count; i++) {
+        const struct option_spec *spec = &options->specs[i];
+        if (bytes_equal(typed, bytes_text(spec->name))) {
+            exact = spec;
+        } else if (options->abbreviations != NULL &&
+                   abbreviation_means(options->abbreviations, typed, spec->name)) {
+            abbreviated = spec;
         }
     }
-    fprintf(stderr, "%s: unknown option '%s'", options->program, word);
-    if (nearest.name.data != NULL) {
-        fprintf(stderr, "; did you mean '--%.*s'?\n", BYTES_FORMAT(nearest.name));
-    } else {
-        fprintf(stderr, "; see --help.\n");
+    if (exact == NULL || abbreviated == NULL) {
+        return exact != NULL ? exact : abbreviated;
     }
+    bool has_exact =
+        options->has_option == NULL || options->has_option(exact->key, options->command);
+    return has_exact ? exact : abbreviated;
 }
 
-int
-options_next(struct options *options, int argc, char **argv)
+/* Returns the result of getopt_long() for the next option. */
+static int
+call_getopt(const struct options *options, int argc, char **argv)
 {
     QO_PRE(options->specs_count <= OPTIONS_SPECS_MAX);
-    struct option longs[OPTIONS_SPECS_MAX + 2] = {{0}};
     char letters[2 + 2 * OPTIONS_SPECS_MAX + 1] = ":";
     size_t letters_size = 1;
     for (uint32_t i = 0; i < options->specs_count; i++) {
         const struct option_spec *spec = &options->specs[i];
-        longs[i] = (struct option){.name = spec->name,
-                                   .has_arg = spec->argument != NULL ? 1 : 0,
-                                   .val = KEY_BASE + spec->key};
-        if (strcmp(spec->name, "token-file") == 0) {
-            longs[options->specs_count] =
-                (struct option){.name = "token", .has_arg = 2, .val = TOKEN_TYPED};
-        }
         if (spec->letter != 0) {
             letters[letters_size++] = spec->letter;
             if (spec->argument != NULL) {
@@ -78,24 +66,72 @@ options_next(struct options *options, int argc, char **argv)
             }
         }
     }
-    letters[letters_size] = '\0';
+    const struct option_spec *meant =
+        resolve_name(options, abbreviation_next_typed(argc, argv, optind));
+    struct option longs[2] = {{0}};
+    if (meant != NULL) {
+        longs[0] = (struct option){.name = meant->name,
+                                   .has_arg = meant->argument != NULL ? 1 : 0,
+                                   .val = KEY_BASE + meant->key};
+    }
     opterr = 0;
-    int found = getopt_long(argc, argv, letters, longs, NULL);
+    return getopt_long(argc, argv, letters, longs, NULL);
+}
+
+/* `word` is `--name`, possibly with `=value`. The message omits the value, which may be a secret.
+ */
+static void
+report_unknown_name(const struct options *options, const char *word)
+{
+    struct nearest nearest = {.typed = bytes_make(word + 2, strcspn(word + 2, "="))};
+    for (uint32_t i = 0; i < options->specs_count; i++) {
+        nearest_try(&nearest, bytes_text(options->specs[i].name));
+    }
+    fprintf(stderr, "%s: unknown option '--%.*s'", options->program, BYTES_FORMAT(nearest.typed));
+    if (nearest.name.data != NULL) {
+        fprintf(stderr, "; did you mean '--%.*s'?\n", BYTES_FORMAT(nearest.name));
+    } else {
+        fprintf(stderr, "; see --help.\n");
+    }
+}
+
+/* Reports the error `found` of getopt_long(). */
+static void
+report_invalid_option(const struct options *options, int found, char **argv)
+{
+    if (optopt >= KEY_BASE) {
+        fprintf(stderr, "%s: option '--%s' %s.\n", options->program,
+                find_spec(options, optopt)->name,
+                found == ':' ? "needs a value" : "takes no value");
+    } else if (optopt == 0) {
+        report_unknown_name(options, argv[optind - 1]);
+    } else if (found == ':') {
+        fprintf(stderr, "%s: option '-%c' needs a value.\n", options->program, optopt);
+    } else {
+        fprintf(stderr, "%s: unknown option '-%c'; see --help.\n", options->program, optopt);
+    }
+}
+
+void
+options_skip(struct options *options, int argc, char **argv)
+{
+    while (call_getopt(options, argc, argv) != -1) {
+    }
+    options->rest = optind;
+    optind = 0; /* Restarts GNU's getopt. */
+}
+
+int
+options_next(struct options *options, int argc, char **argv)
+{
+    int found = call_getopt(options, argc, argv);
     if (found == -1) {
         options->rest = optind;
         return OPTIONS_END;
     }
-    if (found == TOKEN_TYPED) { /* The message omits the token, which is a secret. */
-        report_invalid_option(options, found, "--token");
-        return OPTIONS_WRONG;
-    }
     const struct option_spec *spec = find_spec(options, found);
     if (spec == NULL) {
-        /* getopt_long() does not move optind inside a group of letters (-ab), so argv[optind - 1]
-         * may be the wrong word. The message names only the letter instead. */
-        char letter[3] = {'-', (char)optopt, '\0'};
-        bool is_letter = optopt > 0 && optopt < KEY_BASE;
-        report_invalid_option(options, found, is_letter ? letter : argv[optind - 1]);
+        report_invalid_option(options, found, argv);
         return OPTIONS_WRONG;
     }
     options->value = spec->argument != NULL ? optarg : NULL;

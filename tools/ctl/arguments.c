@@ -16,6 +16,18 @@
 
 enum { TIMEOUT_MS_MAX = 24 * 3600 * 1000 };
 
+/* A fixed list: see common/abbreviation.h. */
+static const char abbreviations[] =
+    "end[points] o[utput] ti[meout] nod[e] token-[file] sec[ret-file] h[elp] v[ersion] "
+    "req[uest-id] att[ribute] fi[rst-of] ac[tor] rea[son] tr[ace] expect-v[ersion] expect-s[tate] "
+    "machine-[version] co[nsistency] mi[n-seq] as[-of] from-v[ersion] d[escending] l[imit] "
+    "st[ate] ent[ered-before] entered-a[fter] mat[ch] ne[west] cu[rsor] ato[mic] fo[rmat] "
+    "from-s[eq] ep[och] sh[ard] no-[follow] enc[oding] dec[imal-mark] da[te-order] time-[zone] "
+    "keep-[equal-rows] ref[used] dr[y-run] al[l] wi[th] forc[e] ch[eck] expect-c[apacity] k[eep] "
+    "i[d] cod[e] wa[it] exe[c] do[ne] fa[iled] to[-version] sk[ip-imported] ho[ld] ret[ry] u[rl] "
+    "in[clude] conc[urrency] hea[der] wo[rker] new-[secret] si[nce] ag[ain] ro[le] on[ly] "
+    "rev[oke-old] ki[nd] la[nguage] p[ackage] ca[-file] ce[rt-file] key-[file] ser[ver-name]";
+
 /* -- Values ---------------------------------------------------------------------------------- */
 
 /* The member of `struct ctl` that stores the value of an option. */
@@ -265,11 +277,49 @@ read_command_option(struct ctl *ctl, int key, const char *value)
     return read_other_option(ctl, key, value);
 }
 
+/* Returns the command with which `words` begin, or NULL. */
+static const struct command *
+match_command(char *const *words, int count)
+{
+    for (uint32_t i = 0; count > 0 && i < commands_count; i++) {
+        const char *verb = commands[i].verb;
+        if (strcmp(commands[i].noun, words[0]) == 0 &&
+            (verb[0] == '\0' || (count > 1 && strcmp(verb, words[1]) == 0))) {
+            return &commands[i];
+        }
+    }
+    return NULL;
+}
+
+static bool
+command_has_option(int key, const void *context)
+{
+    const struct command *command = context;
+    return key < KEY_OWN || (command != NULL && (command->options & OWN(key)) != 0);
+}
+
+/* Returns a parser for the command in `argv`. The command decides whether a word such as `--out` is
+ * its own option or an abbreviation, and it can follow that word. */
+static struct options
+make_parser(int argc, char **argv)
+{
+    struct options options = {.program = "quorderctl",
+                              .specs = option_specs,
+                              .specs_count = option_specs_count,
+                              .abbreviations = abbreviations,
+                              .has_option = command_has_option};
+    size_t size = ((size_t)argc + 1) * sizeof *argv;
+    char **words = memcpy(mem_alloc(size), argv, size);
+    options_skip(&options, argc, words);
+    options.command = match_command(words + options.rest, argc - options.rest);
+    mem_free(words);
+    return options;
+}
+
 int
 arguments_read(struct ctl *ctl, int argc, char **argv, bool *help_out, bool *version_out)
 {
-    struct options options = {
-        .program = "quorderctl", .specs = option_specs, .specs_count = option_specs_count};
+    struct options options = make_parser(argc, argv);
     int key = 0;
     while ((key = options_next(&options, argc, argv)) != OPTIONS_END) {
         bool is_valid = key != OPTIONS_WRONG;
@@ -326,17 +376,15 @@ arguments_find_command(struct ctl *ctl, bool help, int *status_out)
     const char *verb = ctl->arguments_count > 1 ? ctl->arguments[1] : NULL;
     bool is_noun_known = false;
     *status_out = help ? EXIT_OK : EXIT_USAGE;
+    const struct command *command = match_command(ctl->arguments, ctl->arguments_count);
+    if (command != NULL) {
+        int words = command->verb[0] != '\0' ? 2 : 1;
+        ctl->arguments += words;
+        ctl->arguments_count -= words;
+        return command;
+    }
     for (uint32_t i = 0; noun != NULL && i < commands_count; i++) {
-        if (strcmp(commands[i].noun, noun) != 0) {
-            continue;
-        }
-        is_noun_known = true;
-        bool has_verb = commands[i].verb[0] != '\0';
-        if (!has_verb || (verb != NULL && strcmp(commands[i].verb, verb) == 0)) {
-            ctl->arguments += has_verb ? 2 : 1;
-            ctl->arguments_count -= has_verb ? 2 : 1;
-            return &commands[i];
-        }
+        is_noun_known |= strcmp(commands[i].noun, noun) == 0;
     }
     if (is_noun_known && verb == NULL) {
         help_print_noun(help ? stdout : stderr, noun);

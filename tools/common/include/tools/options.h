@@ -25,12 +25,17 @@ struct option_spec {
     const char *help;     /* Lines are separated by '\n'. */
 };
 
-enum { OPTIONS_SPECS_MAX = 96, OPTIONS_END = 0, OPTIONS_WRONG = -1 };
+enum { OPTIONS_SPECS_MAX = 128, OPTIONS_END = 0, OPTIONS_WRONG = -1 };
 
 struct options {
     const char *program; /* The program's name, which begins each message. */
     const struct option_spec *specs;
     uint32_t specs_count;
+    const char *abbreviations; /* See common/abbreviation.h. May be NULL. */
+    /* For a program with commands: reports whether the command has the option `key`. If it does
+     * not, the option's name can be the abbreviation of another one. May be NULL. */
+    bool (*has_option)(int key, const void *command);
+    const void *command;
     const char *value; /* The value of the last option; NULL if it has none. */
     int rest;          /* After OPTIONS_END: index of the first positional argument. */
 };
@@ -38,6 +43,10 @@ struct options {
 /* Returns the key of the next option, OPTIONS_END, or OPTIONS_WRONG after printing a message. Moves
  * the positional arguments to the end of argv. */
 int options_next(struct options *options, int argc, char **argv);
+
+/* Moves the positional arguments to the end of argv and sets `rest`, without reporting errors. The
+ * next call of options_next() starts at the first word. */
+void options_skip(struct options *options, int argc, char **argv);
 
 /* Prints the list of options for --help: those for which `shows` returns true, or all if `shows` is
  * NULL. */

@@ -569,8 +569,9 @@ events:
             thread.join()
         self.assertEqual(wrong, [])
 
-    def test_an_idle_connection_stays_open_for_a_minute(self):
-        """Proxies keep idle connections for a minute, and the next request must not fail."""
+    def test_unused_connection_stays_open_for_a_minute(self):
+        """Proxies keep idle connections for a minute, and the next request must not fail. Tests run in the
+        order of their names, so the others use this minute."""
         left = max(0, self.rests_until - time.monotonic())
         self.assertEqual(select.select([self.resting.sock], [], [], left)[0], [])
         self.resting.request("GET", "/machines")

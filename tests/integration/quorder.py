@@ -35,7 +35,7 @@ from ports import reserve as reserve_ports  # noqa: E402
 
 LOCAL = str(ROOT / "cluster" / "local")
 
-# The size of the tests: `short` with sanitizers, `default` in tests/run, `full` in tests/run --full.
+# The size of the tests: `short` in tests/run, `default` with its option --thorough, `full` with --full.
 SCALE = os.environ.get("QO_SCALE", "default")
 BUILD = pathlib.Path(os.environ.get("QUORDER_BUILD", "build/release"))
 if not BUILD.is_absolute():
@@ -63,8 +63,8 @@ REPEATS_MAX = 9  # Of a check that elections have disturbed.
 CALM = ("--election-ms", "3000")
 
 # Time limit in seconds for everything that a test waits for. Even on a busy host, nothing takes
-# longer.
-HANG = 300.0
+# longer. It is below the time limit of a whole test, so that a test can report what it has waited for.
+HANG = 300.0 if SCALE == "full" else 200.0
 
 # Time limit of a write in seconds. After a kill of all nodes, the leader first has to execute its
 # log: 28 s with a debug build on two busy cores.
@@ -505,6 +505,14 @@ class Cluster:
             raise AssertionError("this order should not exist")
 
         return eventually(named, within, "a leader that all nodes agree on")
+
+    def outlast(self, n, ms):
+        """Returns when a timer of `ms` has expired in node n, and so have all its earlier timers. Unlike a
+        pause of the test, this also holds for a node that a busy host has not let run."""
+        with self.connect(n, HANG) as connection:
+            _, error, _ = connection.wait_any([connection.send("order.get", {
+                "id": "-", "consistency": "local", "min_seq": 2**50, "timeout_ms": ms})])
+        assert error and error[2]["code"] == "timeout", error
 
     def term(self):
         """Returns the term of the leader. Each election begins a new one."""

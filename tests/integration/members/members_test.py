@@ -184,8 +184,8 @@ class Away(Short):
             self.cluster.kill_at_once([leader, away])
             self.cluster.restart(leader)
             # This leader has a new term, which `away` does not know.
-            self.cluster.leader([leader, rest])
-            quorder.pause(2.0)  # The leader tries to reach `away` several times.
+            leading = self.cluster.leader([leader, rest])
+            self.cluster.outlast(leading, 500)  # It tries to reach `away` with ten heartbeats.
             found = quorder.eventually(lambda: self.unreachable([leader, rest], away))
             self.assertIsNone(found["lag"], "the lag of an unreachable member is unknown")
             client.call("order.create", id=f"a-{round_}", machine="toggle", request_id="1")

@@ -166,7 +166,7 @@ class DamagedLog(Short):
         self.cluster.kill(leader)
         self.cluster.restart(rest)
         call = self.cluster.connect(rest).call
-        quorder.pause(2.0)
+        self.cluster.outlast(rest, 2000)  # Its election timer expires at least twice.
         self.assertIsNone(call("hello")["leader"], "the abstaining member has voted")
         self.assertNotIn(" counts_again ", log.read_text())
         self.cluster.restart(leader)

@@ -235,39 +235,41 @@ class Bytes(quorder.Test):
     # -- Misbehaving connections -----------------------------------------------------------------
 
     def test_incomplete_requests_and_idle_connections(self):
-        """The node closes a connection 30 s after the last byte of an incomplete message, or 60 s
-        after the first byte of this message. It does not close idle connections."""
+        """Incomplete messages delay no other client. The node closes their connections 30 s after the last
+        byte, or 60 s after the first one, and does not close idle connections. The unit test server/sessions
+        checks these times without waiting."""
         idle = [self.cluster.connect(self.n) for _ in range(50)]
         half = [self.cluster.connect(self.n) for _ in range(scale(50, 200, 1000))]
-        drip = self.cluster.connect(self.n)
         request = quorder.Connection.encode(3, "order.get", {"id": "x" * 100})
         for place, connection in enumerate(half):
             if place % 4 == 0:  # Every fourth connection sends the first bytes of a link between members.
                 connection.send_bytes(quorder.LINK_OPENING[:1 + place % 14])
             else:
                 connection.send_bytes(request[:1 + place % (len(request) - 1)])
-        begin = time.monotonic()
         if SLOW:
-            ended = None
-            while ended is None and time.monotonic() - begin < quorder.HANG:
-                place = int((time.monotonic() - begin) / 0.9)
-                try:
-                    drip.send_bytes(request[place:place + 1] or b"x")
-                    drip.read_some(time.monotonic() + 0.9)
+            self.check_real_timeouts(half, request)
+        for connection in idle:
+            connection.call("ping")
+        for connection in idle + half:
+            connection.close()
+
+    def check_real_timeouts(self, half, request):
+        drip, begin, ended = self.cluster.connect(self.n), time.monotonic(), None
+        while ended is None and time.monotonic() - begin < quorder.HANG:
+            place = int((time.monotonic() - begin) / 0.9)
+            try:
+                drip.send_bytes(request[place:place + 1] or b"x")
+                drip.read_some(time.monotonic() + 0.9)
+                ended = time.monotonic() - begin
+            except Gone as gone:
+                if "closed" in str(gone) or "Broken" in str(gone) or "reset" in str(gone):
                     ended = time.monotonic() - begin
-                except Gone as gone:
-                    if "closed" in str(gone) or "Broken" in str(gone) or "reset" in str(gone):
-                        ended = time.monotonic() - begin
-            self.assertIsNotNone(ended, "a connection that sends byte by byte is never closed")
-            self.assertGreater(ended, 55)
+        self.assertIsNotNone(ended, "a connection that sends byte by byte is never closed")
+        self.assertGreater(ended, 55)
         for connection in half:
             answers, closed = connection.read_to_end()
             self.assertTrue(closed)
             self.assertEqual([(a[1], a[2][0]) for a in answers], [(0, 100)])
-        self.assertGreater(time.monotonic() - begin, 29)
-        for connection in idle:
-            connection.call("ping")
-            connection.close()
 
     def test_client_that_does_not_read(self):
         """Unread answers fill a bounded buffer. Then the node stops reading from the socket."""
@@ -338,10 +340,10 @@ class Bytes(quorder.Test):
             slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
             slow.send_bytes(b"".join(slow.encode(i, "order.get_many", {
                 "ids": ids, "consistency": "local", "timeout_ms": 60000}) for i in range(1, 25)) + last)
-            quorder.pause(0.5)
+            slow.socket.recv(1, socket.MSG_PEEK)  # Waits until the node has begun to answer.
             slow.socket.shutdown(socket.SHUT_WR)
             # This is longer than the node normally keeps a closing connection after its last answer.
-            quorder.pause(2.0)
+            self.cluster.outlast(self.n, 2000)
             answers, closed = slow.read_to_end()
             self.assertTrue(closed)
             self.assertEqual([a[1] for a in answers], list(range(0 if last else 1, 25)))

@@ -51,6 +51,7 @@ events:
   pack: {from: READY, to: PACKED, when: now >= after}
   send: {from: PACKED, to: SENT, spends: [stock]}
 """
+RETRY_MS = 1000  # QO_TAKE_RETRY_MS: the node tries a refused `order.take` again after this time.
 PACK = {"machine": "parcel", "state": "READY", "event": "pack"}
 BEGIN = {"machine": "job", "state": "READY", "event": "begin"}
 
@@ -120,6 +121,11 @@ class Takes(quorder.Test):
         return lambda: [order["id"] for order in
                         quorder.settled(connection, msgid, "order.take", params)["orders"]]
 
+    def take_nothing(self, connection, wait_ms=0):
+        """Returns when the node has handled the earlier requests of the connection, and they have waited
+        for at least `wait_ms`."""
+        self.assertEqual(self.send_take(connection, match={"zone": -1}, wait_ms=wait_ms)(), [])
+
     def take(self, n=1, **params):
         with self.cluster.connect(n, quorder.HANG) as connection:
             return self.send_take(connection, **params)()
@@ -182,9 +188,8 @@ class Takes(quorder.Test):
             params = {"wait_ms": 60000, "timeout_ms": 1000}
             in_zone = self.send_take(one, match={"zone": 7}, **params)
             anywhere = [self.send_take(connection, **params) for connection in (other, one)]
-            # The pause exceeds `timeout_ms`. The node must not start counting that timeout before
-            # `wait_ms` has ended.
-            quorder.pause(1.5)
+            # The node must not start counting `timeout_ms` before `wait_ms` has ended.
+            self.take_nothing(one, wait_ms=params["timeout_ms"] + 200)
             self.create("b-1", "b-2", zone=1)
             self.assertEqual(sorted(ids() for ids in anywhere), [["b-1"], ["b-2"]])
             self.create("b-3", zone=7)
@@ -224,7 +229,7 @@ class Takes(quorder.Test):
     def test_closed_connection_takes_no_order(self):
         connection = self.cluster.connect(self.cluster.leader())
         connection.send("order.take", {**BEGIN, "wait_ms": 30000})
-        quorder.pause(0.3)  # The node needs time to receive the request. The test cannot observe this.
+        self.take_nothing(connection)
         port = connection.socket.getsockname()[1]
         connection.close()
         eventually(lambda: has_closed(port), what="the end of the connection on the node")
@@ -254,7 +259,7 @@ class Takes(quorder.Test):
             for name in "new-1", "new-2", "new-3", "new-4", "new-5":
                 one.call("machine.put", source=JOB.replace("machine: job", f"machine: {name}"))
                 ids = self.send_take(other, machine=name, wait_ms=60000)
-                quorder.pause(0.1)  # Lets the leader find the queue empty, which the test cannot observe.
+                self.take_nothing(other)
                 one.call("order.create", id=name, machine=name)
                 self.assertEqual(ids(), [name])
 
@@ -263,8 +268,7 @@ class Takes(quorder.Test):
             one.call("order.create", id="p-1", machine="parcel",
                      attributes={"items": {"mug": 1}, "after": 0})
             ids = self.send_take(other, wait_ms=60000, **PACK)
-            # The pause is longer than the delay after which the node tries a refused `order.take` again.
-            quorder.pause(1.5)
+            self.take_nothing(other, wait_ms=RETRY_MS + 200)
             one.call("resource.put", kind="stock", name="mug", capacity=1)
             self.assertEqual(ids(), ["p-1"])
 

@@ -126,8 +126,12 @@ class Timers(Waiting):
             return all(client.call("order.get", id=o)["final"] for o in orders)
 
         quorder.eventually(ended, what="a final state of all orders")
+        # If a timeout fired twice, it would do so before the timeouts of a later order.
+        later = f"later-{next(self.sent)}"
+        client.call("order.create", id=later, machine="restless")
+        quorder.eventually(lambda: client.call("order.get", id=later)["version"] > 4, what="later timeouts")
+        client.call("order.transition", id=later, event="stop")
         client.close()
-        quorder.pause(1.5)  # If a timeout fired twice, it would do so during this pause.
         self.cluster.digests()
         found = [{o: self.cluster.history(n, o) for o in orders} for n in self.cluster.all()]
         self.assertEqual(found[0], found[1])
@@ -178,11 +182,11 @@ class Timers(Waiting):
             followers = self.cluster.others(leader)
             create = {"id": orders[-1], "machine": "restless", "request_id": "1"}
             with self.cluster.connect(leader) as connection:
-                # The pause is so short that the leader does not give up its leadership. A new leader
+                # The delay is so short that the leader does not give up its leadership. A new leader
                 # would check all deadlines, and so hide a missed one.
                 self.cluster.suspend(followers)
                 msgid = connection.send("order.create", create)
-                quorder.pause(0.25)
+                self.cluster.outlast(leader, 250)
                 self.cluster.resume(followers)
                 quorder.settled(connection, msgid, "order.create", create)
             versions = {o: client.call("order.get", id=o)["version"] for o in orders}

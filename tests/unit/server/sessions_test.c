@@ -434,6 +434,33 @@ ends_after_half_a_message(void **state)
     buf_free(&buf);
 }
 
+static void
+ends_a_slow_message_but_no_idle_connection(void **state)
+{
+    const int64_t total_us = (int64_t)QO_HALF_MESSAGE_TOTAL_MS * 1000, left_us = 20000000;
+    struct buf buf = {0};
+    (void)state;
+    append_ping(&buf, 1);
+    int fd = connect_client();
+    run_until(sessions_count(&test.node) == 1);
+    struct session *session = test.node.sessions->slots[0];
+    sessions_expire(&test.node, node_now_us(&test.node) + 2 * total_us);
+    assert_int_equal(session->state, SESSION_OPEN);
+
+    send_bytes(fd, buf.data, 1);
+    run_until(session->in.size == 1);
+    session->half_us -= total_us - left_us; /* As if the first byte had arrived earlier. */
+    const int64_t end_us = session->half_us + total_us;
+    send_bytes(fd, buf.data + 1, 1);
+    run_until(session->in.size == 2);
+    sessions_expire(&test.node, end_us - 1);
+    assert_int_equal(session->state, SESSION_OPEN);
+    sessions_expire(&test.node, end_us);
+    assert_answered(fd, 0, QO_BAD_REQUEST);
+    assert_closed(fd);
+    buf_free(&buf);
+}
+
 /* -- Limits ------------------------------------------------------------------------------------ */
 
 static void
@@ -530,6 +557,7 @@ main(void)
         cmocka_unit_test_teardown(answers_after_the_end_of_the_clients_stream, close_sessions),
         cmocka_unit_test_teardown(drops_a_session_after_a_reset, close_sessions),
         cmocka_unit_test_teardown(ends_after_half_a_message, close_sessions),
+        cmocka_unit_test_teardown(ends_a_slow_message_but_no_idle_connection, close_sessions),
         cmocka_unit_test_teardown(admits_a_client_only_below_the_limit_of_sessions, close_sessions),
         cmocka_unit_test_teardown(replaces_the_oldest_spare_connection, close_sessions),
         cmocka_unit_test_teardown(closes_a_client_that_does_not_read, close_sessions),

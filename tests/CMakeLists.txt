@@ -39,8 +39,7 @@ function(qo_unit_test path)
     endif()
     add_dependencies(unit_tests ${target})
     add_test(NAME ${path} COMMAND ${target})
-    # Only a test that hangs takes this long.
-    set_tests_properties(${path} PROPERTIES LABELS "${labels}" TIMEOUT 1800)
+    set_tests_properties(${path} PROPERTIES LABELS "${labels}")
 endfunction()
 
 # Marks long tests to run first, so that none of them runs alone at the end.
@@ -50,6 +49,39 @@ function(qo_unit_first)
             set_tests_properties(${path} PROPERTIES COST 100)
         endif()
     endforeach()
+endfunction()
+
+# Raises the time limit of tests that only `.ci/run --release` and `tests/run --thorough` or `--full` run.
+function(qo_long_tests seconds)
+    set_tests_properties(${ARGN} PROPERTIES TIMEOUT ${seconds})
+endfunction()
+
+# A mutant is a program with a deliberate mistake (`#if defined(QO_MUTANT_...)`), which a test must find.
+add_custom_target(mutants)
+
+# Adds the program `target`: the objects and libraries of the program `original`, with the mistake in the
+# remaining arguments. These are files below src/, and only they are compiled again.
+function(qo_mutant target original mistake)
+    list(TRANSFORM ARGN PREPEND "${PROJECT_SOURCE_DIR}/src/" OUTPUT_VARIABLE sources)
+    list(TRANSFORM ARGN REPLACE "^([^/]+)/.*" "${PROJECT_SOURCE_DIR}/src/\\1" OUTPUT_VARIABLE modules)
+    add_executable(${target} EXCLUDE_FROM_ALL ${sources} $<TARGET_OBJECTS:${original}>)
+    target_compile_definitions(${target} PRIVATE QO_MUTANT_${mistake})
+    target_include_directories(${target} PRIVATE ${modules})
+    get_target_property(libraries ${original} LINK_LIBRARIES)
+    target_link_libraries(${target} PRIVATE ${libraries})
+    target_link_options(${target} PRIVATE $<TARGET_PROPERTY:${original},LINK_OPTIONS>)
+    add_dependencies(mutants ${target})
+endfunction()
+
+# qo_unit_finds(<module>/<file> MISTAKE <source> ...): adds a test that this unit test fails with a mistake.
+function(qo_unit_finds path mistake)
+    string(REPLACE "/" "_" original "${path}_test")
+    string(TOLOWER "finds_${mistake}" name)
+    qo_mutant(${original}_${name} ${original} ${mistake} ${ARGN})
+    # Unlike WILL_FAIL, this accepts a failed assertion, and rejects a missing program.
+    add_test(NAME ${path}/${name}
+        COMMAND sh -c "test -x \"$0\" && ! QO_SEED=1 \"$0\"" $<TARGET_FILE:${original}_${name}>)
+    set_tests_properties(${path}/${name} PROPERTIES LABELS "mutant;QO_MUTANT_${mistake}")
 endfunction()
 
 # Each module lists its tests in unit/<module>/tests.cmake.

@@ -23,7 +23,8 @@ endif()
 # scenario must detect this fault.
 get_target_property(client_sources qo_client SOURCES)
 list(TRANSFORM client_sources PREPEND "${PROJECT_SOURCE_DIR}/src/client/")
-add_executable(qo_believing_player player.c ${client_sources})
+add_executable(qo_believing_player EXCLUDE_FROM_ALL player.c ${client_sources})
+add_dependencies(mutants qo_believing_player)
 set_target_properties(qo_believing_player PROPERTIES OUTPUT_NAME believing_player)
 target_compile_definitions(qo_believing_player PRIVATE QO_MUTANT_BELIEVE_REFUSALS)
 target_include_directories(qo_believing_player PRIVATE "${PROJECT_SOURCE_DIR}/include"
@@ -34,14 +35,14 @@ target_link_libraries(qo_believing_player PRIVATE qo_flags qo_tools qo_tls qo_wi
 function(qo_client_test name)
     add_test(NAME clients/${name} COMMAND "${QO_PYTHON}" ${ARGN})
     set_tests_properties(clients/${name} PROPERTIES LABELS integration COST 50
-        TIMEOUT 7200 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
+        ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 endfunction()
 
 # These tests need no cluster, and take a few seconds.
 foreach(name core dial blocking)
     add_test(NAME clients/${name}
         COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
-    set_tests_properties(clients/${name} PROPERTIES LABELS unit TIMEOUT 1800)
+    set_tests_properties(clients/${name} PROPERTIES LABELS unit)
 endforeach()
 
 set(scenarios "${CMAKE_CURRENT_SOURCE_DIR}/scenarios_test.py")
@@ -65,6 +66,9 @@ qo_client_test(notify_py "${CMAKE_CURRENT_SOURCE_DIR}/notify_test.py" "${QO_PYTH
 foreach(name package kills rules library managing testing)
     qo_client_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
 endforeach()
+set_tests_properties(clients/package PROPERTIES LABELS package)
+set_tests_properties(clients/believing_c PROPERTIES LABELS "mutant;QO_MUTANT_BELIEVE_REFUSALS")
+set_tests_properties(clients/believing_py PROPERTIES LABELS mutant)
 
 if(SQLITE_FOUND)
     qo_client_test(kills_c "${CMAKE_CURRENT_SOURCE_DIR}/kills_test.py" $<TARGET_FILE:qo_player>

@@ -13,12 +13,13 @@ function(qo_node_test name)
     add_test(NAME clients/node_${name} COMMAND "${PROJECT_SOURCE_DIR}/tests/support/with-node" ${ARGN}
         WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/src/client/node")
     set_tests_properties(clients/node_${name} PROPERTIES LABELS integration COST 50
-        TIMEOUT 7200 ENVIRONMENT "${environment}" FIXTURES_REQUIRED node SKIP_RETURN_CODE 77)
+        ENVIRONMENT "${environment}" FIXTURES_REQUIRED node SKIP_RETURN_CODE 77)
 endfunction()
 
 qo_node_test(packages "${PROJECT_SOURCE_DIR}/tests/support/npm-install")
-set_tests_properties(clients/node_packages PROPERTIES FIXTURES_REQUIRED "" FIXTURES_SETUP node COST 200)
+set_tests_properties(clients/node_packages PROPERTIES FIXTURES_REQUIRED "" FIXTURES_SETUP node LABELS build COST 200)
 qo_node_test(check npm run check)
+set_tests_properties(clients/node_check PROPERTIES LABELS lint)
 qo_node_test(own npm test)
 qo_node_test(kills "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/kills_test.py"
     "node test/player.js" "node examples/consumer.mjs")
@@ -35,3 +36,4 @@ qo_node_test(tls "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py" node t
 qo_node_test(scenarios "${QO_PYTHON}" "${scenarios}" node test/player.js)
 qo_node_test(believing "${QO_PYTHON}" "${scenarios}" --believing
     node --import ./test/believing.js test/player.js)
+set_tests_properties(clients/node_believing PROPERTIES LABELS mutant)

@@ -1,7 +1,8 @@
-# Tests of `quorderctl machine generate`. Those with the label `types` run compilers, and only in .ci/run.
+# Tests of `quorderctl machine generate`. Those with the label `types` run compilers, and only in
+# `.ci/run --release`.
 function(qo_generate_test name label fixture)
     add_test(NAME generate/${name} COMMAND ${ARGN})
-    set_tests_properties(generate/${name} PROPERTIES LABELS ${label} TIMEOUT 7200 SKIP_RETURN_CODE 77
+    set_tests_properties(generate/${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}" FIXTURES_REQUIRED "${fixture}")
 endfunction()
 

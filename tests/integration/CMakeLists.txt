@@ -45,7 +45,7 @@ function(qo_integration_tests folder)
         endif()
         add_test(NAME integration/${name} COMMAND "${QO_PYTHON}" "${file}")
         set_tests_properties(integration/${name} PROPERTIES LABELS "${labels}" SKIP_RETURN_CODE 77
-            TIMEOUT 7200 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
+            ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
     endforeach()
 endfunction()
 

@@ -16,10 +16,10 @@ foreach(page IN LISTS pages)
     else()
         add_test(NAME ${name} COMMAND ${command})
     endif()
-    set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 1800
+    set_tests_properties(${name} PROPERTIES LABELS integration
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 endforeach()
 add_test(NAME manual/readme
     COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py" "${PROJECT_SOURCE_DIR}/README.md")
-set_tests_properties(manual/readme PROPERTIES LABELS integration TIMEOUT 1800
+set_tests_properties(manual/readme PROPERTIES LABELS integration
     ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")

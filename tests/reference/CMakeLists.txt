@@ -5,8 +5,8 @@ target_link_libraries(qo_wire_tables PRIVATE qo_flags qo_wire qo_common PkgConfi
 
 add_test(NAME reference COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/reference_test.py")
 set_tests_properties(reference PROPERTIES LABELS integration
-    TIMEOUT 1800 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
+    ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 
 add_test(NAME reference/operations COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/operations_test.py")
 set_tests_properties(reference/operations PROPERTIES LABELS integration
-    TIMEOUT 1800 ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
+    ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")

@@ -1,7 +1,7 @@
 # Tests of quorder-relay. Those with the label `brokers` download programs, and run in .ci/run.
 function(qo_relay_test name label file)
     add_test(NAME relay/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${file}" ${ARGN})
-    set_tests_properties(relay/${name} PROPERTIES LABELS ${label} TIMEOUT 3600 SKIP_RETURN_CODE 77
+    set_tests_properties(relay/${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
 endfunction()
 

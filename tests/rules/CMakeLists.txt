@@ -8,10 +8,11 @@ target_link_libraries(qo_rules_stage PRIVATE
 function(qo_rules_test name labels script)
     add_test(NAME rules/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py"
         --stage $<TARGET_FILE:qo_rules_stage> ${ARGN})
-    set_tests_properties(rules/${name} PROPERTIES LABELS "${labels}" COST 50 TIMEOUT 7200)
+    set_tests_properties(rules/${name} PROPERTIES LABELS "${labels}" COST 50)
 endfunction()
 qo_rules_test(model "unit;random" rules --seed 1)
 qo_rules_test(proof "unit;random" proof --seed 1)
 # The long variants use a new seed in each run, and a million commands.
 qo_rules_test(model_long "integration;long" rules --full)
 qo_rules_test(proof_long "integration;long" proof --full)
+qo_long_tests(7200 rules/model_long rules/proof_long)

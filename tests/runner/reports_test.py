@@ -10,6 +10,7 @@ import io
 import itertools
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -43,8 +44,15 @@ source tests/support/steps.sh
 read_options run 'tests script' "$@"
 step_tests() { run_tests small 2; }
 step_script() { return 77; }
-steps "${only[@]}"
-summarize "${only[@]}"
+run_steps 'tests script' "${only[@]}"
+"""
+# Replaces the steps of tests/run and .ci/run with steps that only pass, or fail if $BROKEN names them.
+EMPTY_STEPS = """
+step() {
+    echo "ran $1"
+    declare -F "step_$1" >/dev/null && [[ $1 != "$BROKEN" ]]
+    echo "1 $? 0 0" >"$logs/$1.result"
+}
 """
 SIMULATOR = """#!/bin/sh
 echo "seed $2 failed: two leaders"
@@ -79,6 +87,7 @@ class Steps(InFolder):
         self.assertEqual(self.steps("tests", "script"), (1, "1 passed, 2 failed, 4 skipped"))
         for text in ("no such disk", "wrong value", "Repeat: run --only tests --test fails"):
             self.assertIn(text, self.output)
+        self.assertRegex(self.output, r"The slowest tests:\n( +\d+ s  tests: \w+\n){6}\n")
 
     def test_a_skip_fails_only_ci(self):
         for words in (("script",), ("tests", "--test", "skips"), ("tests", "--test", "skips_a_case")):
@@ -90,6 +99,48 @@ class Steps(InFolder):
     def test_unknown_names_fail(self):
         self.assertEqual(self.steps("tests", "--test", "pass"), (1, "0 passed, 1 failed, 0 skipped"))
         self.assertEqual(self.steps("nothing")[0], 2)
+
+
+class Commands(InFolder):
+    def setUp(self):
+        super().setUp()
+        for name in ".ci/run", "tests/run", "tests/support/steps.sh":
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(TESTS.parent / name, self.folder / name)
+        with open(self.folder / "tests/support/steps.sh", "a", encoding="utf-8") as file:
+            file.write(EMPTY_STEPS)
+
+    def steps(self, line, status=0, broken=""):
+        found, output = self.call(*line.split(), BROKEN=broken)
+        self.assertEqual(found, status, output)
+        return re.findall(r"^ran (.*)", output, re.M)
+
+    def test_each_command_adds_steps_and_a_release_has_all(self):
+        tests, ci, release = map(self.steps, ("tests/run", ".ci/run", ".ci/run --release"))
+        self.assertTrue("integration" in tests and set(tests) < set(ci) < set(release))
+        scripts = (self.folder / "tests/run").read_text() + (self.folder / ".ci/run").read_text()
+        self.assertCountEqual(release, re.findall(r"^step_(\w+)\(\)", scripts, re.M))
+        self.assertEqual(self.steps(".ci/run --full"), release)
+        self.assertEqual(self.steps("tests/run --thorough"), tests + ["build_mutants", "mutants"])
+        self.assertEqual(self.steps("tests/run --release", status=2), [])
+
+    def test_a_step_follows_the_builds_that_it_needs(self):
+        self.assertEqual(self.steps("tests/run --quick"), ["install", "build", "build_tests", "unit"])
+        self.assertEqual(self.steps(".ci/run --only brokers lint"),
+                         ["build", "lint", "build_asan", "brokers"])
+
+    def test_a_failure_skips_only_the_steps_that_need_the_step(self):
+        self.assertEqual(self.steps(".ci/run --only mutants tsan", status=1, broken="build"),
+                         ["build", "build_tsan", "tsan"])
+        self.assertEqual(self.steps("tests/run", status=1, broken="unit"), self.steps("tests/run"))
+
+
+class Coverage(InFolder):
+    def test_each_folder_needs_its_own_percentage(self):
+        (self.folder / "report").write_text(
+            f"SF:{self.folder}/src/a.c\nDA:1,5\nDA:2,1\nSF:{self.folder}/tools/src/b.c\nDA:1,0\nDA:2,9\n")
+        for required, status in ("tools=50", 0), ("tools=51", 1), ("missing=1", 1):
+            self.assertEqual(self.call(TESTS / "support/coverage", "report", required, "src=100")[0], status)
 
 
 class FailedSeeds(InFolder):

@@ -57,31 +57,27 @@ target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_a
 add_executable(quorder_simulation)
 target_link_libraries(quorder_simulation PRIVATE qo_simulation qo_flags)
 
-add_custom_target(simulation_tests)
 function(simulation_test name)
-    if(TARGET "${ARGV1}")
-        add_dependencies(simulation_tests ${ARGV1})
-    endif()
     add_test(NAME simulation/${name} COMMAND ${ARGN})
-    set_tests_properties(simulation/${name} PROPERTIES LABELS simulation TIMEOUT 1800)
+    set_tests_properties(simulation/${name} PROPERTIES LABELS simulation)
 endfunction()
 
 # Adds a test that runs seeds, and records those that fail in failed-seeds.txt.
 function(simulation_campaign name)
-    add_dependencies(simulation_tests quorder_simulation)
     simulation_test(${name} "${CMAKE_CURRENT_SOURCE_DIR}/campaign" $<TARGET_FILE:quorder_simulation> ${ARGN})
 endfunction()
 simulation_campaign(first_seeds --first 1 --seeds 600)
 simulation_campaign(commit_seeds --of-commit --seeds 100)
 simulation_campaign(new_seeds --seconds 600)
-set_tests_properties(simulation/first_seeds PROPERTIES COST 100)
+set_tests_properties(simulation/first_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
 set_tests_properties(simulation/new_seeds PROPERTIES LABELS "simulation;long")
+qo_long_tests(1200 simulation/first_seeds simulation/new_seeds)
 simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
 # Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is
 # a safeguard of consensus against one fault (run.h). The comment after each call names the fault. The
-# option LONG adds the label `long`, for tests that take more than a few seconds of processor time.
+# option LONG raises the time limit, for tests that take more than a few seconds of processor time.
 #
 # Some faults appear only in a special situation:
 #   stale reads       An old leader receives a read after the new leader has committed a write. The old
@@ -111,9 +107,10 @@ function(simulation_finds_without rules seeds)
     endif()
     simulation_test(finds_without_${name} quorder_simulation
         ${changes} --without ${rules} --expect-finding --first 1 --seeds ${seeds})
+    set_tests_properties(simulation/finds_without_${name} PROPERTIES LABELS "simulation;mutant")
     if("LONG" IN_LIST ARGN)
-        set_tests_properties(simulation/finds_without_${name} PROPERTIES
-            LABELS "simulation;long" TIMEOUT 7200)
+        qo_long_tests(1200 simulation/finds_without_${name})
+        set_tests_properties(simulation/finds_without_${name} PROPERTIES COST ${seeds})
     endif()
 endfunction()
 simulation_finds_without(doubt_loaded 1000 CHANGES) # no leader
@@ -148,15 +145,17 @@ simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behin
 
 # Compiles some source files again with a deliberate mistake (`#if defined(QO_MUTANT_...)`), and adds a
 # test that the simulator finds the mistake within `seeds` seeds. The remaining arguments are the source
-# files. Only the target simulation_tests builds these executables.
+# files. Only the target `mutants` builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
     list(TRANSFORM ARGN PREPEND "${src}/" OUTPUT_VARIABLE sources)
     add_executable(quorder_simulation_${name} EXCLUDE_FROM_ALL ${sources})
     target_link_libraries(quorder_simulation_${name} PRIVATE qo_simulation qo_wire qo_flags)
     target_compile_definitions(quorder_simulation_${name} PRIVATE QO_MUTANT_${mistake})
+    add_dependencies(mutants quorder_simulation_${name})
     simulation_test(finds_${name}
         quorder_simulation_${name} --expect-finding --first 1 --seeds ${seeds})
+    set_tests_properties(simulation/finds_${name} PROPERTIES LABELS "simulation;mutant;QO_MUTANT_${mistake}")
 endfunction()
 simulation_finds_mistake(ACK_BEFORE_SYNC 100 consensus/raft/shim_write.c)
 simulation_finds_mistake(VOTE_NOT_PERSISTED 1000 consensus/raft/shim_write.c)

@@ -2,20 +2,22 @@
 # Runs, times and counts the steps of tests/run and .ci/run. A step NAME is the function step_NAME. It
 # returns 0, 77 if it cannot run on this host, or another status if it has failed.
 #
-# Steps can run in parallel, so each one stores its results in the folder $logs:
+# Steps run one after another, and each may use all cores. They store their results in the folder $logs:
 #   NAME.log      the output of the step
 #   NAME/         the output of each of its tests
 #   NAME.result   passed, failed and skipped tests, and seconds
 #   NAME.report   the details of failures and skips, which summarize() prints
+#   NAME.times    the seconds of each of its tests
 
 logs=$PWD/run/tests
 # shellcheck disable=SC2034 # Both scripts use it.
 jobs=$(nproc)
-mode=default # default, quick, thorough or full
+mode=default # default, quick, thorough, release or full
 only=()      # The steps of --only.
 pattern=     # The argument of --test.
 script=      # tests/run or .ci/run
 report_lines=40
+declare -A needs # For each step, the steps that must pass before it. It cannot need a later step.
 
 # cluster/local records the cluster that it started last in the file $QUORDER_POINTER. The tests use
 # their own file, so that the user's file stays unchanged.
@@ -25,6 +27,12 @@ export PATH=$PATH:/usr/sbin:/sbin
 
 usage() {
     sed -n '2,/^set/p' "$script" | sed -n 's/^# \{0,1\}//p'
+}
+
+# Prints the steps that the comment at the top of a script lists after a title.
+listed_steps() { # script, title
+    awk -v title="# $2: " 'index($0, title) == 1 { on = 1; $0 = "#  " substr($0, length(title)) }
+        !/^#   / { on = 0 } on { print substr($0, 2) }' "$1" | xargs
 }
 
 contains() { # word, list
@@ -37,7 +45,10 @@ read_options() { # script, its steps as one argument, options
     shift 2
     while (($# > 0)); do
         case $1 in
-        --quick | --thorough | --full) mode=${1#--} ;;
+        --quick | --thorough | --release | --full)
+            mode=${1#--}
+            usage | grep -qe "$script $1" || { usage >&2 && exit 2; }
+            ;;
         --help) usage && exit 0 ;;
         --test)
             pattern=${2:-}
@@ -66,14 +77,15 @@ read_options() { # script, its steps as one argument, options
     # by chance. Only --full makes new ones.
     [[ $mode == full ]] || export QO_SEED=${QO_SEED:-1}
     mkdir -p "$logs"
-    rm -f "$logs"/*.result
+    rm -f "$logs"/*.{result,times}
 }
 
 use_ccache() {
     if command -v ccache >/dev/null; then
         export CMAKE_C_COMPILER_LAUNCHER=ccache
-        # Lets the quickstart's release build reuse most objects of the step `build`.
-        export CCACHE_NOHASHDIR=1
+        # Lets the release build and other checkouts reuse objects. A debugger that reads such an object may
+        # need `directory build/verified` to find the source. Objects with coverage are never shared.
+        export CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
     fi
 }
 
@@ -92,19 +104,33 @@ select_tests() { # preset, options of ctest
         grep -Ex -e "${pattern:-.*}" | paste -sd '|'
 }
 
+# Runs tests with the time limit of CMakeLists.txt, or with `time_limit` seconds if that is set.
 run_tests() { # preset, number of parallel tests, options of ctest that select the tests
-    local names most=$((16 << 20))
+    local names status most=$((16 << 20)) options=(${time_limit:+--timeout "$time_limit"})
     names=$(select_tests "$1" "${@:3}")
     [[ -n $names ]] || { echo "this step has no test ${pattern:+$pattern }in build/$1" && return 1; }
+    # Without that step, ctest builds only the clients that the selected tests need.
+    [[ $1 == verified && -f $logs/build_clients.result ]] && options+=(--fixture-exclude-any '.*')
     ctest --test-dir "build/$1" -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
-        --test-output-size-passed $most --test-output-size-failed $most
+        --no-label-summary --test-output-size-passed $most --test-output-size-failed $most "${options[@]}"
+    status=$?
+    ((status == 0)) || stop_abandoned_clusters
+    return $status
+}
+
+# The nodes of a test outlive it if ctest kills it. Their directory's name ends with the test's pid.
+stop_abandoned_clusters() {
+    local data
+    for data in run/test-*; do
+        [[ ! -f $data/cluster || -d /proc/${data##*-} ]] || cluster/local stop --data "$data" >/dev/null
+    done
 }
 
 # Runs one step, and prints the result of each of its tests.
 step() { # name
     local current=$1 begin=$SECONDS status passed=0 failed=0 skipped=0
     local base=$logs/$1 repeat="$script --only $1"
-    [[ $mode == full || $mode == thorough ]] && repeat="$script --$mode --only $1"
+    [[ $mode == default || $mode == quick ]] || repeat="$script --$mode --only $1"
     rm -rf "${logs:?}/$1" "$base".{xml,report}
     echo "== $1"
     "step_$1" </dev/null 2>&1 | tee "$base.log" |
@@ -135,32 +161,44 @@ verdict() { # failed, skipped
     fi
 }
 
-# Runs steps one after another, even after a failure.
-steps() {
-    local name
-    for name in "$@"; do
+has_failed() { # step
+    [[ ! -f $logs/$1.result || $(cut -d ' ' -f 2 "$logs/$1.result") != 0 ]]
+}
+
+# Runs the wanted steps and those that they need, and prints the summary. If a step fails, only the steps
+# that need it are skipped.
+run_steps() { # all steps in their order as one argument, wanted steps
+    local all name other wanted=("${@:2}") chosen=() cancelled=() i
+    read -ra all <<<"$1"
+    for ((i = ${#all[@]} - 1; i >= 0; i--)); do
+        contains "${all[i]}" "${wanted[@]}" || continue
+        chosen=("${all[i]}" "${chosen[@]}")
+        wanted+=("${needs[${all[i]}]:-}")
+    done
+    for name in "${chosen[@]}"; do
+        for other in ${needs[$name]:-}; do
+            if has_failed "$other" || contains "$other" "${cancelled[@]}"; then
+                cancelled+=("$name")
+                rm -f "$logs/$name.report"
+                echo "0 0 1 0" >"$logs/$name.result"
+                continue 2
+            fi
+        done
+        use_ccache # On a new host, an earlier step installs it.
         step "$name"
     done
+    summarize "${chosen[@]}"
 }
 
-# Records that steps cannot run, because a step that they need has failed.
-cancel() {
-    local name
-    for name in "$@"; do
-        rm -f "$logs/$name.report"
-        echo "0 0 1 0" >"$logs/$name.result"
-    done
-}
-
-# Runs two functions at the same time. In a pipeline, unlike in the background, Ctrl-C ends both, and
-# the tests do not inherit an ignored SIGINT.
-in_parallel() {
-    { "$1" >&3 3>&- | "$2" 3>&-; } 3>&1
+print_slowest() {
+    local slowest
+    slowest=$(cat "$logs"/*.times 2>/dev/null | sort -rn | sed -n 1,10p)
+    [[ -z $slowest ]] || printf '\nThe slowest tests:\n%s\n' "$slowest"
 }
 
 # Prints the failures, the table and the totals. Returns 1 if a test has failed or, in CI, was skipped.
 summarize() { # steps
-    local name passed failed skipped seconds all=(0 0 0) rows=() row='%-12s %-8s %6s %6s %7s %7s'
+    local name passed failed skipped seconds all=(0 0 0) rows=() row='%-14s %-8s %6s %6s %7s %7s'
     for name in "$@"; do
         # A step without a result was ended by a signal.
         read -r passed failed skipped seconds < <(cat "$logs/$name.result" 2>/dev/null || echo 0 1 0 0)
@@ -170,11 +208,12 @@ summarize() { # steps
             "$seconds")")
         all=($((all[0] + passed)) $((all[1] + failed)) $((all[2] + skipped)))
     done
+    print_slowest
     echo
     # shellcheck disable=SC2059
     printf "$row\n" step result passed failed skipped seconds
     printf '%s\n' "${rows[@]}"
-    echo "$script took $((SECONDS / 60)) min $((SECONDS % 60)) s. Some steps run at the same time."
+    echo "$script took $((SECONDS / 60)) min $((SECONDS % 60)) s."
     local status=$((all[1] > 0))
     if [[ ${CI:-} == true && ${all[2]} -gt 0 ]]; then
         echo "CI must run every test, so a skipped test fails this run."

@@ -5,7 +5,7 @@
  * Method: every personal value is a random marker (markers.h). The test runs random actions on a
  *     real store with tiny memtables: changes, erasures, retention, restarts, kills and cleanings
  *     with faults (faults.h). It follows which markers must be gone, and searches all files for
- *     them. The target `store_mutants` shows that the test finds deliberate mistakes.
+ *     them. The mutants in tests.cmake show that the test finds deliberate mistakes.
  *
  * To cover another place for personal data, add an action that writes a marker there.
  */

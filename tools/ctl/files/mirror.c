@@ -229,7 +229,7 @@ put_row(struct mirror *mirror, struct bytes kind_name, struct bytes name,
         const struct resource_record *record)
 {
     struct store *store = rehearsal_store(mirror->rehearsal);
-    struct resource_kind kind;
+    struct resource_kind kind = {.keeps_own_capacity = true};
     struct buf row = {0};
     int32_t number = registry_kind(registry_of(mirror), REGISTRY_STATE, kind_name, &kind.counts);
     bool is_known = number >= 0 && resource_kind_decode(BYTES_NONE, &kind);

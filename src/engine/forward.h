@@ -6,8 +6,7 @@
  * Offers: a leader that is ready for requests regularly announces this to the other members with an
  * *offer*. The offer contains the leader's term and its monotonic clock. The members forward
  * requests to the sender of the offer with the highest term. Without an offer, requests fail with
- * `not_leader`. This happens if the leader has just started, if it has no link to this member, or
- * if its build does not support parcels.
+ * `not_leader`. This happens if the leader has just started, or if it has no link to this member.
  *
  * No retries: a request is sent to one member, once. If the link breaks, or if a new leader has led
  * for QO_FORWARD_FORMER_MS, the answer is no longer expected. The request may have been executed,

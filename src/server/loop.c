@@ -24,7 +24,6 @@
 #include "feed/feeds.h"
 #include "members/joins.h"
 #include "members/members.h"
-#include "members/old_peers.h"
 #include "members/own_address.h"
 #include "members/reports.h"
 #include "process/build_version.h"
@@ -37,7 +36,6 @@
 #include "requests/dispatch.h"
 #include "requests/handler.h"
 #include "requests/metrics.h"
-#include "requests/old_leader.h"
 #include "requests/readers.h"
 #include "requests/wait.h"
 #include "resources/sums.h"
@@ -122,7 +120,6 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
 
 static struct session_handler session_handler = {
     .handle = dispatch_request,
-    .greets_as_peer = old_peer_greets,
     .identify = hello_identify,
     .page = health_page,
     .ended = feeds_session_ended,
@@ -211,7 +208,6 @@ end_iteration(void)
         feeds_progress(&node);
     }
     readers_flush(&node);
-    old_leader_flush(&node);
     sessions_flush(&node);
     listen_when_ready();
     print_when_ready();
@@ -249,7 +245,6 @@ on_tick(uv_timer_t *timer)
     feeds_expire(&node, now_us);
     sessions_expire(&node, now_us);
     hello_tick(&node, now_us);
-    old_leader_tick(&node, now_us);
     rebuild_tick(node.rebuild);
     members_tick(&node, now_us);
     joins_tick(&node, now_us);

@@ -466,9 +466,7 @@ static bool
 decode_text(struct decoding *d, const struct wire_param *param, const struct wire_token *token,
             struct bytes *at)
 {
-    bool right = param->type == WIRE_TYPE_BINARY
-                     ? is_text_kind(token) || decode_reject(d, param, "must be a bin")
-                 : param->type == WIRE_TYPE_NAME
+    bool right = param->type == WIRE_TYPE_NAME
                      ? check_name(d, param, -1, token) &&
                            (param->words == NULL || is_word(param->words, token->bytes) ||
                             reject_word(d, param))
@@ -499,7 +497,6 @@ decode_param(struct decoding *d, const struct wire_param *param)
     case WIRE_TYPE_TEXT:
     case WIRE_TYPE_SOURCE:
     case WIRE_TYPE_NAME:
-    case WIRE_TYPE_BINARY:
         return decode_text(d, param, &token, (struct bytes *)(void *)at);
     case WIRE_TYPE_NATURAL:
         return decode_natural(d, param, -1, &token, (uint64_t *)(void *)at);

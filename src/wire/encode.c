@@ -14,7 +14,6 @@ is_set(const struct wire_param *param, const uint8_t *at)
     case WIRE_TYPE_TEXT:
     case WIRE_TYPE_SOURCE:
     case WIRE_TYPE_NAME:
-    case WIRE_TYPE_BINARY:
     case WIRE_TYPE_VALUE:
     case WIRE_TYPE_HEADERS:
         return ((const struct bytes *)(const void *)at)->data != NULL;
@@ -111,9 +110,6 @@ put_param(struct buf *buf, const struct wire_param *param, const uint8_t *at)
     case WIRE_TYPE_SOURCE:
     case WIRE_TYPE_NAME:
         wire_put_text(buf, *(const struct bytes *)(const void *)at);
-        break;
-    case WIRE_TYPE_BINARY:
-        wire_put_binary(buf, *(const struct bytes *)(const void *)at);
         break;
     case WIRE_TYPE_VALUE:
     case WIRE_TYPE_HEADERS:

@@ -328,14 +328,6 @@
     KEY("next", ONE_OF(NAME, "lost_answer unavailable"), REQUEST(action),                          \
         "The fault of the next write.")
 
-/* Between nodes. */
-#define NODE_ID KEY("node_id", TYPE(NATURAL), REQUEST(node_id), "The node that connects.")
-#define ORIGIN KEY("origin", TYPE(NATURAL), REQUEST(node_id), "The node that the client asked.")
-#define DEADLINE_US                                                                                \
-    KEY("deadline_us", TYPE(NATURAL), REQUEST(deadline_us),                                        \
-        "The end of the client's time, by the monotonic clock of the receiver.")
-#define MESSAGE KEY("message", TYPE(BINARY), REQUEST(message), "The client's message.")
-
 /* -- Methods -- */
 
 #define ROW(...)                                                                                   \

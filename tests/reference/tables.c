@@ -21,8 +21,6 @@ type_name(enum wire_type type)
     case WIRE_TYPE_CONSISTENCY:
     case WIRE_TYPE_KIND:
         return "name";
-    case WIRE_TYPE_BINARY:
-        return "binary";
     case WIRE_TYPE_NATURAL:
         return "unsigned integer";
     case WIRE_TYPE_INTEGER:
@@ -128,9 +126,7 @@ main(void)
     json_t *methods = json_array();
     json_t *errors = json_array();
     for (uint32_t method = 0; method < WIRE_METHODS_COUNT; method++) {
-        if (wire_method_class(method) != WIRE_CLASS_PEER) {
-            json_array_append_new(methods, describe_method(method));
-        }
+        json_array_append_new(methods, describe_method(method));
     }
 #define X(name, number, code) json_array_append_new(errors, describe_error(name));
     QO_ERROR_MAP(X)

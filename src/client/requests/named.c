@@ -269,7 +269,8 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
     enum wire_class class = known                             ? wire_method_class(method)
                             : from->effect == QO_EFFECT_WRITE ? WIRE_CLASS_WRITE
                                                               : WIRE_CLASS_LINEARIZABLE;
-    if (is_subscription(method) || class == WIRE_CLASS_PEER) {
+    bool is_reserved = strncmp(from->method, "peer.", strlen("peer.")) == 0;
+    if (is_subscription(method) || is_reserved) {
         return "method";
     }
     if (method == WIRE_ORDER_BATCH && !is_true(from, "atomic")) {

@@ -7,7 +7,6 @@
 #include "requests/audit.h"
 #include "requests/guard.h"
 #include "requests/handler.h"
-#include "requests/old_leader.h"
 #include "requests/read_job.h"
 #include "requests/records.h"
 #include "requests/writes.h"
@@ -96,8 +95,6 @@ answer_by_leader(struct node *node, struct request *request, const struct wire_r
         request_refuse_for_now(node, request, QO_UNAVAILABLE);
     } else if (request->peer) {
         request_send_to_leader(node, request);
-    } else if (old_leader_is_needed(node)) {
-        old_leader_forward(node, request, wire->encoded);
     } else {
         forward_to_leader(node, request, wire);
     }
@@ -122,7 +119,7 @@ dispatch_again(struct node *node, struct request *request, struct bytes message)
 static void
 begin_request(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    QO_PRE(request->in_use && !request->core.answered && wire->class != WIRE_CLASS_PEER);
+    QO_PRE(request->in_use && !request->core.answered);
     request->method = wire->method;
     request->handler = node->handlers[wire->method];
     request->msgid = wire->msgid;
@@ -163,14 +160,6 @@ dispatch_refuse(struct node *node, const struct arrival *arrival, uint32_t msgid
     session_request_answered(node, arrival->session, msgid);
 }
 
-void
-dispatch_refuse_full(struct node *node, const struct arrival *arrival, uint32_t msgid)
-{
-    const struct wire_failure failure = {
-        .error = QO_OVERLOADED, .has_retry_after_ms = true, .retry_after_ms = QO_RETRY_AFTER_MS};
-    dispatch_refuse(node, arrival, msgid, &failure);
-}
-
 /* Just after an upgrade, the leader may have access control while this node has not. If the request
  * is for that leader to decide, it must still learn that the client knows the cluster's secret. */
 static struct identity *
@@ -185,13 +174,16 @@ identity_of_arrival(struct node *node, const struct arrival *arrival)
 void
 dispatch_request(struct node *node, const struct arrival *arrival, const struct wire_request *wire)
 {
-    if (wire->notification || wire->class == WIRE_CLASS_PEER) {
+    if (wire->notification) {
         node->handlers[wire->method]->receive(node, arrival, wire);
         return;
     }
     struct request *request = request_new(node, arrival->session);
     if (request == NULL) {
-        dispatch_refuse_full(node, arrival, wire->msgid);
+        const struct wire_failure failure = {.error = QO_OVERLOADED,
+                                             .has_retry_after_ms = true,
+                                             .retry_after_ms = QO_RETRY_AFTER_MS};
+        dispatch_refuse(node, arrival, wire->msgid, &failure);
         return;
     }
     request->identity = identity_of_arrival(node, arrival);
@@ -211,7 +203,10 @@ dispatch_request(struct node *node, const struct arrival *arrival, const struct 
     }
 }
 
-void
+/* Handles a request that another member has forwarded because only a leader answers it. Takes
+ * ownership of `request`. The request expires at `deadline_us`, but at most QO_TIMEOUT_MS_MAX from
+ * now. */
+static void
 dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_us,
                    struct bytes message)
 {
@@ -219,13 +214,10 @@ dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_
     struct wire_refusal refusal;
     int64_t latest_us = node_now_us(node) + QO_TIMEOUT_MS_MAX * INT64_C(1000);
     request->core.deadline_us = deadline_us < latest_us ? deadline_us : latest_us;
-    /* Only links authenticate members. Any client can send a peer.forward (members/old_peers.h),
-     * so its message must contain neither an audit record nor an identity. */
-    bool from_link = request->core.origin.member != 0;
-    if (from_link && records_accept(node, request, message)) {
+    if (records_accept(node, request, message)) {
         return;
     }
-    request->identity = from_link ? identity_take(&message) : NULL;
+    request->identity = identity_take(&message);
     node->decoder.level = node->view->level;
     bool decoded = wire_decode_request(&node->decoder, message, &node->arena, &wire, &refusal);
     if (decoded && (wire.class == WIRE_CLASS_WRITE || wire.class == WIRE_CLASS_LINEARIZABLE)) {
@@ -235,12 +227,11 @@ dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_
     /* A member forwards only writes and linearizable reads that it has found valid, and requests
      * that need a higher level than it has seen (sessions/level_check.h). If a local read is valid
      * here, that member is behind, and the client must repeat the request there. */
-    const struct wire_failure failure = {.error = QO_BAD_REQUEST, .field = bytes_text("method")};
     request->msgid = decoded ? wire.msgid : refusal.msgid;
-    if (decoded ? from_link : level_check_is_unsure(node, message, &refusal)) {
+    if (decoded || level_check_is_unsure(node, message, &refusal)) {
         request_fail_for_now(node, request, QO_UNAVAILABLE);
     } else {
-        request_fail(node, request, decoded ? &failure : &refusal.failure);
+        request_fail(node, request, &refusal.failure);
     }
     request_release(node, request);
 }

@@ -17,7 +17,7 @@
 struct reading;
 
 struct handler {
-    /* Handles a message that gets no struct request: a notification, or a method of class PEER. */
+    /* Handles a notification, which gets no struct request. */
     void (*receive)(struct node *node, const struct arrival *arrival,
                     const struct wire_request *wire);
     /* Runs on each node that the request reaches, before it may be forwarded to the leader. Returns

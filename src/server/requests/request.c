@@ -133,7 +133,7 @@ request_answer_begin(struct node *node, const struct request *request)
     QO_PRE(request->in_use && !requests->answering);
     requests->answering = true;
     requests->has_listener = !request->core.answered && (forwarded || out != NULL);
-    if (!requests->has_listener || request->peer) {
+    if (!requests->has_listener || forwarded) {
         out = &requests->response;
         buf_clear(out);
     }
@@ -164,20 +164,6 @@ reply_to_member(struct node *node, const struct request *request)
         wire_put_error(response, request->msgid, &failure);
         (void)engine_reply(node->engine, &request->core, buf_bytes(response));
     }
-}
-
-/* Answers a member that runs the first release of Quorder. Such a member expects the client's
- * response inside the response to its peer.forward (members/old_peers.h). */
-static void
-reply_to_old_peer(struct node *node, const struct request *request)
-{
-    QO_PRE(request->peer && request->core.origin.member == 0);
-    struct buf *out = session_output(node, request->session);
-    if (out != NULL) {
-        wire_put_result(out, request->old_peer_msgid);
-        wire_put_binary(out, buf_bytes(&node->requests->response));
-    }
-    session_request_answered(node, request->session, request->old_peer_msgid);
 }
 
 /* Passes the answer to requests/records.c, which sends it once the audit record is written. Returns
@@ -221,8 +207,6 @@ request_answer_end(struct node *node, struct request *request)
     }
     if (request->core.origin.member != 0) {
         reply_to_member(node, request);
-    } else if (request->peer) {
-        reply_to_old_peer(node, request);
     } else {
         session_request_answered(node, request->session, request->msgid);
     }

@@ -26,9 +26,6 @@ struct request {
     struct session_ref session;
     uint32_t msgid; /* The id of the client's message. */
     bool peer;      /* Forwarded by another node; must not be forwarded again. */
-    /* If a follower of the first release has forwarded the request: the msgid of the peer.forward
-     * message that contained it (members/old_peers.h). */
-    uint32_t old_peer_msgid;
     enum wire_method method;
     const struct handler *handler; /* NULL until the request is decoded. */
     void *state;                   /* Private to the handler; may be NULL. */

@@ -139,7 +139,7 @@ struct sessions *
 sessions_open(struct node *node, const struct session_handler *handler)
 {
     struct sessions *sessions = mem_zalloc(sizeof *sessions);
-    QO_PRE(handler->handle != NULL && handler->greets_as_peer != NULL);
+    QO_PRE(handler->handle != NULL);
     QO_PRE(handler->page != NULL && handler->ended != NULL);
     sessions->node = node;
     sessions->handler = handler;

@@ -29,7 +29,7 @@ static bool
 may_read(const struct session *session)
 {
     return session->held.size == 0 && !session->paused &&
-           (session->peer || session->msgids.count < QO_OUTSTANDING_MAX) &&
+           session->msgids.count < QO_OUTSTANDING_MAX &&
            session_unsent_bytes(session) < QO_CONNECTION_WRITE_BYTES_MAX;
 }
 
@@ -87,14 +87,6 @@ handle_message(struct session *session, struct bytes message)
             return true;
         }
     }
-    if (message.size > QO_MESSAGE_MAX && wire.method != WIRE_PEER_FORWARD) {
-        /* Only a peer.forward (old_peers.h) may be this large. Any other message must be rejected
-         * here. Otherwise this node might forward it, and the leader would then close the
-         * connection that all forwarded requests share. */
-        refusal = wire_refuse_cut(WIRE_CUT_TOO_LARGE, message);
-        session_end(session, &refusal);
-        return false;
-    }
     if (!wire.notification && !msgids_add(&session->msgids, wire.msgid)) {
         const struct wire_failure failure = {
             .error = QO_BAD_REQUEST,
@@ -105,19 +97,13 @@ handle_message(struct session *session, struct bytes message)
         session_queue_flush(session);
         return true;
     }
-    const struct session_handler *handler = node->sessions->handler;
-    if (handler->greets_as_peer(node, &wire)) {
-        session->peer = true;
-        session->cutter.size_max = QO_PEER_MESSAGE_MAX;
-    }
     session_identify_late(session);
     const struct arrival arrival = {.session = ref_of_session(session),
-                                    .peer = session->peer,
                                     .started_us = session->started_us,
                                     .identity = session->identity,
                                     .is_above_level = !valid,
                                     .unchecked_token = unchecked_token(session)};
-    handler->handle(node, &arrival, &wire);
+    node->sessions->handler->handle(node, &arrival, &wire);
     return session->state == SESSION_OPEN;
 }
 

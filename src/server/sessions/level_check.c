@@ -12,7 +12,7 @@ is_valid_at(struct node *node, uint8_t level, struct bytes message, struct wire_
     struct wire_refusal refusal;
     node->decoder.level = level;
     return wire_decode_request(&node->decoder, message, &node->arena, wire_out, &refusal) &&
-           !wire_out->notification && wire_out->class != WIRE_CLASS_PEER;
+           !wire_out->notification;
 }
 
 /* The verdict if the leader cannot be asked: a follower that has caught up trusts its own level. */
@@ -28,11 +28,8 @@ judge_as_follower(struct node *node, uint32_t leader_id, struct bytes message,
 {
     /* The cluster's level cannot be higher than the level of the leader's build. */
     uint8_t highest = consensus_level_of(node->consensus, leader_id);
-    if (highest < LEVEL_4) {
-        /* The leader has not reported its level yet, or runs the first release, which never does.
-         */
-        bool is_newer = node->view->level >= LEVEL_4 || engine_can_forward(node->engine);
-        return is_newer ? VERDICT_RETRY : judge_alone(node);
+    if (highest < LEVEL_4) { /* The leader has not reported its level yet. */
+        return VERDICT_RETRY;
     }
     if (highest <= node->view->level) {
         return VERDICT_REJECT;

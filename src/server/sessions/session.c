@@ -428,8 +428,6 @@ sessions_expire(struct node *node, int64_t now_us)
         } else if (session->spare &&
                    now_us - session->accepted_us >= (int64_t)QO_CONNECTION_SPARE_MS * 1000) {
             session_close_now(session);
-        } else if (session->peer && node->view->level >= LEVEL_4) {
-            session_end(session, NULL);
         } else if (session->state == SESSION_OPEN && session->reading && session->started_us != 0 &&
                    session->in.size > 0 &&
                    (now_us - session->idle_us >= (int64_t)QO_HALF_MESSAGE_IDLE_MS * 1000 ||

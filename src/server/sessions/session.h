@@ -1,6 +1,5 @@
 /*
- * session: one connection of a client, or of a member that still runs the first release of Quorder
- * and forwards its clients' requests (old_peers.h).
+ * session: one connection of a client.
  *
  * A session reads bytes, cuts them into messages, passes requests to a handler and sends the
  * answers with one write(2) per loop iteration. It never trusts its input and never blocks.
@@ -66,7 +65,6 @@ struct session_ref {
 /* A request as it arrived. */
 struct arrival {
     struct session_ref session;
-    bool peer;                 /* The sender runs the first release (old_peers.h). */
     int64_t started_us;        /* When the message's first byte was read. */
     struct identity *identity; /* The authenticated client (sessions/identity.h), or NULL. */
     bool is_above_level;       /* Valid only at a higher level than this node has seen. */
@@ -79,9 +77,6 @@ struct session_handler {
     /* Handles a request. `arrival` and `wire` are borrowed. */
     void (*handle)(struct node *node, const struct arrival *arrival,
                    const struct wire_request *wire);
-    /* Returns whether this request shows that its session belongs to a member of the first
-     * release. */
-    bool (*greets_as_peer)(const struct node *node, const struct wire_request *wire);
     /* Returns the principal (a user or service with access rights) that owns `token`. If there is
      * none, returns the principal called `name`, which is the name in the client's certificate.
      * Returns NULL if neither exists. */
@@ -177,8 +172,7 @@ void sessions_close_reset(struct node *node);
 /* Sends the output of this loop iteration. Called at the end of each iteration. */
 void sessions_flush(struct node *node);
 /* Closes sessions that have waited too long for the rest of a message, for a TLS handshake, or for
- * their shutdown to complete. From cluster level 4 on, also ends sessions that use the protocol of
- * old_peers.h. Called on every tick. */
+ * their shutdown to complete. Called on every tick. */
 void sessions_expire(struct node *node, int64_t now_us);
 
 #endif

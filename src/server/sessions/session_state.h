@@ -34,7 +34,6 @@ struct session {
      * member. If its first bytes show that it comes from a client, it is closed, unless the number
      * of regular (not spare) sessions has fallen below the limit by then. */
     bool spare;
-    bool peer;         /* The other end is a member that runs the first release (old_peers.h). */
     bool reading;      /* libuv reads the socket. */
     bool input_ended;  /* The client has ended its stream. */
     bool flush_queued; /* In the list `to_flush`. */

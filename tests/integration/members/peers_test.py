@@ -19,6 +19,7 @@ class Links:
     def __init__(self):
         self.lock = threading.Lock()
         self.sockets = set()  # Sockets of the links.
+        self.other_openings = []  # The first bytes of all other connections.
         # While this is not set, messages between members wait in the proxies.
         self.flows = threading.Event()
         self.flows.set()
@@ -69,6 +70,8 @@ class Proxy:
                 if link:
                     with self.links.lock:
                         self.links.sockets.update((taken, onward))
+                else:
+                    self.links.other_openings.append(first)
                 for one in (taken, onward):
                     one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 onward.sendall(first)
@@ -93,9 +96,8 @@ def forward(source, target, flows):
     shut(target)
 
 
-class Peers(quorder.Test):
+class BehindProxies(quorder.Test):
     machines = (quorder.TOGGLE,)
-    flags = ("--election-ms", "5000")  # The leader stays the same while messages are delayed.
 
     @classmethod
     def setUpClass(cls):
@@ -111,6 +113,56 @@ class Peers(quorder.Test):
     @classmethod
     def real(cls, n):
         return f"127.0.0.1:{cls.cluster.base + 10 + n}"
+
+
+class Probe:
+    """Replaces `Links.flows`. Before a proxy passes on a message, sends a request to each node, until one
+    of them answers `not_leader`."""
+
+    def __init__(self, addresses):
+        self.addresses = addresses
+        self.lock = threading.Lock()
+        self.redirect = None  # The address of that node, and the details of its error.
+
+    def wait(self):
+        with self.lock:
+            for address in self.addresses:
+                if self.redirect is None:
+                    self.ask(address)
+
+    def ask(self, address):
+        try:
+            with quorder.Connection(address) as connection:
+                connection.call("order.create", id="early", machine="toggle", timeout_ms=100)
+        except Refused as refused:
+            if refused.code == "not_leader":
+                self.redirect = address, refused.details
+        except quorder.Gone:
+            pass  # The node has not started yet.
+
+
+class LeaderIsNotReady(BehindProxies):
+    def test_follower_without_a_level_names_the_leader(self):
+        """After a power cut, the stores are empty, so no member knows the cluster's level. The followers
+        learn of the new leader before it accepts forwarded requests."""
+        nodes = {self.real(n): n for n in self.cluster.all()}
+        self.cluster.kill_at_once(self.cluster.all())
+        probe = self.links.flows = Probe(list(nodes))
+        for n in self.cluster.all():
+            (self.cluster.data(n) / "committed").unlink(missing_ok=True)
+            self.cluster.restart(n, "--listen", self.real(n))
+        self.cluster.leader()
+        self.assertEqual([first for first in self.links.other_openings if b"peer." in first], [])
+        self.assertIsNotNone(probe.redirect)
+        follower, details = probe.redirect
+        self.assertIs(details["applied"], False)
+        self.assertIn(self.cluster.number(details["leader"]), self.cluster.others(nodes[follower]))
+        with self.cluster.at(nodes[follower]) as client:
+            client.call("order.create", id="later", machine="toggle")
+
+
+class Peers(BehindProxies):
+    flags = ("--election-ms", "5000")  # The leader stays the same while messages are delayed.
 
     def run_with_delays(self, check):
         """Runs `check(order)`, which delays messages, with a connection to a follower. Repeats it with

@@ -10,7 +10,6 @@
 #include "requests/dispatch.h"
 #include "requests/handler.h"
 #include "requests/metrics.h"
-#include "requests/old_leader.h"
 #include "requests/readers.h"
 #include "requests/reading.h"
 #include "requests/wait.h"
@@ -40,22 +39,6 @@ int64_t
 simulated_now_us(const struct node *node)
 {
     return engine_now_us(node->engine);
-}
-
-/* All simulated members run the current release. */
-bool
-old_leader_is_needed(const struct node *node)
-{
-    (void)node;
-    return false;
-}
-
-void
-old_leader_forward(struct node *node, struct request *request, struct bytes message)
-{
-    (void)request;
-    (void)message;
-    finding("member %u forwards to a leader of the first release", node->identity->node_id);
 }
 
 /* A reader is usually fast, but sometimes so slow that entries are executed in the meantime. */

@@ -46,14 +46,6 @@ ignore_request(struct node *of, const struct arrival *arrival, const struct wire
     (void)wire;
 }
 
-static bool
-never_greets(const struct node *of, const struct wire_request *wire)
-{
-    (void)of;
-    (void)wire;
-    return false;
-}
-
 static void
 write_page(struct node *of, struct bytes path, struct http_response *response)
 {
@@ -104,7 +96,6 @@ static int
 start_node(void **state)
 {
     static const struct session_handler handler = {.handle = ignore_request,
-                                                   .greets_as_peer = never_greets,
                                                    .identify = find_no_identity,
                                                    .page = write_page,
                                                    .ended = ignore_end};

@@ -48,14 +48,6 @@ receive_request(struct node *node, const struct arrival *arrival, const struct w
     test.received[test.received_count++].msgid = wire->msgid;
 }
 
-static bool
-never_greets(const struct node *node, const struct wire_request *wire)
-{
-    (void)node;
-    (void)wire;
-    return false;
-}
-
 static void
 write_page(struct node *node, struct bytes path, struct http_response *response)
 {
@@ -143,10 +135,8 @@ loopback(uint16_t port)
 static int
 listen_on_port(void **state)
 {
-    static const struct session_handler handler = {.handle = receive_request,
-                                                   .greets_as_peer = never_greets,
-                                                   .page = write_page,
-                                                   .ended = count_end};
+    static const struct session_handler handler = {
+        .handle = receive_request, .page = write_page, .ended = count_end};
     static char address[32];
     (void)state;
     test.port = ports_first();

@@ -623,8 +623,6 @@ static const char *const all_methods[] = {
     CALL("machine.get", "'machine': 'm', 'version': 0"),
     CALL("machine.list", ""),
     CALL("cluster.status", ""),
-    CALL("peer.hello", "'cluster_id': 'c', 'node_id': 3"),
-    CALL("peer.forward", "'origin': 3, 'deadline_us': 0, 'message': b'abc'"),
 };
 
 static void

@@ -291,11 +291,6 @@
 #define QO_FORWARDS_MAX (1u << 14)       /* Forwarded requests without an answer. */
 /* How long a member still waits for a replaced leader to answer forwarded requests. */
 #define QO_FORWARD_FORMER_MS 250u
-/* If the leader runs the first release of Quorder, a follower forwards requests to it over a client
- * connection. The first value is the pause after a failed connection. The second is the time that a
- * new connection has to become ready. */
-#define QO_OLD_LEADER_RETRY_MS 200u
-#define QO_OLD_LEADER_SILENCE_MS 2000u
 /* A forwarded request has a deadline. To convert it to the leader's clock, a follower measures how
  * far that clock is from its own. It uses a measurement for at most this time, in which clocks
  * drift apart by about a millisecond. */

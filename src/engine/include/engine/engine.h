@@ -255,8 +255,7 @@ void engine_read(struct engine *engine, struct engine_read *read);
 
 /* -- Between members (engine/forward.h) -------------------------------------------------------- */
 
-/* Returns whether a leader has announced that it accepts forwarded requests. A leader that runs the
- * first release of Quorder never does. */
+/* Returns whether a leader has announced that it accepts forwarded requests. */
 bool engine_can_forward(const struct engine *engine);
 /* Forwards a request that only the leader can answer. Copies `message`, and sends it to the leader
  * at most once. */

@@ -21,9 +21,7 @@
 struct wire_cutter {
     size_t next;   /* Offset of the first incomplete token; 0 at the beginning of a message. */
     uint64_t owed; /* Objects that are still missing. */
-    /* The maximum size of a message, set by the caller. 0 selects QO_MESSAGE_MAX. Connections
-     * between nodes use the larger QO_PEER_MESSAGE_MAX, because a forwarded message is wrapped in
-     * another message. */
+    /* The maximum size of a message, set by the caller. 0 selects QO_MESSAGE_MAX. */
     size_t size_max;
 };
 

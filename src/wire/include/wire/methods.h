@@ -36,7 +36,6 @@ enum wire_class {
     WIRE_CLASS_LOCAL,        /* The node that received it, even without a leader. */
     WIRE_CLASS_LINEARIZABLE, /* The leader, after it has confirmed that it still leads. */
     WIRE_CLASS_WRITE,        /* The leader. */
-    WIRE_CLASS_PEER,         /* Between nodes; not part of the contract with clients. */
 };
 
 /*
@@ -173,11 +172,7 @@ enum wire_class {
     X(WIRE_BACKUP_END, "backup.end", LOCAL, 1, OPERATE, SILENT, PARAMS({BACKUP, REQUIRED}))        \
     X(WIRE_BACKUP_LOG, "backup.log", LOCAL, 1, OPERATE, SILENT, PARAMS({LOG_INDEX}, {OFFSET}))     \
     X(WIRE_CLOCK_ADVANCE, "clock.advance", WRITE, 1, OPERATE, SILENT, PARAMS({BY_MS}, {TO_TIME}))  \
-    X(WIRE_TEST_FAULT, "test.fault", LOCAL, 1, OPERATE, SILENT, PARAMS({NEXT_FAULT, REQUIRED}))    \
-    X(WIRE_PEER_HELLO, "peer.hello", PEER, 1, NONE, SILENT,                                        \
-      PARAMS({CLUSTER_ID, REQUIRED}, {NODE_ID, REQUIRED}))                                         \
-    X(WIRE_PEER_FORWARD, "peer.forward", PEER, 1, NONE, SILENT,                                    \
-      PARAMS({ORIGIN, REQUIRED}, {DEADLINE_US, REQUIRED}, {MESSAGE, REQUIRED}))
+    X(WIRE_TEST_FAULT, "test.fault", LOCAL, 1, OPERATE, SILENT, PARAMS({NEXT_FAULT, REQUIRED}))
 
 enum wire_method {
 #define X(method, name, class, level, right, audit, params) method,
@@ -197,7 +192,6 @@ enum wire_type {
     WIRE_TYPE_TEXT,        /* struct bytes: a string of min to max bytes. */
     WIRE_TYPE_SOURCE,      /* struct bytes: UTF-8 with any character, up to max bytes. */
     WIRE_TYPE_NAME,        /* struct bytes: a name; one of `words`, if that is not NULL. */
-    WIRE_TYPE_BINARY,      /* struct bytes: MessagePack bin. */
     WIRE_TYPE_NATURAL,     /* uint64_t: 0 to 2^64-1. */
     WIRE_TYPE_INTEGER,     /* int64_t */
     WIRE_TYPE_TIME,        /* int64_t: at least min; a time over 2^63-1 becomes 2^63-1. */

@@ -201,19 +201,12 @@ struct wire_request {
     /* These strings are limited only by the size of a message, so truncate them before logging. */
     struct bytes client, token;
 
-    struct bytes action;  /* member.change; `next` of test.fault */
-    uint64_t member;      /* member.change; in the message: `id`. */
-    struct bytes address; /* member.change, member.join */
-    bool force;           /* member.change */
-    struct bytes proof;   /* member.join */
-
-    /* Between nodes. peer.hello has cluster_id and node_id. peer.forward has node_id (the node that
-     * the client asked), the deadline by the monotonic clock of the receiving node, and the
-     * client's whole message. */
-    struct bytes cluster_id;
-    uint64_t node_id;
-    uint64_t deadline_us;
-    struct bytes message;
+    struct bytes action;     /* member.change; `next` of test.fault */
+    uint64_t member;         /* member.change; in the message: `id`. */
+    struct bytes address;    /* member.change, member.join */
+    bool force;              /* member.change */
+    struct bytes proof;      /* member.join */
+    struct bytes cluster_id; /* member.join */
 };
 
 /* The answer to an invalid message. */

@@ -37,11 +37,14 @@ endif()
 function(qo_integration_tests folder)
     foreach(name IN LISTS ARGN)
         set(file "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${name}_test.py")
-        # A test that builds an earlier release gets the label `updates`, and runs in .ci/run.
-        file(STRINGS "${file}" builds_release REGEX "updates\\.(main|make_build)\\(")
+        # Tests with the programs of a release need members/updates.py to build them first. They have the
+        # label `updates` if they use only the last release, and otherwise `older_releases`.
+        file(STRINGS "${file}" releases REGEX "updates\\.main\\(")
         set(labels integration)
-        if(builds_release)
+        if(releases MATCHES "\\(updates\\.LAST\\)")
             list(APPEND labels updates)
+        elseif(releases)
+            list(APPEND labels older_releases)
         endif()
         add_test(NAME integration/${name} COMMAND "${QO_PYTHON}" "${file}")
         set_tests_properties(integration/${name} PROPERTIES LABELS "${labels}" SKIP_RETURN_CODE 77

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """
-Goal: a cluster of release 2556c6c0 with access control, a consumer and `keep` can be updated one node at
+Goal: a cluster of the last release with access control, a consumer and `keep` can be updated one node at
 a time, and can return to that release until `cluster.upgrade`. Both builds get the same results meanwhile.
-Method: build the release from the project's history. A client writes during all restarts. After each
-restart the node leads, and the test uses every feature and compares the digests of the members.
+Method: a client writes during all restarts. After each restart the node leads, and the test uses every
+feature and compares the digests of the members.
 """
 
 import hashlib
@@ -19,8 +19,6 @@ import updates
 from quorder import BUILD, eventually
 from updates import LEVEL, TABLES, old_build
 
-RELEASE = "2556c6c0"
-RELEASE_LEVEL = 5
 SECRET, TOKEN = "a secret of the cluster", "the token of the shop"
 LETTERS = """
 machine: letter
@@ -53,7 +51,8 @@ class TokenClient(quorder.Client):
 
 
 class GuardedUpdate(updates.Updates):
-    release = RELEASE
+    release = updates.LAST
+    release_level = updates.LAST_LEVEL
     machines = (quorder.TOGGLE, TABLES, LETTERS)
 
     @classmethod
@@ -82,6 +81,7 @@ class GuardedUpdate(updates.Updates):
         self.root.call("consumer.put", name="mail", machines=["letter"])
         self.root.call("keep.hold", name="archive", machine="letter")
         self.letters = []
+        self.tables = []  # The resources that the cluster has stored.
         self.delivered = set()
 
     def replace(self, n, build):
@@ -106,6 +106,8 @@ class GuardedUpdate(updates.Updates):
         self.shop.call("order.transition", id=letter, event="send")
         self.root.call("order.amend", id=letter, reason="a typo", attributes={"name": f"Anne {letter}"})
         self.root.call("resource.put", kind="table", name=letter, capacity=1)
+        if self.root.call("cluster.status")["level"] >= 6:  # Lower levels do not store a default capacity.
+            self.tables.append(letter)
         eventually(lambda: self.consume() >= {(letter, 1), (letter, 2), (letter, 3)}, what="new events")
         if len(self.letters) % 2 == 0:
             self.root.call("order.forget", id=letter, reason="on request")
@@ -122,13 +124,13 @@ class GuardedUpdate(updates.Updates):
             self.root.call("consumer.done", name="mail", lease=taken["lease"])
         return self.delivered
 
-    def check_members(self, level, tables):
-        """Checks that all members have the same state, with this level and these stored resources."""
+    def check_members(self, level):
+        """Checks that all members have the same state, with this level and the expected resources."""
         self.cluster.digests()
         for n in self.cluster.all():
             self.assertEqual(self.cluster.call(n, "cluster.status")["level"], level)
             stored = self.cluster.call(n, "resource.list", kind="table", consistency="local")["resources"]
-            self.assertEqual([resource["name"] for resource in stored], tables)
+            self.assertEqual([resource["name"] for resource in stored], sorted(self.tables))
 
     def is_removed(self, order):
         try:
@@ -146,7 +148,7 @@ class GuardedUpdate(updates.Updates):
         eventually(lambda: all(map(self.is_removed, self.letters)), what="the removal of the letters")
 
     def test_there_and_back_and_there_again(self):
-        old = old_build(RELEASE)
+        old = old_build(self.release)
         self.use_features()
         for n, build in (1, BUILD), (2, BUILD), (3, BUILD), (1, old), (2, old), (3, old), (3, BUILD):
             walker = quorder.Walker(self.cluster, f"w{len(self.letters)}", 4, self.rng.random(), window=4)
@@ -158,21 +160,22 @@ class GuardedUpdate(updates.Updates):
                 quorder.load([walker], 20)
             finally:
                 walker.finish()
-            self.check_members(RELEASE_LEVEL, [])
+            self.check_members(self.release_level)
             walker.check(self.cluster, n)
         self.assertEqual(self.refused(100, self.cluster.call, 3, "cluster.upgrade")["field"], "level")
         self.release_letters()  # Members of both builds execute the removal.
-        self.check_members(RELEASE_LEVEL, [])
+        self.check_members(self.release_level)
         self.root.call("keep.hold", name="archive", machine="letter")
         for n in 2, 1:
             self.replace(n, BUILD)
-        loose = LETTERS.replace("letter", "card").replace("indexed: true", "indexed: loose")
-        self.refused(209, self.root.call, "machine.put", source=loose)
-        self.assertEqual(eventually(self.upgrade), {"level": LEVEL, "changed": True})
-        self.assertTrue(self.root.call("machine.put", source=loose)["changed"])
+        self.raise_level()
         self.use_features()
-        self.check_members(LEVEL, self.letters[-1:])
+        self.check_members(LEVEL)
+
+    def raise_level(self):
+        self.assertEqual(eventually(self.upgrade), {"level": LEVEL, "changed": True})
+        self.cluster.caught_up()
 
 
 if __name__ == "__main__":
-    updates.main(RELEASE)
+    updates.main(updates.LAST)

@@ -72,8 +72,7 @@ class Leftovers(updates.Updates):
         for value in (phone, error):
             self.assertIn(value, self.visible())
 
-        for n in self.cluster.all():
-            self.restart_with(n, BUILD)
+        self.stop_and_update()
         eventually(self.upgrade, what="the upgrade")
         eventually(lambda: max(self.first_seqs().values()) == position, what="valid positions")
         self.cluster.caught_up()

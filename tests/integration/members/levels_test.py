@@ -1,14 +1,14 @@
 #!/usr/bin/python3
 """
-Goal: members of the last release and of this build work together, whichever of them leads. The
-cluster's level determines which features are on. A feature of a newer level works only after
-`cluster.upgrade`.
-Method: build the release from the project's history. Update two of its three nodes, let each node
-lead, and compare the digests (state hashes) of the members.
+Goal: the cluster's level determines which features are on. A feature of a newer level works only after
+`cluster.upgrade`. At an older level, this build executes the log exactly as the release of that level does.
+Method: start clusters with older releases. To compare the results, members of two builds share a log and
+compare their digests (state hashes), although operators may mix only consecutive releases.
 """
 
 import shutil
 
+import guarded_update_test
 import quorder
 import updates
 from quorder import BUILD, Client, eventually
@@ -100,8 +100,7 @@ class Behind(updates.Updates):
     def test_follower_that_has_missed_the_upgrade(self):
         newer = (("feed.read", {"skip_imported": True}), ("keep.hold", {"name": "archive"}),
                  ("consumer.list", {}))
-        for n in self.cluster.all():
-            self.restart_with(n, BUILD)
+        self.stop_and_update()
         for n in self.cluster.all():  # A level that is really too low is a final error on every member.
             for (method, params), number in zip(newer, (100, 101, 101)):
                 self.assertEqual(self.refused(number, self.cluster.call, n, method, **params)["reason"],
@@ -174,5 +173,17 @@ class Restored(updates.Updates):
         self.assertEqual(leader.call("cluster.status")["level"], RELEASE_LEVEL)
 
 
+class Level5(guarded_update_test.GuardedUpdate):
+    release = "2556c6c0"
+    release_level = 5
+
+    def raise_level(self):
+        loose = guarded_update_test.LETTERS.replace("letter", "card")
+        loose = loose.replace("indexed: true", "indexed: loose")
+        self.refused(209, self.root.call, "machine.put", source=loose)
+        super().raise_level()
+        self.assertTrue(self.root.call("machine.put", source=loose)["changed"])
+
+
 if __name__ == "__main__":
-    updates.main(RELEASE)
+    updates.main(RELEASE, Level5.release)

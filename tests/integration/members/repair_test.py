@@ -3,7 +3,7 @@
 Goal: after an update, a member deletes by itself the erased values that the release 2556c6c0 has left
 in its files, and reports clean files only then. It does so once. Before the upgrade, it can return to
 that release, and repairs its store again after the next update.
-Method: build the release from the project's history, and make it leave erased values in two ways.
+Method: make the release leave erased values in two ways.
 """
 
 import updates

@@ -1,22 +1,23 @@
 #!/usr/bin/python3
 """
-Goal: a cluster that runs one of the two earlier releases can be updated one node at a time without a
-failed request, whether the leader is updated first or last. Nodes restart as in
-docs/operate/runbooks/restart-all-in-turn.md.
-Method: build the earlier releases from the project's history. During each update, clients write, and each
-node has a client that reads only from that node. Every linearizable read must show the writes that were
-acknowledged before it. Between the two updates, the members return to the earlier release.
+Goal: a cluster of the last release can be updated one node at a time without a failed request, whether
+the leader is updated first or last. It keeps its level, and can return to that release, until
+`quorderctl cluster upgrade`. Nodes restart as in docs/operate/runbooks/restart-all-in-turn.md.
+Method: during each update, clients write, and each node has a client that reads only from that node. Every
+linearizable read must show the writes that were acknowledged before it. Between the two updates, the
+members return to the last release.
 """
 
 import os
 import signal
+import subprocess
 import threading
 import time
 
 import quorder
 import updates
 from quorder import BUILD, UNSETTLED, Gone, Refused, eventually
-from updates import LEVEL, Updates, old_build
+from updates import LAST_LEVEL, LEVEL, Updates, old_build
 
 # Time limit of a request with all its repeats: the default of libquorder.
 DEADLINE = 30.0
@@ -78,9 +79,8 @@ class Reader(threading.Thread):
             raise self.fault
 
 
-class Rolling:
-    """The test. Subclasses set the release from which the cluster is updated."""
-
+class Rolling(Updates):
+    release = updates.LAST
     flags = quorder.CALM
     machines = (quorder.TOGGLE,)
 
@@ -91,10 +91,7 @@ class Rolling:
         os.kill(self.cluster.pid(n), signal.SIGTERM)
         eventually(lambda: self.cluster.ended(n), what=f"the end of node {n}")
         self.cluster.run("restart", str(n), environment={"QUORDER_BUILD": str(build)})
-        if build == BUILD or self.has_http:
-            eventually(lambda: self.cluster.ask_http(n, "/readyz")[0] == 200, what=f"node {n} is ready")
-        else:
-            self.cluster.caught_up()
+        eventually(lambda: self.cluster.ask_http(n, "/readyz")[0] == 200, what=f"node {n} is ready")
         reader.restarts += 1
         self.check_load()
 
@@ -117,6 +114,17 @@ class Rolling:
             n = (fitting or left)[0]
             self.replace(n, build)
             left.remove(n)
+            self.assertEqual(self.levels(), {LAST_LEVEL})
+            if len(left) == 1 and build == BUILD:
+                self.assertRegex(self.run_upgrade().stderr, r"Member \d does not run this release yet")
+
+    def levels(self):
+        return {self.cluster.call(n, "cluster.status")["level"] for n in self.cluster.all()}
+
+    def run_upgrade(self):
+        return subprocess.run([BUILD / "tools/ctl/quorderctl", "-e", ",".join(self.cluster.addresses()),
+                               "cluster", "upgrade"],
+                              capture_output=True, text=True, timeout=quorder.HANG, check=False)
 
     def test_no_request_fails(self):
         self.walkers = [quorder.Walker(self.cluster, f"w{i}", 4, self.rng.random(), window=4)
@@ -130,7 +138,8 @@ class Rolling:
             self.update_all(BUILD, leader_first=True)
             self.update_all(old_build(self.release), leader_first=False)
             self.update_all(BUILD, leader_first=False)
-            self.assertEqual(eventually(self.upgrade, what="an upgrade of the level")["level"], LEVEL)
+            eventually(lambda: self.run_upgrade().returncode == 0, what="an upgrade of the level")
+            eventually(lambda: self.levels() == {LEVEL}, what="the level on all members")
             self.check_load()
         finally:
             for thread in threads:
@@ -143,15 +152,5 @@ class Rolling:
         self.cluster.digests()
 
 
-class FromFirstRelease(Rolling, Updates):
-    release = "5fa66b4"
-    has_http = False
-
-
-class FromSecondRelease(Rolling, Updates):
-    release = "1c09339"
-    has_http = True
-
-
 if __name__ == "__main__":
-    updates.main(FromFirstRelease.release, FromSecondRelease.release)
+    updates.main(updates.LAST)

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
 """
-Goal: one restart of each member updates a cluster of release 1c09339 to this build, and introduces
+Goal: one restart of each member updates a cluster of the last release to this build, and introduces
 certificates and a secret. Then access control is turned on. Clients write meanwhile and see no errors.
-Method: build the release from the project's history. Until the last restart, members of both builds
-work together. A link, the connection between two members, uses TLS if both of its members have a
-certificate.
+Method: until the last restart, members of both builds work together. A link, the connection between two
+members, uses TLS if both of its members have a certificate.
 """
 
 import hashlib
@@ -17,7 +16,6 @@ import quorder
 import updates
 from quorder import BUILD
 
-RELEASE = "1c09339"
 SECRET, TOKEN = "a secret of the cluster", "the token of the shop"
 
 
@@ -37,7 +35,7 @@ class TokenClient(quorder.Client):
 
 
 class TlsUpdate(updates.Updates):
-    release = RELEASE
+    release = updates.LAST
     machines = (quorder.TOGGLE,)
 
     def test_member_by_member(self):
@@ -56,6 +54,7 @@ class TlsUpdate(updates.Updates):
         walker.start()
         for n in cluster.all():
             cluster.run("kill", str(n))
+            cluster.log(n).write_text("")  # Drops the links of the last release.
             cluster.run("restart", str(n), "--", *map(str, settings),
                         environment={"QUORDER_BUILD": str(BUILD)})
             quorder.load([walker], 40)
@@ -98,4 +97,4 @@ class TlsUpdate(updates.Updates):
 
 
 if __name__ == "__main__":
-    updates.main(RELEASE)
+    updates.main(updates.LAST)

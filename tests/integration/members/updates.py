@@ -1,13 +1,19 @@
-"""Clusters of an earlier release that are updated to this build. The programs of the release are built
-from its commit."""
+#!/usr/bin/python3
+"""Clusters of an earlier release that are updated to this build.
 
-import fcntl
+As a program, builds the last release from its commit and prints the build directory. The tests do not build
+it themselves, because a compiler would disturb the clusters of other tests."""
+
+import argparse
 import subprocess
 import sys
 
 import quorder
 from quorder import ROOT
 
+LAST = "8028be82"  # The commit of the last release.
+OLDER = ("5fa66b4", "1c09339", "2556c6c0")  # The releases before it, oldest first.
+LAST_LEVEL = 6
 LEVEL = 7  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 
@@ -40,24 +46,32 @@ def old_build(release):
     return ROOT / "build" / f"release-{release}"
 
 
+def is_built(release):
+    return (old_build(release) / "complete").exists()
+
+
 def make_build(release):
-    """Builds a release. Returns false if this checkout does not have its commit."""
-    if subprocess.run(["git", "cat-file", "-e", f"{release}^{{commit}}"], cwd=ROOT, check=False,
-                      capture_output=True).returncode != 0:
-        return False
     build = old_build(release)
     source = build / "source"
     source.mkdir(parents=True, exist_ok=True)
-    with open(build / "lock", "w", encoding="utf-8") as lock:  # Several tests may build it at the same time.
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (build / "complete").exists():
-            run("tar", "-x", "-C", str(source), input=run("git", "archive", release).stdout)
-            # -O1 compiles faster, and the speed of the release does not matter here.
-            run("cmake", "-S", str(source), "-B", str(build), "-G", "Ninja", "-DBUILD_TESTING=OFF",
-                "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O1 -w")
-            run("cmake", "--build", str(build), "--target", "quorderd", "quorderctl")
-            (build / "complete").touch()
-    return True
+    run("tar", "-x", "-C", source, input=run("git", "archive", release).stdout)
+    # -O0 compiles fastest, and the speed of the release does not matter here.
+    run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DBUILD_TESTING=OFF", "-DCMAKE_BUILD_TYPE=None",
+        "-DCMAKE_C_FLAGS=-O0 -w")
+    run("cmake", "--build", build, "--target", "quorderd", "quorderctl")
+    (build / "complete").touch()
+
+
+def make_builds():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--all", action="store_true", help="also build the older releases")
+    for release in (*OLDER, LAST) if parser.parse_args().all else (LAST,):
+        try:
+            if not is_built(release):
+                make_build(release)
+        except subprocess.CalledProcessError as failed:
+            sys.exit(f"cannot build the release {release}:\n{(failed.stdout + failed.stderr).decode()}")
+        print(old_build(release))
 
 
 class Updates(quorder.Test):
@@ -79,6 +93,14 @@ class Updates(quorder.Test):
         """Restarts node n with the programs of another build."""
         self.cluster.run("kill", str(n))
         self.cluster.run("restart", str(n), environment={"QUORDER_BUILD": str(build)})
+        self.cluster.caught_up()
+
+    def stop_and_update(self):
+        """Stops all nodes, and starts them with the programs of this build."""
+        self.cluster.stop()
+        for n in self.cluster.all():
+            self.cluster.run("restart", str(n), environment={"QUORDER_BUILD": str(quorder.BUILD)})
+        self.cluster.leader()
         self.cluster.caught_up()
 
     def lead(self, among):
@@ -109,7 +131,12 @@ class Updates(quorder.Test):
 
 def main(*releases):
     for release in releases:
-        if not make_build(release):
-            print(f"skipped: this checkout does not have commit {release}, which the test needs")
+        if not is_built(release):
+            option = "" if release == LAST else " --all"
+            print(f"skipped: the release {release} is not built; run {__file__}{option}")
             sys.exit(77)
     quorder.main()
+
+
+if __name__ == "__main__":
+    make_builds()

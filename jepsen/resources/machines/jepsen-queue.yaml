@@ -5,11 +5,12 @@ initial: WAITING
 attributes:
   lane: {type: string, required: true, immutable: true}
   note: {type: string}
+  padding: {type: string}
 states:
   WAITING: {}
   TAKEN: {timeout: {after: 1s, event: give_back}}
   DONE: {final: true}
 events:
-  take: {from: WAITING, to: TAKEN, accepts: [note]}
+  take: {from: WAITING, to: TAKEN, accepts: [note, padding]}
   give_back: {from: TAKEN, to: WAITING}
   finish: {from: TAKEN, to: DONE}

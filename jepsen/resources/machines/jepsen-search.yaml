@@ -4,6 +4,7 @@ version: 1
 initial: A
 attributes:
   note: {type: string}
+  padding: {type: string}
   tag: {type: string, indexed: true}
 states:
   A: {}
@@ -11,6 +12,6 @@ states:
   C: {}
 events:
   go:
-    - {from: A, to: B, accepts: [note, tag]}
-    - {from: B, to: C, accepts: [note, tag]}
-    - {from: C, to: A, accepts: [note, tag]}
+    - {from: A, to: B, accepts: [note, tag, padding]}
+    - {from: B, to: C, accepts: [note, tag, padding]}
+    - {from: C, to: A, accepts: [note, tag, padding]}

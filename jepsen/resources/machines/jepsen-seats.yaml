@@ -4,6 +4,7 @@ version: 1
 initial: IDLE
 attributes:
   note: {type: string}
+  padding: {type: string}
   seats: {type: counts}
 resources:
   seat: seats
@@ -11,5 +12,5 @@ states:
   IDLE: {}
   HOLDING: {holds: [seat], has: [seats], timeout: {after: 2s, event: release}}
 events:
-  hold: {from: [IDLE, HOLDING], to: HOLDING, requires: [seats], accepts: [note]}
-  release: {from: HOLDING, to: IDLE, accepts: [note]}
+  hold: {from: [IDLE, HOLDING], to: HOLDING, requires: [seats], accepts: [note, padding]}
+  release: {from: HOLDING, to: IDLE, accepts: [note, padding]}

@@ -99,6 +99,9 @@ static void
 load_journal_items(struct store *store, struct bytes encoded)
 {
     struct resource_table *table = &store->journal.table;
+#if defined(QO_MUTANT_JOURNAL_IGNORED)
+    encoded = BYTES_NONE; /* After a restart, each resource is as of the last merge. */
+#endif
     struct cursor items = cursor_of(encoded);
     while (!cursor_done(&items)) {
         struct resource_change item = read_journal_item(&items);

@@ -100,9 +100,9 @@
   (append/checker (cond-> {:consistency-models [:strict-serializable]}
                     (not (graphviz?)) (assoc :max-plot-bytes 0))))
 
-(defn workload [{:keys [orders padding]}]
+(defn workload [{:keys [orders] :as opts}]
   (let [counter (atom 0)]
-    {:client          (->Client nil orders (apply str (repeat padding "x")))
+    {:client          (->Client nil orders (rpc/padding opts))
      :generator       (fn [] (transaction counter orders))
      :final-generator (final/reads (for [ks (partition-all 4 (range orders))]
                                      {:f :txn, :value (mapv (fn [k] [:r k nil]) ks), :final ks}))

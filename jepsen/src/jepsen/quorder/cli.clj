@@ -27,6 +27,8 @@
 ;;   value such as :absent for missing data.
 ;; - :fail means "had no effect", and no checker looks at such operations. If the state machine rejects a
 ;;   request, return :ok with the rejection as its value.
+;; - A node flushes its store only after a megabyte of writes. Until then, it restarts with an empty store and
+;;   executes the whole log again, which hides mistakes in reading stored data. Add rpc/padding to writes.
 ;; - Writes with an unknown outcome make Knossos's search grow fast: 260 operations on one order, eight of them
 ;;   unknown, took minutes. Use more --orders, `expect_version`, or repeat writes with their request id until
 ;;   the outcome is known (rpc/insist!).
@@ -109,7 +111,7 @@
    [nil "--recovery SECONDS" "Time between the last fault and the final reads"
     :default 5, :parse-fn parse-long]
    [nil "--orders N" "Number of orders" :default 20, :parse-fn parse-long]
-   [nil "--padding BYTES" "Additional data in each write of order-cas and append, so that nodes truncate their logs"
+   [nil "--padding BYTES" "Additional data in writes, so that nodes flush their stores and truncate their logs"
     :default 4000, :parse-fn parse-long]])
 
 (defn- with-verdict

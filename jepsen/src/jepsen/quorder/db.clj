@@ -264,15 +264,18 @@
   [node rolls-back?]
   (c/su (c/exec (damager node) (data node) (when rolls-back? (copy node)))))
 
+(defn- paused? [node]
+  (= "T" (c/su (c/exec :bash :-c (str "cut -d ' ' -f 3 /proc/$(cat " (pidfile node) ")/stat || true")))))
+
 (defn- clock-ahead-ms
   "Returns how far the node's clock is ahead, according to the node. Returns 0 if another fault keeps the node from
-  answering."
+  answering. Never waits for that fault to end, because only the calling thread, the nemesis, can end it."
   [host]
   (let [node (rpc/node host)]
     (try
-      (- (quot (:clock (util/await-fn #(rpc/ask! node "ping" {}) {:retry-interval 100, :timeout 10000}))
-               1000)
-         (System/currentTimeMillis))
+      (if (paused? host)
+        0
+        (- (quot (:clock (rpc/ask! node "ping" {} 500)) 1000) (System/currentTimeMillis)))
       (catch ExceptionInfo _ 0)
       (finally (rpc/close! node)))))
 

@@ -74,9 +74,10 @@
       {:events (vec (mapcat :events parts)), :next (get @positions thread 1)}
       (recur (conj parts (watch! (rand-nth nodes) positions thread 500)) (dec tries)))))
 
-(defn- write! [nodes {:keys [order event note]}]
+(defn- write! [nodes padding {:keys [order event note]}]
   (logs/effect (rpc/insist! nodes "order.transition"
-                            {:id (id order), :event event, :request_id note, :attributes {:note note}}
+                            {:id (id order), :event event, :request_id note
+                             :attributes {:note note, :padding padding}}
                             5000)))
 
 ;; `positions` maps a thread to its next position; `mark` is the seq of the test's final write.
@@ -89,7 +90,7 @@
           node   (rand-nth (conj nodes (first nodes)))] ; Prefers its own node a little.
       (rpc/complete op :write
         (let [got (case f
-                    (:write :mark) {:got (write! nodes value)}
+                    (:write :mark) {:got (write! nodes (rpc/padding test) value)}
                     :watch         (watch! node positions thread (+ 100 (rand-int 2000)))
                     :catch-up      (catch-up! nodes positions thread @mark))]
           (when (= :mark f)

@@ -152,14 +152,18 @@
 
 ;; What happened ----------------------------------------------------------------------------------
 
-(defn- logged
-  "Returns the matches of the pattern's first group in the nodes' logs."
-  [test pattern]
+(defn- logs
+  "Returns the contents of the nodes' logs."
+  [test]
   (->> (:nodes test)
        (map #(io/file (store/path test % "node.log")))
        (filter #(.exists ^java.io.File %))
-       (mapcat #(re-seq pattern (slurp %)))
-       (map second)))
+       (map slurp)))
+
+(defn- logged
+  "Returns the matches of the pattern's first group in the nodes' logs."
+  [test pattern]
+  (map second (mapcat #(re-seq pattern %) (logs test))))
 
 (defn- happened [test history]
   (let [results (->> history ; The results of the operations on nodes: [node result].
@@ -168,6 +172,7 @@
         times   (fn [result] (count (filter #(= result (val %)) results)))
         dropped (->> results (filter #(= :packets-dropped (key %))) (map val) (filter pos?))]
     {:kills           (times :killed)
+     :store-restarts  (reduce + (map node-log/restarts-from-store (logs test)))
      :pauses          (times :paused)
      :cuts            (count dropped)
      :packets-dropped (reduce + dropped)
@@ -186,11 +191,11 @@
      :leaders         (count (logged test #"( leading )"))}))
 
 (def evidence
-  "Maps each fault to the counter of `happened` that proves that the fault took effect."
-  {:kill :kills, :pause :pauses, :partition :cuts, :one-way :cuts, :ring :cuts, :delay :delays
-   :lost-writes :log-bytes-lost, :damage :damages
-   :clock :wrong-clocks, :disk-full :disks-low, :members :joins
-   :restore :restores, :update :upgrades})
+  "Maps each fault to the counters of `happened` that prove that the fault took effect."
+  {:kill [:kills :store-restarts], :pause [:pauses], :partition [:cuts], :one-way [:cuts], :ring [:cuts]
+   :delay [:delays], :lost-writes [:log-bytes-lost :store-restarts], :damage [:damages]
+   :clock [:wrong-clocks], :disk-full [:disks-low], :members [:joins]
+   :restore [:restores], :update [:upgrades]})
 
 (defn checker
   "Counts the faults that really happened. The result is unknown if a requested fault did not happen or if
@@ -199,7 +204,7 @@
   (reify checker/Checker
     (check [_ test history _]
       (let [counts (happened test history)
-            missed (filter #(zero? (counts (evidence %))) nemesis)]
+            missed (filter #(some (comp zero? counts) (evidence %)) nemesis)]
         (assoc counts
                :missed (vec missed)
                :valid? (if (and (empty? missed) (pos? (:leaders counts))) true :unknown))))))

@@ -18,8 +18,8 @@
 
 (defn- request
   "Returns the method and the parameters of a request."
-  [{:keys [request orders event note]}]
-  (let [move (fn [k] {:id (id k), :event event, :attributes {:note note}})]
+  [test {:keys [request orders event note]}]
+  (let [move (fn [k] {:id (id k), :event event, :attributes {:note note, :padding (rpc/padding test)}})]
     (if (next orders)
       ["order.batch" {:atomic true, :request_id request
                       :operations (map #(assoc (move %) :op "transition") orders)}]
@@ -35,15 +35,15 @@
     (catch ExceptionInfo e
       {:error (:code (ex-data e)), :applied (:applied (ex-data e))})))
 
-(defn- send-copies! [nodes value]
-  (let [[method params] (request value)
+(defn- send-copies! [test nodes value]
+  (let [[method params] (request test value)
         params          (assoc params :timeout_ms rpc/timeout-ms)]
     (->> (take (:copies value) (shuffle nodes))
          (mapv (fn [node] (future (outcome #(rpc/ask! node method params)))))
          (mapv deref))))
 
-(defn- settle! [nodes value]
-  (let [[method params] (request value)]
+(defn- settle! [test nodes value]
+  (let [[method params] (request test value)]
     [(outcome #(rpc/insist! (shuffle nodes) method params 10000))]))
 
 ;; `sent` lists all requests so far.
@@ -51,14 +51,14 @@
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ _] (rpc/create-orders! nodes "jepsen" (map id (range orders))))
-  (invoke!   [_ _ {:keys [f value] :as op}]
+  (invoke!   [_ test {:keys [f value] :as op}]
     (when (= :write f)
       (swap! sent conj (dissoc value :copies)))
     (if (= :history f)
       (rpc/complete op :read
         (assoc op :type :ok
                :value (assoc value :events (rpc/history! (rand-nth nodes) {:id (id (:order value))}))))
-      (let [got (if (= :settle f) (settle! nodes value) (send-copies! nodes value))]
+      (let [got (if (= :settle f) (settle! test nodes value) (send-copies! test nodes value))]
         (assoc op
                :type  (cond (some :receipts got)               :ok
                             (every? (comp false? :applied) got) :fail

@@ -77,11 +77,11 @@
       {:f :move, :value (independent/tuple k {:event (rand-nth ["go" "go" "back"]), :expect expect
                                               :note note})})))
 
-(defn workload [{:keys [orders padding]}]
+(defn workload [{:keys [orders] :as opts}]
   (let [versions (atom {})
         notes    (atom 0)
         all      (range orders)]
-    {:client          (->Client nil versions (apply str (repeat padding "x")))
+    {:client          (->Client nil versions (rpc/padding opts))
      :generator       (fn [] (operation @versions notes (rand-nth all)))
      :final-generator (final/reads (for [k all] {:f :read, :value (independent/tuple k {}), :final k}))
      :checker         (judged/by-all

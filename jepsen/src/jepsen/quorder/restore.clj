@@ -18,9 +18,10 @@
 
 ;; The client -------------------------------------------------------------------------------------
 
-(defn- write! [nodes {:keys [order note]} for-ms]
+(defn- write! [nodes padding {:keys [order note]} for-ms]
   (logs/effect (rpc/insist! nodes "order.transition"
-                            {:id (id order), :event "add", :request_id note, :attributes {:note note}}
+                            {:id (id order), :event "add", :request_id note
+                             :attributes {:note note, :padding padding}}
                             for-ms)))
 
 (defn- watch!
@@ -46,7 +47,7 @@
     (rpc/complete op (if (= :write f) :write :read)
       (assoc op :type :ok
              :value (case f
-                      :write (assoc value :got (write! nodes value 3000))
+                      :write (assoc value :got (write! nodes (rpc/padding test) value 3000))
                       :log   (log/read! (rand-nth nodes))
                       :watch (let [thread   (mod process (:concurrency test))
                                    position (get @positions thread {:from 1})

@@ -163,14 +163,20 @@
   [test host]
   (mapv node (cons host (remove #{host} (:nodes test)))))
 
+(defn padding
+  "Returns the value of the attribute `padding`. It makes writes so large that nodes flush their stores and truncate
+  their logs during a run."
+  [test]
+  (apply str (repeat (:padding test) "x")))
+
 (defn history!
-  "Returns all events of an order. `params` are passed to order.history."
+  "Returns all events of an order, without their padding. `params` are passed to order.history."
   [node params]
   (loop [events []]
     (let [from                        (inc (:version (peek events) 0))
           {:keys [more], page :events} (ask! node "order.history"
                                             (assoc params :from_version from, :limit 1000))
-          events                      (into events page)]
+          events                      (into events (map #(update % :attributes dissoc :padding)) page)]
       (if more
         (recur events)
         events))))

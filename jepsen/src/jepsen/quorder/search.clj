@@ -26,8 +26,8 @@
 
 ;; The client -------------------------------------------------------------------------------------
 
-(defn- write! [nodes {:keys [id event note] :as value}]
-  (let [attributes {:attributes (merge {:note note} (select-keys value [:tag]))
+(defn- write! [nodes padding {:keys [id event note] :as value}]
+  (let [attributes {:attributes (merge {:note note, :padding padding} (select-keys value [:tag]))
                     :id         id, :request_id note}]
     (logs/effect (if (= "create" event)
                    (rpc/insist! nodes "order.create" (assoc attributes :machine machine) 3000)
@@ -67,11 +67,11 @@
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ _] (rpc/create-orders! nodes machine (concat busy (map id (range orders)))))
-  (invoke!   [_ _ {:keys [f value] :as op}]
+  (invoke!   [_ test {:keys [f value] :as op}]
     (rpc/complete op (if (#{:write :many} f) :write :read)
       (assoc op :type :ok
              :value (case f
-                      :write (assoc value :got (write! nodes value))
+                      :write (assoc value :got (write! nodes (rpc/padding test) value))
                       :many  (assoc value :got (change-many! nodes value))
                       :list  (assoc value :got (list! (first nodes) value))
                       :count (assoc value :got (count! (first nodes) value))

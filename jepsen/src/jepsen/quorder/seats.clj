@@ -3,7 +3,10 @@
 
   Clients make orders reserve scarce seats, and change how many seats an order holds. An event or a timeout releases
   the seats. Other clients read the number of free seats. models/seats.clj checks all answers against the events in
-  the feed."
+  the feed.
+
+  Three kinds of seats change all the time. Many others change rarely, so a restarted node must find their last
+  change in its store."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
@@ -16,15 +19,20 @@
 
 (defn- id [k] (str "seats-" k))
 
+(def popular "The capacities of the seats that half of the requests ask for." {:front 3, :middle 5, :back 7})
+(def rare (into {} (for [row (range 60)] [(keyword (str "row-" row)) 3])))
+(def capacity (merge popular rare))
+
 ;; The client -------------------------------------------------------------------------------------
 
 (defn- write!
   "Returns a receipt, or the rejection of an order that wanted too many seats."
-  [nodes {:keys [id event note seats]}]
+  [nodes padding {:keys [id event note seats]}]
   (try
     (logs/effect (rpc/insist! nodes "order.transition"
                               {:id         id, :event event, :request_id note
-                               :attributes (cond-> {:note note} seats (assoc :seats seats))}
+                               :attributes (cond-> {:note note, :padding padding}
+                                             seats (assoc :seats seats))}
                               3000))
     (catch ExceptionInfo e
       (let [{:keys [code applied] :as details} (ex-data e)]
@@ -34,7 +42,7 @@
 
 (defn- look! [node]
   (let [{:keys [resources applied_seq]} (rpc/ask! node "resource.get"
-                                                  {:kind "seat", :names (keys model/capacity)})]
+                                                  {:kind "seat", :names (keys capacity)})]
     {:seq applied_seq, :left (into {} (map (juxt (comp keyword :name) :available)) resources)}))
 
 (defrecord Client [nodes orders]
@@ -42,13 +50,13 @@
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ _]
     (rpc/create-orders! nodes "jepsen-seats" (map id (range orders)))
-    (doseq [[seat capacity] model/capacity]
+    (doseq [[seat capacity] capacity]
       (rpc/insist! nodes "resource.put" {:kind "seat", :name (name seat), :capacity capacity} 30000)))
-  (invoke!   [_ _ {:keys [f value] :as op}]
+  (invoke!   [_ test {:keys [f value] :as op}]
     (rpc/complete op (if (= :write f) :write :read)
       (assoc op :type :ok
              :value (case f
-                      :write (assoc value :got (write! nodes value))
+                      :write (assoc value :got (write! nodes (rpc/padding test) value))
                       :look  {:got (look! (first nodes))}
                       :log   (log/read! (rand-nth nodes))))))
   (teardown! [_ _])
@@ -57,8 +65,8 @@
 ;; The workload -----------------------------------------------------------------------------------
 
 (defn- some-seats []
-  (into {} (for [seat (take (inc (rand-int 2)) (shuffle (keys model/capacity)))]
-             [seat (inc (rand-int 3))])))
+  (into {} (for [kinds (repeatedly (inc (rand-int 2)) #(rand-nth [popular rare]))]
+             [(rand-nth (keys kinds)) (inc (rand-int 3))])))
 
 (defn- operation [n orders]
   (let [value {:id (id (rand-int orders)), :note (str "n" n)}]
@@ -75,4 +83,4 @@
                         (gen/sleep 4) ; Longer than the timeout of a seat plus an election.
                         (final/reads [{:f :look, :final :look}])
                         log/last-read)
-     :checker         (judged/by-all {:seats (judged/by model/judge)})}))
+     :checker         (judged/by-all {:seats (judged/by (partial model/judge capacity))})}))

@@ -16,16 +16,17 @@
 
 ;; The client -------------------------------------------------------------------------------------
 
-(defn- create! [nodes {:keys [note lane]}]
+(defn- create! [nodes padding {:keys [note lane]}]
   (logs/effect (rpc/insist! nodes "order.create"
                             {:id         (str "job-" note), :machine "jepsen-queue", :request_id note
-                             :attributes {:note note, :lane lane}}
+                             :attributes {:note note, :lane lane, :padding padding}}
                             3000)))
 
-(defn- take! [node {:keys [note lane limit wait-ms]}]
+(defn- take! [node padding {:keys [note lane limit wait-ms]}]
   (->> (rpc/ask! node "order.take"
                  {:machine    "jepsen-queue", :state "WAITING", :event "take", :match {:lane lane}
-                  :attributes {:note note}, :limit limit, :wait_ms wait-ms, :timeout_ms rpc/timeout-ms}
+                  :attributes {:note note, :padding padding}
+                  :limit      limit, :wait_ms wait-ms, :timeout_ms rpc/timeout-ms}
                  (+ wait-ms rpc/patience-ms))
        :orders
        (mapv #(select-keys % [:id :version]))))
@@ -50,13 +51,13 @@
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ _])
-  (invoke!   [_ _ {:keys [f value] :as op}]
+  (invoke!   [_ test {:keys [f value] :as op}]
     (rpc/complete op (if (= :log f) :read f)
       (assoc op :type :ok
              :value (case f
                       :log   (log/read! (rand-nth nodes))
-                      :write (assoc value :got (create! nodes value))
-                      :take  (let [got (take! (first nodes) value)]
+                      :write (assoc value :got (create! nodes (rpc/padding test) value))
+                      :take  (let [got (take! (first nodes) (rpc/padding test) value)]
                                (assoc value :got got, :finished (when-not (:dies value)
                                                                   (finish! nodes got))))))))
   (teardown! [_ _])

@@ -28,7 +28,7 @@
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ _] (rpc/create-orders! nodes "jepsen-timer" (map id (range orders))))
-  (invoke!   [_ _ {:keys [f value] :as op}]
+  (invoke!   [_ test {:keys [f value] :as op}]
     (if (= :history f)
       (rpc/complete op :read
         (assoc op :type :ok
@@ -40,7 +40,7 @@
           (assoc op :type :ok
                  :value (assoc value :got (rpc/insist! nodes "order.transition"
                                                        {:id (id order), :event (name f), :request_id note
-                                                        :attributes {:note note}}
+                                                        :attributes {:note note, :padding (rpc/padding test)}}
                                                        3000)))))))
   (teardown! [_ _])
   (close!    [_ _] (run! rpc/close! nodes)))

@@ -24,7 +24,7 @@
    "order-cas" linearizable/judge
    "restore"   restore/judge
    "search"    search/judge
-   "seats"     seats/judge
+   "seats"     (partial seats/judge {:front 3, :middle 5, :back 7})
    "take"      take/judge
    "timers"    timers/judge})
 

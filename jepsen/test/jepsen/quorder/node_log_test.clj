@@ -48,3 +48,11 @@
   (are [expected line] (= expected (second (re-find node-log/lost-log-bytes line)))
     nil    "lost_writes: 4711 bytes of 2 files were not synced and are lost"
     "8192" "lost_writes: 8192 bytes were about to be written to the log"))
+
+(deftest only-saved-stores-after-kills-count
+  (let [killed "run-node: ended by signal 9\n"
+        opened #(str "2026-12-01T10:00:00.000000Z info store_opened node=1 applied_index=7 seq=" % " definitions=5\n")]
+    (are [expected lines] (= expected (node-log/restarts-from-store (apply str lines)))
+      0 [(opened 0) killed (opened 0) killed]
+      0 [(opened 0) (opened 12)] ; The node flushed its store when it was stopped.
+      2 [(opened 0) killed (opened 12) killed killed (opened 30)])))

@@ -38,3 +38,12 @@
   that number, which proves that the fault took effect. Lost bytes of other files prove nothing: RocksDB never syncs
   its info log, so any kill can lose some."
   #"lost_writes: (\d+) bytes were about to be written to the log")
+
+(defn restarts-from-store
+  "Returns how often a killed node has started again with events in its store. Other starts execute the whole log
+  again, so they do not show whether the node reads its store correctly."
+  [log]
+  (->> (re-seq #"(ended by signal 9)\b| store_opened .* seq=(\d+)" log)
+       (partition 2 1)
+       (filter (fn [[[_ killed] [_ _ seq]]] (and killed seq (pos? (parse-long seq)))))
+       count))

@@ -6,8 +6,6 @@
   event. If a request for seats is rejected, too few seats must have been free at some time during the request."
   (:require [jepsen.quorder.models.log :as log]))
 
-(def capacity "The capacity of each kind of seat." {:front 3, :middle 5, :back 7})
-
 (defn- after
   "Returns the holders after an event, as a map from orders to seats."
   [holders {:keys [id event seats]}]
@@ -18,13 +16,13 @@
 
 (defn- left
   "Returns the number of free seats of each kind."
-  [holders]
+  [capacity holders]
   (apply merge-with - capacity (vals holders)))
 
 (defn- wrong-events
   "Returns events that exceed the capacity, or report a wrong number of freed seats."
-  [log states]
-  (for [[event before after] (map vector log (map left states) (map left (rest states)))
+  [capacity log states]
+  (for [[event [before after]] (map vector log (partition 2 1 (map (partial left capacity) states)))
         :let [freed (into {} (remove (comp zero? val)) (merge-with - after before))]
         :when (or (some neg? (vals after))
                   (not= freed (:seat (:resources event) {})))]
@@ -51,13 +49,13 @@
 (defn- right-refusal?
   "Returns whether the order asked for more seats than were available to it: the free seats plus those that it
   already held."
-  [{:keys [id seats got]} holders]
+  [capacity {:keys [id seats got]} holders]
   (let [seat      (keyword (subs (:resource got) (count "seat/")))
-        available (+ (seat (left holders)) (seat (holders id) 0))]
+        available (+ (seat (left capacity holders)) (seat (holders id) 0))]
     (and (= available (:available got))
          (< available (seat seats 0)))))
 
-(defn- wrong-answers [history states]
+(defn- wrong-answers [capacity history states]
   (let [done     (filter #(= :ok (:type %)) (under-way history))
         writes   (filter #(= :write (:f %)) done)
         last-seq (dec (count states))]
@@ -65,20 +63,22 @@
           :let  [got         (:got value)
                  refused?    (and (= :write f) (:refused got))
                  [from upto] (when (or refused? (= :look f)) (moments writes op last-seq))]
-          :when (cond refused?    (not-any? (partial right-refusal? value)
+          :when (cond refused?    (not-any? (partial right-refusal? capacity value)
                                             (subvec states from (inc (max from upto))))
                       (= :look f) (not (and (<= from (:seq got) last-seq)
-                                            (= (:left got) (left (states (:seq got)))))))]
+                                            (= (:left got) (left capacity (states (:seq got)))))))]
       {:fault :wrong-answer, :f f, :value value, :from from, :upto upto})))
 
-(defn judge [history]
+(defn judge
+  "`capacity` maps each kind of seat to its capacity."
+  [capacity history]
   (let [log    (:events (log/of history))
         states (vec (reductions after {} log))
         wrong  (when log
                  (or (seq (log/faults log))
                      (concat (log/wrong-writes history log)
-                             (wrong-events log states)
-                             (wrong-answers history states)
+                             (wrong-events capacity log states)
+                             (wrong-answers capacity history states)
                              (when (seq (peek states))
                                [{:fault :not-given-back, :holders (peek states)}]))))
         full   (count (filter #(:refused (:got (:value %))) history))]

@@ -49,7 +49,7 @@ enum MHD_Result
 named_call(struct exchange *exchange)
 {
     const struct route *route = exchange->route;
-    struct wire_params params = wire_method_params(route->calls);
+    struct wire_params params = route_method_params(route);
     bool writes = wire_method_class(route->calls) == WIRE_CLASS_WRITE;
     struct bytes method = wire_method_name(route->calls);
     struct buf raw = {0};

@@ -484,9 +484,8 @@ read_body(struct exchange *exchange, struct param_error *error)
     } else if (!json_is_object(object)) {
         valid = param_fail(error, "body", "The body must be a JSON object.");
     } else {
-        valid =
-            params_read_object(exchange->given, object, wire_method_params(exchange->route->calls),
-                               (struct wire_params){NULL, 0}, error);
+        valid = params_read_object(exchange->given, object, route_method_params(exchange->route),
+                                   route_own_params(exchange->route), error);
     }
     json_decref(object);
     return valid;

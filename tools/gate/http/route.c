@@ -85,23 +85,33 @@ const struct wire_param route_times = {
     .about = "`iso`: answer times as strings, except those in attributes.",
 };
 
+struct wire_params
+route_method_params(const struct route *route)
+{
+    return route->calls != CALLS_NOTHING ? wire_method_params(route->calls)
+                                         : (struct wire_params){NULL, 0};
+}
+
+struct wire_params
+route_own_params(const struct route *route)
+{
+    struct wire_params params = {route->own, 0};
+    while (route->own != NULL && route->own[params.count].name != NULL) {
+        params.count++;
+    }
+    return params;
+}
+
 const struct wire_param *
 route_param(const struct route *route, uint32_t index)
 {
-    struct wire_params params = {NULL, 0};
-    if (route->calls != CALLS_NOTHING && !route->only_own) {
-        params = wire_method_params(route->calls);
-    }
-    if (index < params.count) {
+    struct wire_params params = route_method_params(route);
+    uint32_t count = route->only_own ? 0 : params.count;
+    if (index < count) {
         return &params.items[index];
     }
-    index -= params.count;
-    for (uint32_t i = 0; route->own != NULL && route->own[i].name != NULL; i++) {
-        if (i == index) {
-            return &route->own[i];
-        }
-    }
-    return NULL;
+    struct wire_params own = route_own_params(route);
+    return index - count < own.count ? &own.items[index - count] : NULL;
 }
 
 const struct wire_param *

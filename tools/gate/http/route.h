@@ -47,6 +47,9 @@ const struct route *route_find(const struct route *routes, const char *method, c
                                struct bytes words_out[PATH_WORDS_MAX],
                                char methods_out[METHODS_SIZE]);
 
+/* Returns the parameters of the route's protocol method, or none if it has no method. */
+struct wire_params route_method_params(const struct route *route);
+struct wire_params route_own_params(const struct route *route);
 /* Returns the route's parameter number `index`, or NULL after the last one. In addition to these,
  * every route accepts `times` (`route_times`) in the query, which selects the format of times in
  * the response. */

@@ -11,9 +11,9 @@
 #include "wire/reader.h"
 #include "wire/writer.h"
 
-/* QO_NESTING_MAX limits the depth of one attribute's value. Two more levels are needed: the value
- * is inside the map of attributes, which can be inside another map. */
-enum { DEPTH_MAX = QO_NESTING_MAX + 2 };
+/* QO_NESTING_MAX limits the depth of one attribute's value. The result of consumer.take has the
+ * most levels around it: the result, `events`, an event, `order` and `attributes`. */
+enum { DEPTH_MAX = QO_NESTING_MAX + 5 };
 
 json_t *
 json_text(const char *text)

@@ -93,7 +93,7 @@ deep_nesting_is_rejected_in_both_directions(void **state)
             buf_put_u8(&raw, i + 1 == depth ? 0x90 : 0x91);
         }
         json_t *read = json_of_messagepack(buf_bytes(&raw));
-        bool fits = depth <= QO_NESTING_MAX + 2;
+        bool fits = depth <= QO_NESTING_MAX + 5;
         assert_int_equal(json_to_messagepack(nested, &out), fits);
         assert_int_equal(read != NULL, fits);
         assert_int_equal(out.size, fits ? depth : 0);

@@ -290,7 +290,7 @@ exchange_reject(struct exchange *exchange, const char *field, const char *why)
 {
     json_t *problem = problem_make(MHD_HTTP_BAD_REQUEST, "bad_request", why);
     if (field != NULL && field[0] != '\0') {
-        json_set(problem, "field", json_text(field));
+        json_set(problem, "field", problem_text(field));
     }
     return exchange_respond_problem(exchange, MHD_HTTP_BAD_REQUEST, problem, 0);
 }

@@ -5,9 +5,12 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "common/utf8.h"
 #include "limits.h"
 #include "tools/json.h"
 #include "tools/results.h"
+
+#define REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
 
 /* Returns the HTTP status for the error of a request whose outcome is known. */
 static unsigned
@@ -54,12 +57,33 @@ status_of(enum qo_code code)
     return MHD_HTTP_INTERNAL_SERVER_ERROR;
 }
 
+json_t *
+problem_text(const char *text)
+{
+    if (text == NULL) {
+        return json_null();
+    }
+    struct bytes bytes = bytes_text(text);
+    struct buf valid = {0};
+    for (size_t at = 0; at < bytes.size;) {
+        uint32_t character = 0;
+        size_t size = utf8_decode(bytes, at, &character);
+        buf_append(&valid, size > 0 ? text + at : REPLACEMENT,
+                   size > 0 ? size : strlen(REPLACEMENT));
+        at += size > 0 ? size : 1;
+    }
+    buf_put_u8(&valid, 0);
+    json_t *json = json_text((const char *)valid.data);
+    buf_free(&valid);
+    return json;
+}
+
 static void
 set_common(json_t *object, unsigned status, const char *why)
 {
     json_set(object, "title", json_text(MHD_get_reason_phrase_for(status)));
     json_set(object, "status", json_natural(status));
-    json_set(object, "detail", json_text(why));
+    json_set(object, "detail", problem_text(why));
 }
 
 json_t *

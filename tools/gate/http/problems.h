@@ -19,6 +19,10 @@ struct problem {
     json_t *json;
 };
 
+/* Returns a string that may quote a request. Bytes that are not UTF-8, such as a character that was
+ * cut in two, become U+FFFD. */
+json_t *problem_text(const char *text);
+
 /* Returns an error that the gateway itself has detected. `applied` is false: nothing has
  * changed. */
 json_t *problem_make(unsigned status, const char *code, const char *why);

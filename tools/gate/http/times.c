@@ -4,12 +4,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "common/assert.h"
 #include "tools/json.h"
 #include "tools/times.h"
 
-/* The nesting depth that times_to_iso() can handle. No answer is nested this deeply, not counting
- * the contents of `attributes` and `resources`, which next_container() skips. */
+/* No answer has a time below this depth. Only values from users can be nested more deeply. */
 enum { DEPTH_MAX = 16 };
 
 static bool
@@ -65,11 +63,12 @@ times_to_iso(json_t *answer)
     uint32_t depth = 0;
     json_t *value = answer;
     while (value != NULL) {
-        QO_ASSERT(depth < DEPTH_MAX);
         if (json_is_object(value)) {
             convert_members(value);
         }
-        levels[depth++] = (struct json_place){.container = value};
+        if (depth < DEPTH_MAX) {
+            levels[depth++] = (struct json_place){.container = value};
+        }
         value = NULL;
         while (depth > 0 && value == NULL) {
             value = next_container(&levels[depth - 1]);

@@ -6,7 +6,10 @@
 #include "base64url.h"
 #include "limits.h"
 
-enum { RSA_BITS_MIN = 2048 }; /* RFC 7518, 3.3 */
+enum {
+    RSA_BITS_MIN = 2048,   /* RFC 7518, 3.3 */
+    ES256_CHARACTERS = 86, /* A signature of 64 bytes (RFC 7518, 3.4), in base64url. */
+};
 
 struct key {
     cjose_jwk_t *jwk;
@@ -106,6 +109,10 @@ keys_free(struct keys *keys)
 static bool
 is_signed_by(const struct key *key, const char *jwt)
 {
+    /* libcjose would ignore one more byte at the end. */
+    if (member_is(key->members, "kty", "EC") && strlen(strrchr(jwt, '.') + 1) != ES256_CHARACTERS) {
+        return false;
+    }
     /* A JWS that has failed with one key cannot be used again. */
     cjose_jws_t *jws = cjose_jws_import(jwt, strlen(jwt), NULL);
     bool valid = jws != NULL && cjose_jws_verify(jws, key->jwk, NULL);

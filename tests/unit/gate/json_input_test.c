@@ -1,0 +1,130 @@
+/*
+ * Goal: any JSON value of a request reaches a node and returns unchanged, or is rejected.
+ * Method: random values pass through the gateway's parser, MessagePack and its printer. jansson is
+ * the reference.
+ */
+#include "support/test.h"
+
+#include <stdlib.h>
+
+#include "common/limits.h"
+#include "generate.h"
+#include "http/print.h"
+#include "http/problems.h"
+#include "http/read_json.h"
+#include "http/times.h"
+
+enum { ROUNDS = SEED_ROUNDS(10000), DEPTH_MAX = 30 };
+
+static uint64_t prng;
+
+/* Most values are flat, like those of real requests. */
+static uint32_t
+draw_depth(void)
+{
+    return 1 + (uint32_t)seed_below(&prng, seed_below(&prng, 8) == 0 ? DEPTH_MAX : 3);
+}
+
+static void
+values_return_unchanged(void **state)
+{
+    struct buf packed = {0};
+    (void)state;
+    for (uint32_t round = 0; round < ROUNDS; round++) {
+        uint32_t depth = draw_depth();
+        json_t *value = generate_json(&prng, depth);
+        buf_clear(&packed);
+        if (json_to_messagepack(value, &packed)) {
+            json_t *unpacked = json_of_messagepack(buf_bytes(&packed));
+            char *text = print_json(unpacked);
+            json_t *read = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+            assert_true(json_equal(read, value));
+            assert_null(
+                json_of_messagepack(bytes_make(packed.data, seed_below(&prng, packed.size))));
+            json_decref(read);
+            json_decref(unpacked);
+            free(text);
+        } else {
+            assert_true(depth > QO_NESTING_MAX);
+            assert_int_equal(packed.size, 0);
+        }
+        json_decref(value);
+    }
+    buf_free(&packed);
+}
+
+static void
+the_fast_parser_agrees_with_jansson(void **state)
+{
+    struct buf damaged = {0};
+    uint32_t accepted = 0;
+    (void)state;
+    for (uint32_t round = 0; round < ROUNDS; round++) {
+        json_t *value = generate_json(&prng, draw_depth());
+        char *text = json_dumps(value, round % 3 == 0 ? JSON_INDENT(1) : JSON_COMPACT);
+        const char *body = round % 2 == 0 ? text
+                                          : generate_damage(&prng, bytes_text(text),
+                                                            "{}[]:,\"\\ -.09e\x80", &damaged);
+        json_t *got = read_simple_json(bytes_text(body));
+        json_t *want = json_loads(body, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
+        if (got != NULL && !json_equal(got, want)) {
+            fail_msg("the parsers differ for %s", body);
+        }
+        accepted += got != NULL ? 1 : 0;
+        json_decref(got);
+        json_decref(want);
+        json_decref(value);
+        free(text);
+    }
+    assert_in_range(accepted, ROUNDS / 10, ROUNDS - (ROUNDS / 10));
+    buf_free(&damaged);
+}
+
+static void
+only_times_are_converted_at_any_depth(void **state)
+{
+    (void)state;
+    for (uint32_t round = 0; round < ROUNDS / 10; round++) {
+        json_t *value = generate_json(&prng, draw_depth());
+        json_t *answer = json_pack("{so si}", "details", json_deep_copy(value), "at", 0);
+        times_to_iso(answer);
+        assert_true(json_equal(json_object_get(answer, "details"), value));
+        assert_string_equal(json_string_value(json_object_get(answer, "at")),
+                            "1970-01-01T00:00:00.000000Z");
+        json_decref(answer);
+        json_decref(value);
+    }
+}
+
+static void
+a_message_survives_a_cut_character(void **state)
+{
+    struct buf text = {0};
+    (void)state;
+    for (uint32_t round = 0; round < ROUNDS / 10; round++) {
+        size_t cut = seed_below(&prng, strlen(generate_text(&prng, 8, &text)) + 1);
+        size_t whole = cut;
+        while ((text.data[whole] & 0xc0) == 0x80) {
+            whole--;
+        }
+        text.data[cut] = 0;
+        json_t *message = problem_text((const char *)text.data);
+        assert_int_equal(json_string_length(message), whole + (3 * (cut - whole)));
+        assert_memory_equal(json_string_value(message), text.data, whole);
+        json_decref(message);
+    }
+    buf_free(&text);
+}
+
+int
+main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(values_return_unchanged),
+        cmocka_unit_test(the_fast_parser_agrees_with_jansson),
+        cmocka_unit_test(only_times_are_converted_at_any_depth),
+        cmocka_unit_test(a_message_survives_a_cut_character),
+    };
+    prng = seed_init();
+    return cmocka_run_group_tests_name("gate/json_input", tests, NULL, NULL);
+}

@@ -46,6 +46,9 @@ class Gate:
         self.listen = f"127.0.0.1:{self.port}"
         self.options, self.launcher = options, launcher
         self.environment = {**os.environ, **environment} if environment else None
+        if environment and "LD_PRELOAD" in environment:
+            # By default, AddressSanitizer does not start if another library is loaded before it.
+            self.environment["ASAN_OPTIONS"] = os.getenv("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
         self.log = cluster.directory / f"gate-{port}.log"
         self.process = None
         self.start()

@@ -1,4 +1,4 @@
-/* See common/abbreviation.h. */
+/* See common/abbreviation.h. Thread: any. */
 #include "common/abbreviation.h"
 
 #include <stdio.h>

@@ -264,6 +264,7 @@ static void
 handle_unexpected(struct load *load, struct connection *connection, struct slot *slot)
 {
     if (load->world->shop != NULL) {
+        op_abandon(load->world, &slot->op);
         slot->op.step = SHOP_DELIVER; /* Abandons the life, as if this was its last step. */
         slot_finish(load, connection, slot);
     } else if (slot->op.kind == OP_CREATE) {

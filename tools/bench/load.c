@@ -395,6 +395,13 @@ load_run(struct load *load, struct run_result *result_out)
         handle_next_events(load);
     }
     result_out->unresolved = load->in_flight;
+    if (load->in_flight > 0) {
+        fprintf(
+            stderr,
+            "quorder-bench: the outcome of %llu requests is still unknown %llu s after the run; "
+            "reduce the load or raise --timeout\n",
+            (unsigned long long)load->in_flight, (unsigned long long)(ENDING_NS / SECOND_NS));
+    }
     watch_settle(load->watch);
     for (uint32_t kind = 0; kind < OP_KINDS; kind++) {
         histogram_merge(&result_out->all, &result_out->latency[kind]);
@@ -406,6 +413,11 @@ load_close(struct load *load)
 {
     for (uint32_t i = 0; i < load->options->connections; i++) {
         struct connection *connection = &load->connections[i];
+        for (uint32_t j = 0; j < load->options->outstanding; j++) {
+            if (connection->slots[j].state != SLOT_FREE) {
+                op_abandon(load->world, &connection->slots[j].op);
+            }
+        }
         if (connection->fd >= 0) {
             close(connection->fd);
         }

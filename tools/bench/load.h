@@ -29,6 +29,7 @@ struct load *load_open(const struct run_options *options, struct op_world *world
 /* Performs one run: the warm-up, then the measured time. At the end, waits up to 60 s for the
  * requests that are still in flight. */
 void load_run(struct load *load, struct run_result *result_out);
+/* Abandons the ops that are still in flight (op_abandon()). */
 void load_close(struct load *load);
 
 #endif

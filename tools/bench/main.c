@@ -409,6 +409,7 @@ run_all(const struct settings *settings, struct op_world *world, struct qo_clien
                             .articles = settings->articles,
                             .stock_is_wrong =
                                 world->shop != NULL && !stock_check(world->shop, client),
+                            .unconfirmed = world->shop != NULL ? world->shop->unconfirmed : 0,
                             .seed = world->seed,
                             .runs = runs,
                             .runs_count = done};

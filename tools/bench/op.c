@@ -396,3 +396,12 @@ op_check(struct op_world *world, const struct op *op, bool is_error, struct byte
         reject_answer(verdict, "malformed order", make_id(world, op, op->part, text), 0, 0);
     }
 }
+
+void
+op_abandon(struct op_world *world, const struct op *op)
+{
+    for (uint32_t part = 0; world->shop != NULL && op->copies > 0 && part < op_parts(world);
+         part++) {
+        shop_allow(world->shop, op->life + part, (enum shop_step)op->step);
+    }
+}

@@ -99,6 +99,9 @@ struct op_verdict {
 void op_check(struct op_world *world, const struct op *op, bool is_error, struct bytes body,
               struct op_verdict *verdict);
 
+/* Records that the op will get no receipt, although some of its parts may have been executed. */
+void op_abandon(struct op_world *world, const struct op *op);
+
 /* Makes a request id from the nonce and the lowest 48 bits of `number`. */
 void op_request_id(const struct op_world *world, uint64_t number, char out[OP_REQUEST_ID_SIZE]);
 

@@ -168,8 +168,13 @@ print_load(FILE *out, const struct report *report)
     if (report->articles > 0) {
         fprintf(out, "whole lives, %u article%s\n", report->articles,
                 report->articles == 1 ? "" : "s");
-        fprintf(out, "stock          %s\n",
+        fprintf(out, "stock          %s",
                 report->stock_is_wrong ? "NOT confirmed" : "matches the receipts");
+        if (report->unconfirmed > 0) {
+            fprintf(out, ", allowing for %" PRIu64 " ops whose outcome is unknown",
+                    report->unconfirmed);
+        }
+        fputc('\n', out);
     } else {
         fprintf(out, "%u orders, transitions %u %%, creates %u %%, reads %u %%\n", report->orders,
                 options->mix[OP_TRANSITION], options->mix[OP_CREATE], options->mix[OP_READ]);

@@ -14,9 +14,10 @@ struct report {
     const struct run_options *options;
     const char *machine;
     uint32_t orders;
-    uint32_t batch;      /* 0 for single requests. */
-    uint32_t articles;   /* 0 for the plain workload, which has no stock. */
-    bool stock_is_wrong; /* Or it could not be read. */
+    uint32_t batch;       /* 0 for single requests. */
+    uint32_t articles;    /* 0 for the plain workload, which has no stock. */
+    bool stock_is_wrong;  /* Or it could not be read. */
+    uint64_t unconfirmed; /* Ops without a receipt that may have changed the stock. */
     uint64_t seed;
     const struct run_result *const *runs; /* In chronological order. */
     uint32_t runs_count;

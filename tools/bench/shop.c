@@ -124,3 +124,26 @@ shop_confirm(struct shop *shop, uint64_t life, enum shop_step step)
         }
     }
 }
+
+void
+shop_allow(struct shop *shop, uint64_t life, enum shop_step step)
+{
+    if (step != SHOP_CREATE && step != SHOP_SHIP) {
+        return;
+    }
+    struct basket basket = make_basket(shop, life);
+    for (uint32_t line = 0; line < basket.lines_count; line++) {
+        struct article *article = &shop->articles[basket.articles[line]];
+        *(step == SHOP_CREATE ? &article->maybe_reserved : &article->maybe_shipped) += line + 1;
+    }
+    shop->unconfirmed++;
+}
+
+bool
+shop_explains(const struct article *expected, const struct article *found)
+{
+    int64_t shipped = expected->capacity - found->capacity;
+    int64_t reserved = found->held - expected->held + shipped;
+    return shipped >= 0 && shipped <= expected->maybe_shipped && reserved >= 0 &&
+           reserved <= expected->maybe_reserved;
+}

@@ -11,6 +11,7 @@
 #ifndef BENCH_SHOP_H
 #define BENCH_SHOP_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/bytes.h"
@@ -23,6 +24,7 @@ enum { SHOP_ARTICLES_MAX = 10000, SHOP_NAME_SIZE = QO_ID_MAX + 1 };
 
 struct article {
     int64_t capacity, held;
+    int64_t maybe_reserved, maybe_shipped; /* Units of the steps that have no receipt. */
 };
 
 struct shop {
@@ -30,6 +32,7 @@ struct shop {
     uint64_t seed;
     uint32_t articles_count;
     struct article *articles; /* The stock that the cluster must have. */
+    uint64_t unconfirmed;     /* Steps that have no receipt, and may have changed the stock. */
 };
 
 /* Returns the definition of the machine. */
@@ -48,5 +51,10 @@ void shop_put_attributes(const struct shop *shop, uint64_t life, enum shop_step 
 
 /* Updates the expected stock after the cluster has confirmed a step. */
 void shop_confirm(struct shop *shop, uint64_t life, enum shop_step step);
+/* Allows for a step that has no receipt, and may or may not have been executed. */
+void shop_allow(struct shop *shop, uint64_t life, enum shop_step step);
+/* Reports whether the receipts, and some of the steps without one, can explain the stock `found`.
+ */
+bool shop_explains(const struct article *expected, const struct article *found);
 
 #endif

@@ -128,7 +128,7 @@ stock_check(const struct shop *shop, struct qo_client *client)
     uint32_t wrong = 0;
     for (uint32_t i = 0; is_read && i < shop->articles_count; i++) {
         const struct article *expected = &shop->articles[i];
-        if (found[i].capacity == expected->capacity && found[i].held == expected->held) {
+        if (shop_explains(expected, &found[i])) {
             continue;
         }
         wrong++;
@@ -137,8 +137,9 @@ stock_check(const struct shop *shop, struct qo_client *client)
             (void)shop_article_name(shop, i, name);
             fprintf(stderr,
                     "quorder-bench: " KIND "/%s has capacity %" PRId64 " with %" PRId64
-                    " held, but the receipts add up to %" PRId64 " with %" PRId64 " held\n",
-                    name, found[i].capacity, found[i].held, expected->capacity, expected->held);
+                    " held, but the receipts add up to %" PRId64 " with %" PRId64 " held%s\n",
+                    name, found[i].capacity, found[i].held, expected->capacity, expected->held,
+                    shop->unconfirmed > 0 ? "; the ops without a receipt cannot explain this" : "");
         }
     }
     if (wrong > DIFFERENCES_SHOWN) {

@@ -15,7 +15,8 @@
  * false after printing a message. */
 bool stock_prepare(struct shop *shop, struct qo_client *client);
 
-/* Reports whether the cluster has exactly the stock in `shop->articles`. Prints the differences. */
+/* Reports whether the cluster has the stock in `shop->articles` (shop_explains()). Prints the
+ * differences. */
 bool stock_check(const struct shop *shop, struct qo_client *client);
 
 #endif

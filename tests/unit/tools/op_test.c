@@ -209,6 +209,34 @@ the_server_can_read_the_requests(void **state)
     wire_decoder_free(&decoder);
 }
 
+static void
+the_stock_allows_only_for_unknown_outcomes(void **state)
+{
+    (void)state;
+    struct article expected = {.capacity = 100};
+    struct shop shop = {.prefix = "t", .articles_count = 1, .articles = &expected};
+    struct op_world shop_world = {.shop = &shop, .batch = 2};
+    for (uint64_t life = 0; life < 5; life++) {
+        shop_confirm(&shop, life, SHOP_CREATE);
+    }
+    assert_true(shop_explains(&expected, &(struct article){.capacity = 100, .held = 5}));
+    assert_false(shop_explains(&expected, &(struct article){.capacity = 100, .held = 6}));
+
+    /* With a single article, each order has one unit. The last two ops cannot change the stock. */
+    op_abandon(&shop_world, &(struct op){.step = SHOP_CREATE, .life = 5, .copies = 1});
+    op_abandon(&shop_world, &(struct op){.step = SHOP_SHIP, .life = 0, .copies = 3});
+    op_abandon(&shop_world, &(struct op){.step = SHOP_PAY, .life = 2, .copies = 1});
+    op_abandon(&shop_world, &(struct op){.step = SHOP_SHIP, .life = 2, .copies = 0});
+    assert_int_equal(shop.unconfirmed, 4);
+    for (int64_t shipped = -1; shipped <= 3; shipped++) {
+        for (int64_t created = -1; created <= 3; created++) {
+            const struct article found = {.capacity = 100 - shipped, .held = 5 + created - shipped};
+            assert_int_equal(shop_explains(&expected, &found),
+                             shipped >= 0 && shipped <= 2 && created >= 0 && created <= 2);
+        }
+    }
+}
+
 int
 main(void)
 {
@@ -219,6 +247,7 @@ main(void)
         cmocka_unit_test(temporary_errors_are_retried),
         cmocka_unit_test(a_read_returns_the_state_of_the_last_receipt),
         cmocka_unit_test(the_server_can_read_the_requests),
+        cmocka_unit_test(the_stock_allows_only_for_unknown_outcomes),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

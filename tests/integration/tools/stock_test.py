@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import subprocess
 import tempfile
 
@@ -195,7 +196,8 @@ class DryRuns(quorder.Test):
         sums = json.loads(done.stdout)
         del sums["dry_run"]
         reasons = [json.loads(line) for line in refused.read_text().splitlines()]
-        return done.returncode, sums, [(row["id"], row["refused_because"]) for row in reasons], done.stderr
+        messages = re.sub(r"(?m)^\d+ %: .*\n", "", done.stderr)  # A slow run prints its progress.
+        return done.returncode, sums, [(row["id"], row["refused_because"]) for row in reasons], messages
 
     def compare(self, command, rows, *words, machine="trip"):
         """Checks that a dry run writes nothing and predicts the real run. Returns counts and reasons."""

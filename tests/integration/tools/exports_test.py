@@ -154,6 +154,66 @@ class Exports(quorder.Test):
         self.check(table.format("1.0"), "", 0, {"1": {"pieces": 6}, "2": {"pieces": 1}, "3": {"pieces": 5}},
                    "counts once")
 
+    def test_a_typing_error_in_a_string_refuses_only_its_order(self):
+        for column, value, typed, stored in (("text", "c-1", "c1", "c-1"),
+                                             ("due", "2024-01-02", "2024-01-03", utc("2024-01-02 00:00"))):
+            self.check(f"id,{column},goods\n@1,{value},a=1\n@1,{value},b=1\n@2,{value},a=1\n@2,{typed},b=1\n",
+                       "", 1, {"1": {column: stored, "goods": {"a": 1, "b": 1}}}, "lines 4 and 5 of the same")
+
+    def test_paths_of_items(self):
+        lines = [{"n": 2, "variant": {"sku": "a"}, "price": {"cents": 5}},
+                 {"n": 1, "variant": [{"sku": 7}], "price": {"cents": 6}}]
+        maps = "--map l.n=goods[l.variant.sku] --map l.price.cents=prices[l.variant.sku]"
+        self.check(json.dumps({"id": "@1", "l": lines}) + '\n{"id": "@2", "l": []}', maps, 0,
+                   {"1": {"goods": {"a": 2, "7": 1}, "prices": {"a": 5, "7": 6}}, "2": {}})
+        for line, message in (({"variant": {"sku": "b"}}, "'b' of `goods` has no count"),
+                              ({"n": 1}, "has no 'l.variant.sku'"),
+                              ({"n": 1, "variant": [{"sku": "b"}, {"sku": "c"}]}, "several values")):
+            self.check(json.dumps([{"id": "@1", "l": [line, *lines]}]), maps, 1, {}, message)
+        self.check('{"id": "@1", "n": 1, "p": {"s": "a"}}\n{"id": "@2", "p": {"s": "b"}}',
+                   "--map n=goods[p.s]", 1, {"1": {"goods": {"a": 1}}}, "'b' of `goods` has no count")
+        self.check('{"id": "@1", "l.n": 1, "l.s": "a"}', "--map l.n=goods[l.s]", 0,
+                   {"1": {"goods": {"a": 1}}})
+
+    def test_items_without_a_name_are_reported(self):
+        stored = {"1": {"goods": {"a": 1}, "prices": {"a": 5}, "cents": 5}, "2": {}}
+        maps = "--map l.n=goods[l.s?] --map l.p=prices[l.s] --map l.p+=cents"
+        self.check("id,l.s,l.n,l.p\n@1,a,1,5\n@1,,2,6\n@2,,3,7\n", maps, 0, stored,
+                   "2 rows without 'l.s', first in line 3")
+        self.check('{"id": "@1", "l": [{"s": "a", "n": 1, "p": 5}, {"n": 2, "p": 6}]}\n'
+                   '{"id": "@2", "l": [{"s": null, "n": 3, "p": 7}]}', maps, 0, stored,
+                   "2 objects without 'l.s', first in line 1")
+        self.check('{"id": "@1", "l": [{"s": "a", "n": 1}, {"S": "b", "N": 1}, "c"]}', "--map l.n=goods[l.s]",
+                   0, {"1": {"goods": {"a": 1}}}, "2 objects without 'l.s'")
+
+    def test_missing_numbers_in_sums(self):
+        table = "id,n\n@1,{0}\n@1,5\n@2,{0}\n"
+        objects = '{{"id": "@1", "l": [{{"n": {0}}}, {{"n": 5}}]}}\n{{"id": "@2", "l": [{{"n": {0}}}]}}'
+        for cell in "n/a", "#N/A", "NaN", "k.A.":
+            self.check(table.format(cell), "--map n+=cents", 1, {"2": {}}, f"line 2 has '{cell}'")
+        self.check(objects.format('"n/a"'), "--map l.n+=cents", 1, {"2": {}}, "the sum `cents` is unknown")
+        self.check("id,a,b\n@1,5,n/a\n", "--map a+=cents --map b+=cents", 1, {}, "the sum `cents` is unknown")
+        self.check("id,s,p\n@1,a,5\n@1,b,n/a\n@2,a,5\n@2,a,n/a\n", "--map p+=prices[s]", 1,
+                   {"1": {"prices": {"a": 5}}}, "line 5 has 'n/a'")
+        stored = {"1": {"cents": 5}, "2": {}}
+        for cell in "", "-", "NULL":
+            self.check(table.format(cell), "--map n+=cents", 0, stored,
+                       "2 missing numbers, first 'n' in line 2")
+        self.check(objects.format("null"), "--map l.n+=cents", 0, stored, "2 missing numbers")
+
+    def test_errors_of_formulas_are_not_ids_or_names(self):
+        items, one = "--map n=goods[s]", {"1": {"goods": {"a": 1}}}
+        for error in "#REF!", "#NAME?", "#DIV/0!", "#BEZUG!", "#NV", "Err:502":
+            self.check(f"id,s,n\n{error},a,1\n@1,a,1\n{error},b,2\n@2,{error},1\n", items, 1, one,
+                       f"the id is '{error}'", f"the name of an item is '{error}'")
+        self.check("id,s,n\n@1,a,1\n@2,a,1\n#REF!,b,1\n@2,c,1\n", items, 1, one, "adjacent row has no id")
+        self.check("id,s,n\nn/a,a,1\nn/a,b,1\n@1,a,1\n", items, 1, one, "'n/a' in place of an id")
+        self.check('{"id": "#REF!"}\n{"id": "@1", "text": "#REF!"}', "", 1, {"1": {"text": "#REF!"}},
+                   "the error of a formula", "such as '#REF!' as strings")
+        for command in ("order", "send", "-m", "cart", "--state", "SENT"), ("resource", "put", "--kind", "k"):
+            done = self.ctl(*command, "-", text="id,name,capacity\n#REF!,#REF!,1\n")
+            self.assertIn("the error of a formula", done.stderr)
+
     def test_maps_must_fit_the_file(self):
         for text in "id,Total\n@1,1\n", '{"id": "@1", "Total": 1}':
             for option in "Totl=cents", "Totl+=cents", "Total=goods[Totl]":
@@ -189,6 +249,10 @@ class Exports(quorder.Test):
         both = {"1": {"cents": 1}, "2": {"cents": 2}}
         for row in "Subtotal,1", "@1 Total,1", "id,cents", '\ufeff"id","cents"':
             self.check(f"id,cents\n@1,1\n{row}\n@2,2\n", "", 0, both, "Ignoring line 3")
+        for row in "---,", "--,-----", "---+---", "===,===", ":--,--:", "\u2500" * 3 + ",", "(1 row)":
+            self.check(f"id,text\n@1,a\n{row}\n", "", 0, {"1": {"text": "a"}}, "Ignoring line 3")
+        for text in "id,cents\n---,1\n", "id,cents\n-,1\n", '{"id": "---"}':
+            self.check(text, "", 1, {}, "the id is only a line")
         self.check("id,cents,text\n@1,1,\nTotal,3,EUR\n@2,2,\n", "", 1, both,
                    "line 3: the row seems to have totals")
         self.check("id,cents\n@1,1\ncents,id\n2,@2\n", "", 1, {},
@@ -217,6 +281,9 @@ class Exports(quorder.Test):
                       "3/3/2024": "2024-03-03 00:00",
                       "Jun 9, 2024 2:15:00\u202fPM": "2024-06-09 14:15",
                       "2.1.24, 12:00 PM": "2024-01-02 12:00"}),
+                ("", {"25/11/24": "2024-11-25 00:00", "26/11/24": "2024-11-26 00:00"}),
+                ("", {"22/04/24": "2024-04-22 00:00", "25/12/24": "2024-12-25 00:00"}),
+                ("--date-order mdy", {"11.05.2024": "2024-11-05 00:00"}),
                 ("--date-order mdy", {"12/1/10 8:26": "2010-12-01 08:26"}),
                 ("--date-order ymd --time-zone +05:30", {"24/11/14 6:00": "2024-11-14 00:30"}),
                 ("--time-zone America/Los_Angeles", {
@@ -229,6 +296,10 @@ class Exports(quorder.Test):
                        stored)
         for options, cells, message in (
                 ("", ("6/10/2024",), "--date-order"), ("", ("24/11/14", "24/11/15"), "--date-order"),
+                ("", ("24/11/15", "25/01/15"), "--date-order"),
+                ("", ("24-01-01", "25-02-01"), "--date-order"),
+                ("", ("24/12/26", "25/01/26"), "--date-order"),
+                ("", ("11.05.2024", "11.23.2024"), "--date-order mdy"),
                 ("", ("4/22/2024", "22/4/2024", "1/2/2024"), "write all in one form"),
                 ("--date-order dmy", ("4/22/2024",), "does not exist"),
                 ("", ("2024-01-01 13:00 PM",), "not a time"),
@@ -236,6 +307,10 @@ class Exports(quorder.Test):
                 ("--time-zone Europe/Berlin", ("2024-03-31 02:30", "2024-10-27 02:30"), "occurs twice")):
             self.check("id;due\n" + "".join(f"@{n};{cell}\n" for n, cell in enumerate(cells)), options, 1, {},
                        message)
+        self.check("id,due\n@1,11.05.2024\n@2,4/22/2024\n", "", 1, {"2": {"due": utc("2024-04-22 00:00")}},
+                   "is ambiguous")
+        self.check("id,due\n@1,1.2.24\n@2,13.2.24\n@3,14.2.24\n@4,2.15.24\n", "", 1,
+                   {str(n): {"due": utc(f"2024-02-{day:02} 00:00")} for n, day in ((1, 1), (2, 13), (3, 14))})
         self.check("id\n@1\n", "--time-zone Europe/Berln", 2, {}, "not 'Europe/Berln'")
 
     def test_json_keys(self):

@@ -38,6 +38,13 @@ reject_shortened(struct record *record, const char *word, struct bytes text)
 }
 
 static void
+reject_error(struct record *record, const char *word, struct bytes text)
+{
+    (void)record_reject(record, "the %s is '%.*s', the error of a formula; write the real value",
+                        word, BYTES_FORMAT(text));
+}
+
+static void
 reject_hidden_end(struct record *record, const char *word, struct bytes text)
 {
     struct source_odd odd;
@@ -55,6 +62,11 @@ records_check_id(const struct records *records, struct record *record, struct by
         reject_shortened(record, word, text);
     } else if (records->is_export) {
         return;
+    } else if (cell_is_error(text)) {
+        reject_error(record, word, text);
+    } else if (cell_is_rule(value_from_sheet(text))) {
+        (void)record_reject(record, "the %s is only a line, '%.*s'; write the real value", word,
+                            BYTES_FORMAT(value_from_sheet(text)));
     } else if (survey_has_added_decimal(text)) {
         (void)record_reject(record,
                             "a program has changed the %s to '%.*s'; write it without the decimal",
@@ -387,7 +399,7 @@ read_number_cell(const struct records *records, struct record *record, uint32_t 
 }
 
 /* Rejects an item that has only one of name and number, or a name that a spreadsheet has
- * shortened. An item may have no amount, but it must have a count. */
+ * damaged. An item may have no amount, but it must have a count. */
 static void
 check_item(const struct records *records, struct record *record, const struct field *field,
            struct bytes name, bool has_number)
@@ -404,6 +416,8 @@ check_item(const struct records *records, struct record *record, const struct fi
                             BYTES_FORMAT(target), BYTES_FORMAT(source), BYTES_FORMAT(source));
     } else if (value_is_shortened(name)) {
         reject_shortened(record, "name of an item", name);
+    } else if (has_number && cell_is_error(name)) {
+        reject_error(record, "name of an item", name);
     } else if (name.size > 0 && !has_number &&
                machine_attribute_type(records->machine, attribute) == MACHINE_COUNTS) {
         (void)record_reject(record, "the item '%.*s' of `%.*s` has no count", BYTES_FORMAT(name),
@@ -544,15 +558,19 @@ records_read_member(const struct records *records, struct record *record,
 {
     char why[VALUE_WHY_SIZE] = "";
     const struct field *field = &member->field;
+    if (member->is_excluded) {
+        return;
+    }
     const char *text = json_string_value(member->value);
-    bool is_missing = json_is_null(member->value) ||
+    bool is_missing = member->value == NULL || json_is_null(member->value) ||
                       (text != NULL && !is_text_attribute(records, (uint16_t)field->content) &&
                        amount_is_missing(bytes_text(text)));
     json_t *name = text_of(member->item_name);
     struct bytes item_name = bytes_text(json_string_value(name));
-    if (field->skips_unnamed && item_name.size == 0) {
-        is_missing = true;
-    } else if (field->has_name) {
+    if (text != NULL) {
+        records_note_term(record, field, bytes_text(text), item_name);
+    }
+    if (field->has_name) {
         check_item(records, record, field, item_name, !is_missing);
     }
     if (!is_missing) {

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/moment.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -71,46 +72,81 @@ scan_trimmed(struct bytes cell)
     return scan;
 }
 
+static void
+extend_months(int32_t months[2], const struct moment_date *date)
+{
+    int32_t month = (int32_t)(date->year * 12 + date->month);
+    months[0] = months[0] == 0 || month < months[0] ? month : months[0];
+    months[1] = month > months[1] ? month : months[1];
+}
+
 void
 date_observe(struct date_style *style, struct bytes cell)
 {
     struct scan scan = scan_trimmed(cell);
     struct numeric_date numeric;
-    struct moment_date date;
-    uint32_t excluded = 0, possible = 0;
-    if (!scan_numeric(&scan, &numeric) || numeric.separator == '.') {
+    struct moment_date dmy, mdy, ymd;
+    if (!scan_numeric(&scan, &numeric)) {
         return;
     }
-    for (uint32_t order = DATE_DMY; order <= DATE_YMD; order++) {
-        *(arrange(&numeric, (enum date_order)order, &date) ? &possible : &excluded) |= 1U << order;
+    bool is_dmy = arrange(&numeric, DATE_DMY, &dmy), is_mdy = arrange(&numeric, DATE_MDY, &mdy);
+    bool is_ymd = arrange(&numeric, DATE_YMD, &ymd);
+    style->only_dmy += is_dmy && !is_mdy ? 1 : 0;
+    style->only_mdy += is_mdy && !is_dmy ? 1 : 0;
+    if (numeric.separator == '.' || !(is_dmy || is_mdy || is_ymd)) {
+        return;
     }
-    if (possible != 0) {
-        style->excluded |= excluded;
-        style->firsts |= 1U << numeric.numbers[0] % 32;
-        style->lasts |= 1U << numeric.numbers[2] % 32;
+    style->excluded |= (is_dmy ? 0 : 1U << DATE_DMY) | (is_mdy ? 0 : 1U << DATE_MDY) |
+                       (is_ymd ? 0 : 1U << DATE_YMD);
+    style->firsts |= 1U << numeric.numbers[0] % 32;
+    style->lasts |= 1U << numeric.numbers[2] % 32;
+    if (is_dmy && is_ymd) {
+        extend_months(style->dmy_months, &dmy);
+        extend_months(style->ymd_months, &ymd);
     }
 }
 
-/* Returns the orders that the column allows, as bits. Nearly every date such as 22/04/24 could
- * begin with the year. But a column has fewer years than days or months, so the year is not first
- * if the first number has more values than the last one. */
-static uint32_t
-possible_orders(const struct date_style *style)
+/* Nearly every date such as 22/04/24 could begin with the year. But a column usually has fewer
+ * years than days, so the year is not first if the first number has more values than the last one.
+ * Monthly dates such as 24/11/15 and 25/01/15 are an exception: with the year first, they are
+ * closer to each other or more recent, and at most a year ahead. */
+static bool
+may_begin_with_year(const struct date_style *style)
 {
-    bool may_begin_with_year =
-        __builtin_popcount(style->firsts) <= __builtin_popcount(style->lasts);
-    return (1U << DATE_DMY | 1U << DATE_MDY | (may_begin_with_year ? 1U << DATE_YMD : 0)) &
+    if (__builtin_popcount(style->firsts) <= __builtin_popcount(style->lasts)) {
+        return true;
+    }
+    const int32_t *dmy = style->dmy_months, *ymd = style->ymd_months;
+    int64_t next_year = 1971 + clock_wall_us() / SECOND_US / DAY_SECONDS / 365;
+    bool is_closer = ymd[1] - ymd[0] <= dmy[1] - dmy[0], is_more_recent = ymd[0] > dmy[1];
+    return dmy[0] < dmy[1] && (is_closer || is_more_recent) && ymd[1] <= next_year * 12 + 12;
+}
+
+/* Returns the orders that the column allows, as bits. */
+static uint32_t
+possible_orders(const struct date_style *style, char separator)
+{
+    /* With dots, the day is first by default. A date such as 11.23.2024 may be a typing error, so
+     * it does not prove the opposite. It only makes the column ambiguous, unless it is outvoted. */
+    if (separator == '.') {
+        bool is_doubtful = style->only_mdy > 0 && style->only_mdy >= style->only_dmy;
+        return 1U << DATE_DMY | (is_doubtful ? 1U << DATE_MDY : 0);
+    }
+    return (1U << DATE_DMY | 1U << DATE_MDY | (may_begin_with_year(style) ? 1U << DATE_YMD : 0)) &
            ~style->excluded;
 }
 
-/* Returns NULL and the date, or the problem. With dots, the day is first by default. */
+/* Returns NULL and the date, or the problem. */
 static const char *
 resolve(const struct date_style *style, enum date_order order, const struct numeric_date *numeric,
         struct moment_date *date_out)
 {
-    uint32_t orders = order != DATE_DETECT        ? 1U << order
-                      : numeric->separator == '.' ? 1U << DATE_DMY
-                                                  : possible_orders(style);
+    if (order == DATE_DETECT && numeric->separator == '.' &&
+        !arrange(numeric, DATE_DMY, date_out) && arrange(numeric, DATE_MDY, date_out)) {
+        return "does not exist if the day is first; correct it, or add --date-order mdy";
+    }
+    uint32_t orders =
+        order != DATE_DETECT ? 1U << order : possible_orders(style, numeric->separator);
     const char *problem = orders == 0 ? "is in a column that has dates with the day first and "
                                         "dates with the month first; write all in one form"
                                       : "is a day that does not exist";

@@ -72,6 +72,42 @@ records_merge(const struct records *records, struct record *record, uint16_t att
     return agrees;
 }
 
+void
+records_note_term(struct record *record, const struct field *field, struct bytes cell,
+                  struct bytes item_name)
+{
+    if (!field->is_sum || !cell_is_unknown_number(cell)) {
+        return;
+    }
+    if (record->unknown_terms == NULL) {
+        record->unknown_terms = json_array();
+    }
+    json_add(record->unknown_terms,
+             json_pack("[iIoo]", (int)field->content, (json_int_t)record->line, json_bytes(cell),
+                       json_bytes(item_name)));
+}
+
+void
+records_check_sums(const struct records *records, struct record *record)
+{
+    for (size_t i = 0; i < json_array_size(record->unknown_terms); i++) {
+        int attribute = 0;
+        json_int_t line = 0;
+        const char *cell = NULL, *item = NULL;
+        int failed = json_unpack(json_array_get(record->unknown_terms, i), "[iIss]", &attribute,
+                                 &line, &cell, &item);
+        QO_ASSERT(failed == 0);
+        struct bytes name = machine_attribute_name(records->machine, (uint16_t)attribute);
+        json_t *sum = json_object_getn(record->attributes, (const char *)name.data, name.size);
+        if ((json_is_object(sum) ? json_object_get(sum, item) : sum) != NULL) {
+            (void)record_reject(record,
+                                "the sum `%.*s` is unknown, because line %lld has '%s'; write the "
+                                "number there, or 0",
+                                BYTES_FORMAT(name), (long long)line, cell);
+        }
+    }
+}
+
 /* Returns the first field of the attribute, which must have one. */
 static const struct field *
 find_field(const struct records *records, uint16_t attribute)
@@ -116,8 +152,8 @@ reject_item_column(const struct records *records, struct record *record, uint16_
     buf_free(&remedy);
 }
 
-/* If a column differs between the rows of any order, it describes items. Equal values in it are
- * then a coincidence, and must not count once. */
+/* If a column of numbers differs between the rows of any order, it describes items. Equal numbers
+ * in it are then a coincidence, and must not count once. Other values cannot be meant as a sum. */
 static void
 join_attribute(struct records *records, struct record *record, const char *name, json_t *value,
                uint64_t line)
@@ -125,8 +161,9 @@ join_attribute(struct records *records, struct record *record, const char *name,
     uint16_t attribute = (uint16_t)machine_attribute_find(records->machine, bytes_text(name));
     struct joined_lines *joined = &records->joined[attribute];
     const uint64_t lines[2] = {record->line, line};
+    enum machine_type type = machine_attribute_type(records->machine, attribute);
     bool is_compared = json_object_get(record->attributes, name) != NULL &&
-                       !counts_is_type(machine_attribute_type(records->machine, attribute)) &&
+                       (type == MACHINE_INTEGER || type == MACHINE_NUMBER) &&
                        !columns_is_sum(&records->columns, attribute);
     bool agrees = records_merge(records, record, attribute, value);
     uint64_t *first = agrees ? joined->equal : joined->different;
@@ -192,6 +229,16 @@ records_join(struct records *records, struct record *record, struct record *more
     QO_PRE(record->id != NULL && more->id != NULL && strcmp(record->id, more->id) == 0);
     if (more->problem != NULL) {
         (void)record_reject(record, "line %llu of the same order: %s", next, more->problem);
+    }
+    if (!records->is_export && cell_is_placeholder(bytes_text(record->id))) {
+        (void)record_reject(record,
+                            "lines %llu and %llu have '%s' in place of an id; add their ids", line,
+                            next, record->id);
+    }
+    if (record->unknown_terms == NULL) {
+        record->unknown_terms = json_incref(more->unknown_terms);
+    } else {
+        (void)json_array_extend(record->unknown_terms, more->unknown_terms);
     }
     if (record->rows == NULL) {
         record->rows = json_array();

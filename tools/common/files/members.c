@@ -37,28 +37,137 @@ static void
 visit_path(const struct columns *columns, json_t *object, struct field field,
            struct visitor visitor)
 {
-    const char *path = columns->names[field.source], *key = NULL, *name_key = NULL;
+    const char *path = columns->names[field.source], *key = NULL;
     json_t *parents = find_parents(object, path, &key);
-    json_t *name_parents =
-        field.has_name ? find_parents(object, columns->names[field.name_source], &name_key) : NULL;
     for (size_t i = 0; i < json_array_size(parents); i++) {
-        json_t *parent = json_array_get(parents, i);
         const struct member member = {.key = path,
                                       .field = field,
-                                      .value = json_object_get(parent, key),
-                                      .item_name = json_array_get(name_parents, i) == parent
-                                                       ? json_object_get(parent, name_key)
-                                                       : NULL,
+                                      .value = json_object_get(json_array_get(parents, i), key),
                                       .is_nested = key != path,
-                                      .is_repeated = json_array_size(parents) > 1 &&
-                                                     !field.has_name && !field.is_sum};
+                                      .is_repeated = json_array_size(parents) > 1};
         if (member.value != NULL) {
             visitor.visit(visitor.context, &member);
         }
     }
     json_decref(parents);
-    json_decref(name_parents);
 }
+
+/* -- Item maps ------------------------------------------------------------------------------- */
+
+/* The visit of one item map in one order. */
+struct walk {
+    const struct columns *columns;
+    json_t *order;
+    struct visitor visitor;
+    bool reports_drops; /* This is the first map with its path of names. */
+};
+
+/* Returns the size of the path to the items of a map with names, including its last dot. */
+static size_t
+items_path_size(const struct walk *walk, const struct field *field)
+{
+    const char *path = walk->columns->names[field->source];
+    const char *name_path = walk->columns->names[field->name_source];
+    size_t size = 0;
+    if (json_object_get(walk->order, path) != NULL ||
+        json_object_get(walk->order, name_path) != NULL) {
+        return 0;
+    }
+    for (size_t i = 0; path[i] != '\0' && path[i] == name_path[i]; i++) {
+        size = path[i] == '.' ? i + 1 : size;
+    }
+    return size;
+}
+
+static bool
+is_name(json_t *value)
+{
+    return json_is_number(value) || json_string_length(value) > 0;
+}
+
+/* Returns the value at `path` in an item, or NULL. Prefers a value that can be a name. */
+static json_t *
+find_name(json_t *item, const char *path, bool *has_several_out)
+{
+    const char *key = NULL;
+    json_t *parents = item != NULL ? find_parents(item, path, &key) : NULL, *name = NULL;
+    *has_several_out = false;
+    for (size_t i = 0; i < json_array_size(parents); i++) {
+        json_t *value = json_object_get(json_array_get(parents, i), key);
+        if (!is_name(name)) {
+            name = value;
+        } else if (is_name(value) && !json_equal(name, value)) {
+            *has_several_out = true;
+        }
+    }
+    json_decref(parents);
+    return name;
+}
+
+/* Returns whether `node`, to which the first `at` bytes of `path` lead, is an item that a map with
+ * `[sku?]` excludes. */
+static bool
+is_excluded(const struct walk *walk, json_t *node, const char *path, size_t at)
+{
+    for (uint32_t i = 0; i < walk->columns->items_count; i++) {
+        const struct field *field = &walk->columns->items[i];
+        const char *name_path = walk->columns->names[field->name_source];
+        bool unused = false;
+        if (field->skips_unnamed && items_path_size(walk, field) == at &&
+            strncmp(path, name_path, at) == 0 &&
+            !is_name(find_name(node, name_path + at, &unused))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Follows the path `member.key` from its byte `at`, where it has reached `node`. Continues if
+ * `node` is NULL, so that a missing value is visited too. Recurses once for each dot. */
+static void
+follow_path(const struct walk *walk, json_t *node, size_t at, struct member member)
+{
+    member.is_excluded = member.is_excluded || is_excluded(walk, node, member.key, at);
+    if (member.field.has_name && at == items_path_size(walk, &member.field)) {
+        member.item_name = find_name(node, walk->columns->names[member.field.name_source] + at,
+                                     &member.has_several_names);
+        member.is_dropped = walk->reports_drops && !is_name(member.item_name) && node != NULL &&
+                            !json_is_null(node) && (at > 0 || member.is_excluded);
+    }
+    const char *rest = member.key + at, *dot = strchr(rest, '.');
+    member.value = json_object_get(node, rest);
+    if (member.value != NULL || dot == NULL) {
+        member.is_nested = at > 0;
+        /* Otherwise the order is rejected, because its item has a number but no name. */
+        member.is_dropped &=
+            member.is_excluded || member.value == NULL || json_is_null(member.value);
+        walk->visitor.visit(walk->visitor.context, &member);
+        return;
+    }
+    json_t *child = json_object_getn(node, rest, (size_t)(dot - rest));
+    for (size_t i = 0; i == 0 || i < json_array_size(child); i++) {
+        follow_path(walk, json_is_array(child) ? json_array_get(child, i) : child,
+                    (size_t)(dot + 1 - member.key), member);
+        member.is_dropped = false;
+    }
+}
+
+static void
+visit_item_map(const struct columns *columns, json_t *object, uint32_t index,
+               struct visitor visitor)
+{
+    const struct field *field = &columns->items[index];
+    struct walk walk = {columns, object, visitor, true};
+    for (uint32_t i = 0; i < index; i++) {
+        if (columns->items[i].has_name && columns->items[i].name_source == field->name_source) {
+            walk.reports_drops = false;
+        }
+    }
+    follow_path(&walk, object, 0,
+                (struct member){.key = columns->names[field->source], .field = *field});
+}
+
+/* -- Objects --------------------------------------------------------------------------------- */
 
 static void
 visit_keys(const struct columns *columns, json_t *object, bool is_inner, struct visitor visitor)
@@ -96,6 +205,6 @@ members_visit(const struct columns *columns, json_t *object,
         }
     }
     for (uint32_t i = 0; i < columns->items_count; i++) {
-        visit_path(columns, object, columns->items[i], visitor);
+        visit_item_map(columns, object, i, visitor);
     }
 }

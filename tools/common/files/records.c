@@ -24,6 +24,7 @@ record_release(struct record *record)
     json_decref(record->source);
     json_decref(record->rows);
     json_decref(record->lines);
+    json_decref(record->unknown_terms);
     *record = (struct record){.line = 0};
 }
 
@@ -189,21 +190,6 @@ set_field(const struct records *records, struct record *record, int32_t content,
 
 /* -- Rows and objects ------------------------------------------------------------------------ */
 
-/* Returns whether the row has no name for a map such as `Qty=goods[SKU?]`. It is then not an item,
- * and is not part of any sum. */
-static bool
-is_unnamed(const struct layout *layout, const struct csv_row *row)
-{
-    for (uint32_t i = 0; i < layout->count; i++) {
-        const struct field *field = &layout->fields[i];
-        if (field->skips_unnamed &&
-            row_cell(layout, row, field->name_source, COLUMN_ID).size == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 read_row(const struct records *records, struct record *record, const struct csv_row *row)
 {
@@ -216,7 +202,8 @@ read_row(const struct records *records, struct record *record, const struct csv_
                  json_stringn_nocheck((const char *)row->cells[i].data, row->cells[i].size));
     }
     const struct layout *layout = &records->layout;
-    uint32_t count = is_unnamed(layout, row) ? csv_columns_count(records->csv) : layout->count;
+    uint32_t count =
+        row_find_unnamed(layout, row) != NULL ? csv_columns_count(records->csv) : layout->count;
     for (uint32_t i = 0; i < count; i++) {
         const struct field *field = &layout->fields[i];
         /* The id of a malformed row is read, so that the other rows of its order are rejected
@@ -231,6 +218,8 @@ read_row(const struct records *records, struct record *record, const struct csv_
                                     ? row_cell(layout, row, field->name_source, COLUMN_ID)
                                     : bytes_text("");
             records_read_cell(records, record, i, cell, value_from_sheet(name));
+            records_note_term(record, field, value_from_sheet(row->cells[field->source]),
+                              value_from_sheet(name));
         } else if (cell.size > 0) {
             set_field(records, record, field->content, value_from_sheet(cell));
         }
@@ -256,6 +245,9 @@ read_member(void *context, const struct member *member)
         (void)record_reject(record,
                             "`%s` has a value for each item; add them up with += in its --map",
                             member->key);
+    } else if (member->has_several_names) {
+        (void)record_reject(record, "an item has several values of `%s`; map a path that has one",
+                            records->columns.names[member->field.name_source]);
     } else if (content >= 0) {
         records_read_member(records, record, member);
     } else if (json_is_null(value) || content == COLUMN_IGNORED || content == COLUMN_UNKNOWN) {
@@ -362,6 +354,7 @@ skips_row(const struct records *records, const struct csv_row *row, enum row_rol
     const char *what = row->line == survey->units_line                          ? "a row of units"
                        : row->line == survey->totals_line || role == ROW_TOTALS ? "a row of totals"
                        : role == ROW_HEADER ? "a repeated header"
+                       : role == ROW_RULE   ? "a separating line"
                        : role == ROW_FOOTER ? "a footer"
                                             : NULL;
     if (what != NULL && !records->is_comparing) {
@@ -439,14 +432,20 @@ records_collect_distant_rows(struct records *records)
 {
     struct record row, next = {.id = NULL};
     size_t size = 0;
-    bool follows_missing_id = false;
+    bool follows_missing_id = false, follows_error = false;
+    char last_id[QO_ID_MAX + 1] = ""; /* The last id that is not the error of a formula. */
     records->is_comparing = true;
     records->distant_rows = json_object();
     for (bool has_next = read_next(records, &next); has_next;) {
         row = next;
         has_next = read_next(records, &next);
-        if (follows_missing_id || (has_next && next.id == NULL)) {
+        bool surrounds_error = follows_error && row.id != NULL && strcmp(row.id, last_id) == 0;
+        if (follows_missing_id || surrounds_error || (has_next && next.id == NULL)) {
             (void)record_reject(&row, "%s", adjacent_problem);
+        }
+        follows_error = row.id != NULL && cell_is_error(bytes_text(row.id));
+        if (row.id != NULL && !follows_error) {
+            (void)snprintf(last_id, sizeof last_id, "%s", row.id);
         }
         if (size <= DISTANT_SIZE_MAX && is_distant(records, &row)) {
             size += keep_distant_row(records, &row);
@@ -573,6 +572,7 @@ records_next(struct records *records, struct record *record_out)
         (void)record_reject(record_out, "the %s is missing", records->columns.id_name);
     }
     compare_times(record_out);
+    records_check_sums(records, record_out);
     if (record_out->state < 0 && state != NULL) {
         set_state(records, record_out, bytes_text(state));
     }
@@ -718,6 +718,7 @@ survey_items(struct records *records)
         }
     }
     records_report_ignored(records, "keys", buf_bytes(&names));
+    records_report_missing_values(records, survey);
     buf_free(&names);
     return true;
 }

@@ -70,6 +70,11 @@ void records_read_cell(const struct records *records, struct record *record, uin
                        struct bytes cell, struct bytes item_name);
 void records_read_member(const struct records *records, struct record *record,
                          const struct member *member);
+/* Remembers a cell such as n/a if its field is added up. */
+void records_note_term(struct record *record, const struct field *field, struct bytes cell,
+                       struct bytes item_name);
+/* Rejects a complete order if one of its sums has both numbers and such a cell. */
+void records_check_sums(const struct records *records, struct record *record);
 /* Reads a time for an attribute, COLUMN_CREATED or COLUMN_ENTERED. */
 bool records_read_time(const struct records *records, int32_t content, struct bytes text,
                        int64_t *us_out, struct time_day *day_out, char why[TIME_WHY_SIZE]);
@@ -87,6 +92,8 @@ void records_compare_rows(struct records *records);
 void records_put_sum_map(const struct records *records, uint16_t attribute, struct buf *out);
 /* Prints the names of ignored columns or keys. `word` is "columns" or "keys". */
 void records_report_ignored(const struct records *records, const char *word, struct bytes names);
+/* Prints the missing values and the items without a name that the survey has found. */
+void records_report_missing_values(const struct records *records, const struct survey *survey);
 /* Returns false, after printing the problem, if a --map names a column or key that is missing.
  * `is_present` has an element for each name of a map (columns.h). */
 bool records_check_maps(const struct records *records, const char *word, const bool *is_present);

@@ -25,15 +25,81 @@ drop_start(struct bytes text, const char *start)
 /* -- Cells ----------------------------------------------------------------------------------- */
 
 static bool
-is_null_word(struct bytes cell)
+is_one_of(struct bytes cell, const char *const *words, size_t count)
 {
-    static const char *const words[] = {"NULL", "null", "\\N", "#N/A", "NaN"};
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (bytes_equal(cell, bytes_text(words[i]))) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+is_null_word(struct bytes cell)
+{
+    static const char *const words[] = {"NULL", "null", "\\N", "#N/A", "NaN"};
+    return is_one_of(cell, words, sizeof words / sizeof words[0]);
+}
+
+bool
+cell_is_error(struct bytes cell)
+{
+    /* The errors that do not end with ! or ?: #N/A in several languages, and a narrow column. */
+    static const char *const words[] = {"#N/A", "#NV", "#N/D", "#N/B", "#N/DISP"};
+    if (is_one_of(cell, words, sizeof words / sizeof words[0]) || begins_with(cell, "####") ||
+        (cell.size == sizeof "Err:502" - 1 && begins_with(cell, "Err:5"))) {
+        return true;
+    }
+    if (cell.size < 4 || cell.data[0] != '#' || cell.data[1] < 'A' ||
+        memchr("!?", cell.data[cell.size - 1], 2) == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < cell.size; i++) {
+        if (cell.data[i] >= 'a' && cell.data[i] <= 'z') {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns whether the cell has only characters with which programs draw lines. */
+static bool
+has_only_strokes(struct bytes cell)
+{
+    for (size_t at = 0; at < cell.size; at++) {
+        struct bytes rest = bytes_make(cell.data + at, cell.size - at);
+        /* Box-drawing characters, and the two long dashes. */
+        if (begins_with(rest, "\xe2\x94") || begins_with(rest, "\xe2\x95") ||
+            begins_with(rest, "\xe2\x80\x93") || begins_with(rest, "\xe2\x80\x94")) {
+            at += 2;
+        } else if (memchr("-=_~*+:| ", cell.data[at], 9) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+cell_is_rule(struct bytes cell)
+{
+    return (cell.size >= 3 || begins_with(cell, "-")) && has_only_strokes(cell);
+}
+
+bool
+cell_is_placeholder(struct bytes cell)
+{
+    /* Case and punctuation are ignored, as in (null) or N/A. */
+    static const char *const words[] = {"null", "none", "nan", "na", "undefined"};
+    return cell_is_error(cell) || (cell.size > 2 && cell.size < 10 && cell.data[0] != '\'' &&
+                                   csv_find_name(cell, words, sizeof words / sizeof words[0]) >= 0);
+}
+
+bool
+cell_is_unknown_number(struct bytes cell)
+{
+    static const char *const words[] = {"na", "nan", "ka"};
+    return cell.size < 8 && csv_find_name(cell, words, sizeof words / sizeof words[0]) >= 0;
 }
 
 static bool
@@ -81,6 +147,33 @@ row_cell(const struct layout *layout, const struct csv_row *row, uint32_t column
 }
 
 /* -- Rows ------------------------------------------------------------------------------------ */
+
+const struct field *
+row_find_unnamed(const struct layout *layout, const struct csv_row *row)
+{
+    for (uint32_t i = 0; i < layout->count; i++) {
+        const struct field *field = &layout->fields[i];
+        if (field->skips_unnamed &&
+            row_cell(layout, row, field->name_source, COLUMN_ID).size == 0) {
+            return field;
+        }
+    }
+    return NULL;
+}
+
+static bool
+is_rule(const struct csv_row *row)
+{
+    size_t size = 0;
+    for (uint32_t i = 0; i < row->count; i++) {
+        struct bytes cell = value_from_sheet(row->cells[i]);
+        if (!has_only_strokes(cell)) {
+            return false;
+        }
+        size += cell.size;
+    }
+    return size >= 3;
+}
 
 static bool
 is_total_word(struct bytes cell)
@@ -160,16 +253,18 @@ header_role(const struct csv *csv, const struct csv_row *row, uint32_t id_column
     return is_header ? ROW_OTHER_HEADER : ROW_ORDER;
 }
 
-/* Recognises the two lines that end eBay's reports. */
+/* Recognises the two lines that end eBay's reports, and `(3 rows)` below the result of a query. */
 static bool
 is_footer(const struct csv_row *row)
 {
     const struct bytes first = row->cells[0];
     const uint8_t *space = memchr(first.data, ' ', first.size);
-    return begins_with(first, "Seller ID :") ||
-           (space != NULL &&
-            begins_with(bytes_make(space, first.size - (size_t)(space - first.data)),
-                        " record(s) downloaded")) ||
+    const struct bytes rest = space != NULL
+                                  ? bytes_make(space, first.size - (size_t)(space - first.data))
+                                  : bytes_text("");
+    static const char *const counts[] = {" row)", " rows)", " row affected)", " rows affected)"};
+    return begins_with(first, "Seller ID :") || begins_with(rest, " record(s) downloaded") ||
+           (begins_with(first, "(") && is_one_of(rest, counts, sizeof counts / sizeof counts[0])) ||
            (row->count > 1 && begins_with(row->cells[1], "record(s) downloaded"));
 }
 
@@ -217,6 +312,9 @@ row_role(const struct layout *layout, const struct csv *csv, const struct csv_ro
         id_column++;
     }
     *has_details_out = false;
+    if (is_rule(row)) {
+        return ROW_RULE;
+    }
     enum row_role role = is_footer(row) ? ROW_FOOTER : header_role(csv, row, id_column);
     if (role == ROW_OTHER_HEADER && layout->is_exact &&
         !is_title(csv, 2, row->cells[2])) { /* An exported order may have the id `id`. */

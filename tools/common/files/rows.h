@@ -30,6 +30,7 @@ enum row_role {
     ROW_HEADER,          /* The header again, as in two files that were concatenated. */
     ROW_OTHER_HEADER,    /* A header with other columns, or in another sequence. */
     ROW_FOOTER,
+    ROW_RULE, /* Only dashes or the like. */
 };
 
 /* `has_details_out` is set if the row has more than an id and numbers. */
@@ -40,5 +41,20 @@ enum row_role row_role(const struct layout *layout, const struct csv *csv,
  * ="01067"). Returns an empty cell for a database's NULL. `content` is that of the column. */
 struct bytes row_cell(const struct layout *layout, const struct csv_row *row, uint32_t column,
                       int32_t content);
+
+/* If the row has no name for a map such as `Qty=goods[SKU?]`, returns the field of this map, and
+ * otherwise NULL. Such a row is not an item, and is not part of any sum. */
+const struct field *row_find_unnamed(const struct layout *layout, const struct csv_row *row);
+
+/* Returns whether the cell is the error of a formula, such as #REF! or #BEZUG!. */
+bool cell_is_error(struct bytes cell);
+/* Returns whether the cell is a line such as `---`. */
+bool cell_is_rule(struct bytes cell);
+/* Returns whether a program may have written the cell in place of a missing value. Unlike NULL,
+ * such a cell may also be a real string. */
+bool cell_is_placeholder(struct bytes cell);
+/* Returns whether the cell stands for a number that is not known, as `n/a` does. A dash, `none` and
+ * NULL often stand for 0. */
+bool cell_is_unknown_number(struct bytes cell);
 
 #endif

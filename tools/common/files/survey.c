@@ -234,32 +234,57 @@ survey_similar_value(const struct survey *survey, uint32_t column, struct bytes 
 
 /* -- The table ------------------------------------------------------------------------------- */
 
-/* Returns whether a program may have written the cell in place of a missing value. Unlike NULL,
- * such a cell may also be a real string. Case and punctuation are ignored, as in (null) or N/A. */
-static bool
-is_placeholder(struct bytes cell)
+static void
+count_gap(struct survey_gaps *gaps, uint32_t source, uint64_t line)
 {
-    static const char *const words[] = {"null", "none", "nan", "na", "undefined"};
-    static const char *const errors[] = {"ref", "value", "name", "div0", "num"};
-    return cell.size > 2 && cell.size < 10 && cell.data[0] != '\'' &&
-           (csv_find_name(cell, words, sizeof words / sizeof words[0]) >= 0 ||
-            (cell.data[0] == '#' &&
-             csv_find_name(cell, errors, sizeof errors / sizeof errors[0]) >= 0));
+    if (gaps->count++ == 0) {
+        gaps->line = line;
+        gaps->source = source;
+    }
+}
+
+/* Returns whether the cell adds nothing to a sum. Its order is still imported. */
+static bool
+is_empty_term(struct bytes cell)
+{
+    return cell.size == 0 || (amount_is_missing(cell) && !cell_is_unknown_number(cell));
+}
+
+static void
+observe_placeholder(struct survey *survey, const struct layout *layout, const struct field *field,
+                    const struct csv_row *row)
+{
+    uint32_t column = field->has_name ? field->name_source : field->source;
+    struct bytes cell = row->cells[column];
+    /* Errors in place of ids and names are rejected, not stored. */
+    bool is_stored = field->has_name || field->content == COLUMN_ID
+                         ? !cell_is_error(cell)
+                         : field->content >= 0 &&
+                               machine_attribute_type(layout->machine, (uint16_t)field->content) ==
+                                   MACHINE_STRING;
+    if (is_stored && !layout->is_exact && cell_is_placeholder(cell) &&
+        row_cell(layout, row, column, COLUMN_ID).size > 0) {
+        remember(&survey->placeholder, cell, row->line);
+    }
 }
 
 static void
 observe_row(struct survey *survey, const struct layout *layout, const struct csv_row *row)
 {
+    const struct field *unnamed = row_find_unnamed(layout, row);
+    if (unnamed != NULL) {
+        count_gap(&survey->unnamed_items, unnamed->name_source, row->line);
+    }
     for (uint32_t i = 0; i < layout->count; i++) {
         const struct field *field = &layout->fields[i];
         if (field->content == COLUMN_IGNORED) {
             continue;
         }
         struct bytes cell = row_cell(layout, row, field->source, field->content);
-        if (field->content >= 0 && !layout->is_exact && cell.size > 0 &&
-            machine_attribute_type(layout->machine, (uint16_t)field->content) == MACHINE_STRING &&
-            is_placeholder(row->cells[field->source])) {
-            remember(&survey->placeholder, cell, row->line);
+        observe_placeholder(survey, layout, field, row);
+        if (field->is_sum && unnamed == NULL && is_empty_term(value_from_sheet(cell)) &&
+            !cell_is_unknown_number(row->cells[field->source])) {
+            count_gap(&survey->empty_terms, field->source, row->line);
         }
         if (cell.size == 0 && row->cells[field->source].size > 0) {
             survey->null_line = survey->null_line != 0 ? survey->null_line : row->line;
@@ -285,7 +310,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
         enum row_role role = row_role(layout, csv, &row, &is_detailed);
         survey->header_line = role == ROW_OTHER_HEADER ? row.line : 0;
         survey->has_repeated_header = survey->has_repeated_header || role == ROW_HEADER;
-        if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER) {
+        if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER || role == ROW_RULE) {
             continue;
         }
         for (uint32_t i = 0; i < layout->count; i++) {
@@ -381,6 +406,19 @@ observe_json_number(struct observer *observer, const struct member *member)
 }
 
 static void
+observe_json_gaps(struct survey *survey, const struct member *member, uint64_t line)
+{
+    const char *text = json_string_value(member->value);
+    bool is_empty = text != NULL ? is_empty_term(bytes_text(text))
+                                 : member->value == NULL || json_is_null(member->value);
+    if (member->is_dropped) {
+        count_gap(&survey->unnamed_items, member->field.name_source, line);
+    } else if (member->field.is_sum && !member->is_excluded && is_empty) {
+        count_gap(&survey->empty_terms, member->field.source, line);
+    }
+}
+
+static void
 observe_member(void *context, const struct member *member)
 {
     struct observer *observer = context;
@@ -388,18 +426,21 @@ observe_member(void *context, const struct member *member)
     const struct machine *machine = observer->columns->machine;
     json_t *keys =
         member->field.content == COLUMN_UNKNOWN ? survey->unknown_keys : survey->known_keys;
-    if (json_object_size(keys) < CSV_COLUMNS_MAX) {
+    if (member->value != NULL && json_object_size(keys) < CSV_COLUMNS_MAX) {
         (void)json_object_set_new(keys, member->key, json_null());
     }
     if (member->item_name != NULL) {
         (void)json_object_set_new(keys, observer->columns->names[member->field.name_source],
                                   json_null());
     }
+    observe_json_gaps(survey, member, observer->item.line);
+    const char *text = json_string_value(member->value);
     if (field_is_number(machine, &member->field)) {
         observe_json_number(observer, member);
-    } else if (field_is_time(machine, &member->field) && json_is_string(member->value)) {
-        date_observe(&survey->dates[member->field.content - COLUMN_ENTERED],
-                     bytes_text(json_string_value(member->value)));
+    } else if (field_is_time(machine, &member->field) && text != NULL) {
+        date_observe(&survey->dates[member->field.content - COLUMN_ENTERED], bytes_text(text));
+    } else if (member->field.content >= 0 && text != NULL && cell_is_error(bytes_text(text))) {
+        remember(&survey->placeholder, bytes_text(text), observer->item.line);
     }
 }
 

@@ -41,6 +41,13 @@ struct survey_currencies {
     char names[2][AMOUNT_CURRENCY_SIZE];
 };
 
+/* Rows or JSON items in which a column or key has no value. */
+struct survey_gaps {
+    uint64_t count;
+    uint64_t line;   /* Of the first one. */
+    uint32_t source; /* The column or key of the first one, as in `struct field`. */
+};
+
 struct survey {
     struct amount_style style;
     /* The first cell with decimals in each column. The first array is valid if the table has
@@ -53,8 +60,10 @@ struct survey {
         dates[(int)QO_DECLARED_ATTRIBUTES_MAX - COLUMN_ENTERED]; /* See survey_dates(). */
     /* The lines of the rows described above, and of the first NULL. 0 if there is no such line. */
     uint64_t units_line, totals_line, header_line, null_line;
-    /* The first cell such as None or #REF! in a column of strings. */
+    /* The first cell such as None or #REF! in a column of strings, ids or names of items. */
     struct survey_decimals placeholder;
+    struct survey_gaps unnamed_items,
+        empty_terms;          /* `empty_terms`: in a column that is added up. */
     bool has_joins;           /* An order has several adjacent rows. */
     bool has_repeated_header; /* The table consists of several files. */
     /* For JSON, as the keys of objects: the unknown keys, and the keys and paths of the others. */

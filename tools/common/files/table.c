@@ -282,9 +282,34 @@ report_lines_above(const struct records *records)
     }
 }
 
-static void
-report_missing_values(const struct survey *survey)
+/* Returns the name of a column or key. */
+static struct bytes
+source_name(const struct records *records, uint32_t source)
 {
+    return records->csv != NULL ? csv_title(records->csv, source)
+                                : bytes_text(records->columns.names[source]);
+}
+
+void
+records_report_missing_values(const struct records *records, const struct survey *survey)
+{
+    const struct survey_gaps *unnamed = &survey->unnamed_items, *empty = &survey->empty_terms;
+    if (unnamed->count > 0) {
+        fprintf(
+            stderr,
+            "Ignoring the item%s of %llu %s%s without '%.*s', first in line %llu. To import all "
+            "items, add the names or map another %s.\n",
+            unnamed->count == 1 ? "" : "s", (unsigned long long)unnamed->count,
+            records->csv != NULL ? "row" : "object", unnamed->count == 1 ? "" : "s",
+            BYTES_FORMAT(source_name(records, unnamed->source)), (unsigned long long)unnamed->line,
+            records->csv != NULL ? "column" : "key");
+    }
+    if (empty->count > 0) {
+        fprintf(stderr,
+                "Adding nothing to sums for %llu missing number%s, first '%.*s' in line %llu.\n",
+                (unsigned long long)empty->count, empty->count == 1 ? "" : "s",
+                BYTES_FORMAT(source_name(records, empty->source)), (unsigned long long)empty->line);
+    }
     if (survey->null_line != 0) {
         fprintf(stderr,
                 "Reading cells such as NULL as empty, first in line %llu. To store this "
@@ -323,7 +348,7 @@ survey_table(struct records *records)
         return false;
     }
     report_added_decimals(records);
-    report_missing_values(survey);
+    records_report_missing_values(records, survey);
     char mark = records->options->decimal_mark;
     if (mark != '\0') {
         survey->style = (struct amount_style){.has_points = mark == '.', .has_commas = mark == ','};

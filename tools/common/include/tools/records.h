@@ -59,6 +59,7 @@ struct record {
     json_t *source;                 /* The record as read: a list of cells, or an object. */
     json_t *rows;                   /* Further rows of the same order, or NULL. */
     json_t *lines;                  /* If `rows` is set, maps each row's text to its line. */
+    json_t *unknown_terms;          /* Cells such as n/a in sums, or NULL. */
     char *problem;                  /* A phrase without a full stop; NULL if the record is valid. */
 
     /* The calendar dates of `created_us` and `entered_us` as written in the file, ignoring any

@@ -162,7 +162,7 @@ start_join(struct node *node, struct request *request, const struct wire_request
     QO_PRE(wire->address.size < sizeof address);
     memcpy(address, wire->address.data, wire->address.size);
     address[wire->address.size] = '\0';
-    if (members_reject_below_level(node, request)) {
+    if (members_reject_if_fixed(node, request)) {
         return;
     }
     const char *fault = find_join_fault(node, wire, address, why);

@@ -494,8 +494,15 @@ goals_equal(const struct goal *a, const struct goal *b)
 }
 
 bool
-members_reject_below_level(struct node *node, struct request *request)
+members_reject_if_fixed(struct node *node, struct request *request)
 {
+    if (node->options.is_temporary) {
+        request_refuse_field(node, request, "address",
+                             "This node runs with --temporary: it does not sync, and deletes its "
+                             "data when it ends. It cannot have other members: create a cluster "
+                             "with `quorderd init`.");
+        return true;
+    }
     if (node->view->level >= LEVEL_4) {
         return false;
     }
@@ -636,7 +643,7 @@ start_change(struct node *node, struct request *request, const struct wire_reque
 {
     struct members *members = node->members;
     struct goal goal;
-    if (members_reject_below_level(node, request) || !parse_goal(node, request, wire, &goal)) {
+    if (members_reject_if_fixed(node, request) || !parse_goal(node, request, wire, &goal)) {
         return;
     }
     goal.client = find_client(node, request, wire);

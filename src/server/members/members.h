@@ -47,8 +47,8 @@ bool members_id_is_stored(struct node *node, uint32_t id);
  * members that abstain confirm nothing. So if two of four voters abstained, neither abstention
  * would ever end. */
 bool members_may_vote(struct node *node, uint32_t id);
-/* If the cluster's level is too low for changes of members, rejects the request and returns true.
- */
-bool members_reject_below_level(struct node *node, struct request *request);
+/* If the members cannot be changed, because the node is temporary or the cluster's level is too
+ * low, rejects the request and returns true. */
+bool members_reject_if_fixed(struct node *node, struct request *request);
 
 #endif

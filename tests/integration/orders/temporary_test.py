@@ -91,6 +91,19 @@ class Process(unittest.TestCase):
         self.assertEqual(process.wait(HANG), 0)
         self.assertEqual(self.start()[1].address, connection.address)
 
+    def test_it_gets_no_other_members(self):
+        connection = self.start("--temporary")[1]
+        address = f"127.0.0.1:{quorder.reserve_ports()}"
+        done = subprocess.run([QUORDERD, "join", "--data", "real", "--listen", address, "--from",
+                               connection.address], capture_output=True, text=True, cwd=self.directory,
+                              timeout=HANG, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("runs with --temporary", done.stderr)
+        for action in "replace", "move":
+            with self.assertRaisesRegex(Refused, "runs with --temporary"):
+                connection.call("member.change", action=action, id=1, address=address)
+        self.assertEqual(len(connection.call("cluster.status")["members"]), 1)
+
     def test_invalid_command_lines(self):
         for words, text in ((["--temporary"], "--temporary needs --dev"),
                             ([*DEV, "--temporary", "--data", "x"], "excludes --data"),

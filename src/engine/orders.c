@@ -82,9 +82,10 @@ engine_orders(struct engine *engine)
             if (number >= last) {
                 /* A state has the same number in all versions of its machine. States with numbers
                  * below `last` were already counted with an earlier version. */
-                tally_add(engine->orders, definition,
-                          machine_state_name(definition->machine, state), NULL,
-                          store_state_count(engine->store, definition->machine_number, number));
+                tally_add(
+                    engine->orders, definition, machine_state_name(definition->machine, state),
+                    NULL,
+                    (double)store_state_count(engine->store, definition->machine_number, number));
                 *states = number + 1u > *states ? number + 1u : *states;
             }
         }

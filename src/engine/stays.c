@@ -19,7 +19,7 @@ stays_add(struct stays *stays, const struct definition *definition, uint16_t sta
     }
     QO_PRE(state < machine_state_count(definition->machine));
     (*states)[state].count++;
-    (*states)[state].sum_us += stayed_us;
+    (*states)[state].sum_us += (double)stayed_us;
 }
 
 void
@@ -34,7 +34,7 @@ stays_tally(const struct stays *stays, const struct registry *registry, struct t
             const struct stay stay = states == NULL ? (struct stay){0} : states[state];
             if (!machine_state_final(machine, state) || stay.count > 0) {
                 struct bytes name = machine_state_name(machine, state);
-                tally_add(tally, definition, name, ENGINE_STAYS_COUNT, (int64_t)stay.count);
+                tally_add(tally, definition, name, ENGINE_STAYS_COUNT, (double)stay.count);
                 tally_add(tally, definition, name, ENGINE_STAYS_US, stay.sum_us);
             }
         }

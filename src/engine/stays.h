@@ -19,7 +19,7 @@
 
 struct stay {
     uint64_t count;
-    int64_t sum_us;
+    double sum_us; /* An int64_t would overflow after 300,000 stays of a year. */
 };
 
 /* A zeroed struct is valid: no order was counted. */

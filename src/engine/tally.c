@@ -38,7 +38,7 @@ is_row_of(const struct tally_row *row, const struct tally_row *wanted)
 
 void
 tally_add(struct tally *tally, const struct definition *definition, struct bytes name,
-          const char *result, int64_t more)
+          const char *result, double more)
 {
     const struct tally_row wanted = {definition->machine_number, machine_name(definition->machine),
                                      name, result, more};

@@ -54,8 +54,8 @@ add_resource(struct resource_sum *sum, const struct resource_kind *kind, struct 
         qo_fatal(FATAL_CORRUPT, "store: the record of a resource does not decode");
     }
     int64_t free = record.capacity - record.held;
-    sum->held += record.held;
-    sum->free += free > 0 ? free : 0;
+    sum->held += (double)record.held;
+    sum->free += free > 0 ? (double)free : 0;
     sum->exhausted += free > 0 ? 0 : 1;
 }
 

@@ -18,9 +18,10 @@
 
 struct resource_sums;
 
+/* One resource may have 2^53 units, so their sum may exceed every integer type. */
 struct resource_sum {
-    int64_t held;
-    int64_t free;       /* Free units. Omits unused resources with the default capacity. */
+    double held;
+    double free;        /* Free units. Omits unused resources with the default capacity. */
     uint64_t exhausted; /* The number of resources without a free unit. */
 };
 

@@ -158,7 +158,7 @@ sample_tally(const struct metrics_sources *r, const struct tally *tally, const c
         if (row->result != NULL) {
             append_line(r->out, ",result=\"%s\"", row->result);
         }
-        append_line(r->out, "} %" PRId64 "\n", row->sum);
+        append_line(r->out, "} %.0f\n", row->sum);
     }
 }
 
@@ -174,7 +174,7 @@ sample_stays(const struct metrics_sources *r)
         bool counts = row->result == ENGINE_STAYS_COUNT;
         append_line(r->out, "quorder_%s_%s{machine=\"%.*s\",state=\"%.*s\"} %.*f\n", r->name,
                     counts ? "count" : "sum", BYTES_FORMAT(row->machine), BYTES_FORMAT(row->name),
-                    counts ? 0 : 6, (double)row->sum * (counts ? 1 : 1e-6));
+                    counts ? 0 : 6, row->sum * (counts ? 1 : 1e-6));
     }
 }
 
@@ -187,10 +187,10 @@ sample_resources(const struct metrics_sources *r, enum resource_value value)
     uint32_t kinds = 0;
     const struct resource_sum *sums = resource_sums_get(r->node->resource_sums, &kinds);
     for (uint32_t i = 0; i < kinds; i++) {
-        int64_t number = value == RESOURCES_HELD   ? sums[i].held
-                         : value == RESOURCES_FREE ? sums[i].free
-                                                   : (int64_t)sums[i].exhausted;
-        append_line(r->out, "quorder_%s{kind=\"%.*s\"} %" PRId64 "\n", r->name,
+        double number = value == RESOURCES_HELD   ? sums[i].held
+                        : value == RESOURCES_FREE ? sums[i].free
+                                                  : (double)sums[i].exhausted;
+        append_line(r->out, "quorder_%s{kind=\"%.*s\"} %.0f\n", r->name,
                     BYTES_FORMAT(registry_kind_at(registry, (uint16_t)i)->name), number);
     }
 }

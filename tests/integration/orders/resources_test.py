@@ -115,5 +115,47 @@ class Resources(quorder.Test):
         self.cluster.digests()
 
 
+class LargeSums(quorder.Test):
+    nodes = 1
+    machines = ("""
+machine: download
+version: 1
+initial: NEW
+attributes: {goods: {type: counts}}
+resources: {stock: goods}
+states: {NEW: {holds: [stock]}, DONE: {final: true}}
+events: {finish: {from: NEW, to: DONE}}
+""", """
+machine: old
+version: 1
+initial: A
+states: {A: {}, B: {final: true}}
+events: {go: {from: A, to: B}}
+""")
+
+    def wait_for(self, metric, minimum):
+        quorder.eventually(lambda: (self.cluster.metric(1, metric) or 0) >= minimum, what=metric)
+
+    def batch(self, operations):
+        self.cluster.call(1, "order.batch", operations=operations, timeout_ms=60_000)
+
+    def test_units_of_resources_exceed_64_bits(self):
+        names = [f"book-{n}" for n in range(1100)]
+        with self.cluster.connect(1) as connection:
+            for name in names:
+                connection.call("resource.put", kind="stock", name=name, capacity=2**53)
+        self.wait_for('quorder_resources_free{kind="stock"}', len(names) * 2**53)
+        self.batch([{"op": "create", "id": f"d-{n}", "machine": "download",
+                     "attributes": {"goods": dict.fromkeys(names[n::11], 2**53)}} for n in range(11)])
+        self.wait_for('quorder_resources_held{kind="stock"}', len(names) * 2**53)
+
+    def test_durations_of_stays_exceed_64_bits(self):
+        for part in range(6):
+            ids = [f"o-{part}-{n}" for n in range(1000)]
+            self.batch([{"op": "create", "id": name, "machine": "old", "since": 10**6} for name in ids])
+            self.batch([{"op": "transition", "id": name, "event": "go"} for name in ids])
+        self.wait_for('quorder_state_duration_seconds_sum{machine="old",state="A"}', 2**63 / 10**6)
+
+
 if __name__ == "__main__":
     quorder.main()

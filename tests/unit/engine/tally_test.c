@@ -18,7 +18,7 @@ sum_of(const struct tally *tally, const char *machine, const char *name, const c
     while ((row = tally_next(tally, &place)) != NULL) {
         if (bytes_equal(row->machine, bytes_text(machine)) &&
             bytes_equal(row->name, bytes_text(name)) && row->result == result) {
-            return row->sum;
+            return (int64_t)row->sum;
         }
     }
     return -1;
@@ -68,7 +68,7 @@ values_above_the_limit_are_not_counted(void **state)
     const struct tally_row *row;
     uint32_t place = 0, rows = 0;
     while ((row = tally_next(tally, &place)) != NULL) {
-        assert_int_equal(row->sum, 2);
+        assert_int_equal((int64_t)row->sum, 2);
         rows++;
     }
     assert_int_equal(rows, TALLY_ROWS_MAX);

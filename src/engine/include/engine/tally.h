@@ -20,7 +20,7 @@ struct tally_row {
     uint16_t machine_number;
     struct bytes machine, name;
     const char *result; /* Compared by address. May be NULL. */
-    int64_t sum;
+    double sum;         /* The durations of stays can exceed every integer type. */
 };
 
 struct tally;
@@ -32,7 +32,7 @@ void tally_clear(struct tally *tally);
 /* Adds `more` to a sum. `name` is not copied: it must be part of `definition`, or stay valid at
  * least as long. All versions of a machine share their sums. */
 void tally_add(struct tally *tally, const struct definition *definition, struct bytes name,
-               const char *result, int64_t more);
+               const char *result, double more);
 
 /* Returns the next row, or NULL at the end. Set `*place` to 0 before the first call. */
 const struct tally_row *tally_next(const struct tally *tally, uint32_t *place);

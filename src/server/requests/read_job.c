@@ -12,6 +12,9 @@
 #include "requests/wait.h"
 #include "store/principals.h"
 
+/* The pooled jobs that keep buffers. Derived: their small buffers take at most 48 MiB. */
+enum { POOL_BUFFERED_MAX = 4096 };
+
 struct read_jobs {
     struct list pool;
     uint32_t count;         /* Jobs in use, that is, not in `pool`. */
@@ -117,14 +120,14 @@ read_job_free(struct node *node, struct read_job *job)
     buf_clear(&job->out);
     /* Pooled jobs keep their buffers only up to a limit, so that one large answer does not hold
      * memory forever. The limit is lower if the pool already has many jobs, as after a burst. */
-    size_t keep = jobs->pool.count < QO_READ_CHUNK_MAX ? QO_FEED_CHUNK_BYTES : QO_SMALL_ANSWER_MAX;
-    if (job->out.capacity > keep) {
+    size_t small = jobs->pool.count < POOL_BUFFERED_MAX ? QO_SMALL_ANSWER_MAX : 0;
+    if (job->out.capacity > (jobs->pool.count < QO_READ_CHUNK_MAX ? QO_FEED_CHUNK_BYTES : small)) {
         buf_free(&job->out);
     }
-    if (job->message.capacity > keep) {
+    if (job->message.capacity > small) {
         buf_free(&job->message);
     }
-    if (arena_capacity(&job->arena) > keep) {
+    if (arena_capacity(&job->arena) > small) {
         arena_free(&job->arena);
     }
     list_prepend(&jobs->pool, &job->link);
@@ -171,6 +174,10 @@ park_job(struct node *node, struct read_job *job)
     }
     if (queue->requests.count == 0 || job->min_seq < jobs->waiting_seq) {
         jobs->waiting_seq = job->min_seq;
+    }
+    /* Thousands of jobs may wait, and each may have the buffer of an earlier, large answer. */
+    if (job->out.capacity > QO_SMALL_ANSWER_MAX) {
+        buf_free(&job->out);
     }
     jobs->waiting_bytes += job->bytes;
     job->request->wait.context = job;

@@ -89,7 +89,7 @@ change_write(struct apply *apply, const struct change *change)
     write_deadline(apply, change);
     write_uniques(apply, change);
     write_resources(apply, change);
-    if (change->indexed_count > 0) {
+    if (change->reindexed) {
         indexes_write(apply, change);
     }
     request_id_spill(apply, change);

@@ -76,13 +76,6 @@ struct resource_write {
     const struct claim *owed;
 };
 
-/* An index row that the order gets or loses. */
-struct index_write {
-    uint16_t attribute; /* Number in the registry. */
-    struct bytes value;
-    bool leaves;
-};
-
 /* An optional effect that was refused. */
 struct refused_effect {
     const struct refused_effect *next;
@@ -125,8 +118,11 @@ struct change {
     uint64_t entered_version;
     struct unique_write *uniques;
     struct resource_write *resources;
-    struct index_write *indexed;
-    uint32_t uniques_count, resources_count, indexed_count;
+    uint32_t uniques_count, resources_count;
+    /* If `reindexed` is set, an indexed attribute changes, and these are all attributes before and
+     * after the change. The rows are derived from them, because they may take far more memory. */
+    bool reindexed;
+    struct bytes attributes_before, attributes_after;
     int64_t created_at;
     /* How the available amounts of resources change, encoded as in the event. `data` is NULL if no
      * amount changes. */
@@ -398,7 +394,7 @@ struct bytes claims_chosen(struct apply *apply, const struct operation *operatio
 
 /* -- indexes.c ----------------------------------------------------------------------------- */
 
-/* Decides which index rows the order gets and loses with this step. `record` is the order before
+/* Decides whether the order gets or loses index rows with this step. `record` is the order before
  * the step, with version 0 for a creation. */
 void indexes_decide(struct apply *apply, const struct order_record *record,
                     const struct machine_step *step, struct change *change);

@@ -19,13 +19,22 @@ pending_open(struct pending *pending)
     *pending = (struct pending){.parts = mem_zalloc(sizeof *pending->parts * PARTS_MAX)};
 }
 
+static bool
+changes_a_hold(const struct command *command)
+{
+    return command->kind == COMMAND_KEEP &&
+           (command->keep->action == KEEP_HOLD || command->keep->action == KEEP_RELEASE);
+}
+
 /* Returns the number of operations in a command. An order.take counts as one operation for each
  * order that it may take. A command without operations counts as one. Effects that an operation
- * triggers in other orders are not counted. */
+ * triggers in other orders are not counted. A hold counts like a removal, because the store must
+ * write all index rows of its entry at once (store/lists/late.c). */
 static uint32_t
 operations_of(const struct command *command)
 {
     return command->kind == COMMAND_TAKE   ? command->take->limit
+           : changes_a_hold(command)       ? QO_KEEP_ORDERS_MAX
            : command->operations_count > 0 ? command->operations_count
                                            : 1;
 }

@@ -121,6 +121,12 @@ batch_count(const struct batch *batch)
     return (uint32_t)(batch->rows.size / sizeof(struct row));
 }
 
+size_t
+batch_bytes(const struct batch *batch)
+{
+    return batch->rows.size + batch->bytes.size;
+}
+
 struct batch_row
 batch_row(const struct batch *batch, uint32_t number)
 {

@@ -52,6 +52,7 @@ struct batch_row {
     struct bytes key, value; /* Point into the batch. */
 };
 uint32_t batch_count(const struct batch *batch);
+size_t batch_bytes(const struct batch *batch); /* The memory that the rows take. */
 struct batch_row batch_row(const struct batch *batch, uint32_t number);
 
 void batch_clear(struct batch *batch); /* Keeps the memory. */

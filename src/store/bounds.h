@@ -11,6 +11,11 @@
 /* An upper bound for the number of events in a run (lists/runs.h). */
 enum { RUN_EVENTS_MAX = 256 };
 
+/* Delayed index rows (lists/late.h) are written once they take the first size in memory. Above the
+ * second, further rows of the same commit are written after it. Guessed: 4,096 orders with ten
+ * indexed values each stay below the first. */
+enum { LATE_BYTES = 4 * 1024 * 1024, LATE_BYTES_MAX = 16 * 1024 * 1024 };
+
 #ifndef QO_SMALL_BOUNDS
 enum {
     /* A run is several events or list rows in one row of RocksDB (lists/runs.h). A run is closed

@@ -29,7 +29,7 @@
  *           'K' machine:be16                                        cleaned events (removal.h)
  *           'M' number:be16                                         a definition (store.c)
  *           'N', 'N' machine:be16                                   numbers of orders (census.h)
- *           'P', 'Q'                                                the repair (repair.c)
+ *           'O', 'P', 'Q'                                           the repair (repair.c)
  *           'R'                                                     members (members.c)
  *           'T'                                                     seq:le64 (list.c)
  *           'U'                                                     at:le64 (removal.c)
@@ -132,7 +132,8 @@ enum meta_key {
     META_CLEAN = 'E', /* Data that order.forget erased up to this seq is in no file any more. */
     META_IDENTITY = 'I',
     META_KEEP = 'K',
-    META_CENSUS = 'N', /* The seq up to which orders are counted by state (census.h). */
+    META_CENSUS = 'N',   /* The seq up to which orders are counted by state (census.h). */
+    META_OVERFLOW = 'O', /* The last commit may have left index rows to delete (repair.c). */
     META_REPAIR_DUE = 'P',
     META_TRUSTED = 'Q', /* The last log entry that a release with the repair has executed. */
     META_MEMBERS = 'R',

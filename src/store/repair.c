@@ -1,6 +1,7 @@
 /* See repair.h. Thread: the header names it for each function.
  *
  * Rows of the family `meta`, each a number:
+ *   'O'   1 while deletions of index rows are missing from the last commit
  *   'P'   1 while a repair is due
  *   'Q'   the log index of the last commit below LEVEL_6 that this release has written
  */
@@ -58,6 +59,12 @@ repair_open(struct store *store)
         due = true;
         write_due(store, true); /* It is durable before any later commit. */
     }
+    if (read_number(store, META_OVERFLOW) != 0) {
+        due = true;
+        write_due(store, true);
+        repair_put_overflow(store, false);
+        rocks_write(store->rocks, &store->batch);
+    }
     /* If the filling of an index was interrupted, it may not have corrected its last rows. */
     repair->checks_indexes = due || has_rows(store, FAMILY_META, key_filling(0, 0), 1);
     if (due &&
@@ -81,6 +88,13 @@ repair_commit(struct store *store, const struct applied_point *applied)
         struct key key = key_meta(META_TRUSTED);
         batch_put_number(&store->batch, &key, applied->index);
     }
+}
+
+void
+repair_put_overflow(struct store *store, bool follows)
+{
+    struct key key = key_meta(META_OVERFLOW);
+    batch_put_number(&store->batch, &key, follows);
 }
 
 /* -- Stale index rows ---------------------------------------------------------------------- */

@@ -12,6 +12,9 @@
  * below this level stores its log index in a row that earlier releases ignore. If the applied index
  * differs from this row at the start, an earlier release has written to the store.
  *
+ * A repair is also due if the node has stopped between a commit and the deletions of index rows
+ * that did not fit into it (lists/late.h).
+ *
  * Thread: see each function.
  */
 #ifndef STORE_REPAIR_H
@@ -38,6 +41,10 @@ void repair_close(struct store *store);
 
 /* Adds the row with the log index to the batch that is about to be written. Thread: state. */
 void repair_commit(struct store *store, const struct applied_point *applied);
+
+/* Records in the open batch whether deletions of index rows will follow in later writes. Thread:
+ * state. */
+void repair_put_overflow(struct store *store, bool follows);
 
 /* Does step 1 if it is due. Thread: background. */
 void repair_indexes(struct store *store);

@@ -135,10 +135,9 @@ store_open(const struct store_options *options)
     sweep_open(store);
     deadlines_open(store);
     resource_journal_open(store);
-    late_open(store);
-    if (census_open(store)) {
-        late_commit(store, true);
-        rocks_write(store->rocks, &store->batch);
+    bool many_rows = late_open(store);
+    if (census_open(store) || many_rows) {
+        late_write_all(store, store->applied.seq);
     }
     log_line(LOG_INFO, "store_opened", "directory=%s applied_index=%llu seq=%llu definitions=%u",
              store->directory, (unsigned long long)store->applied.index,
@@ -471,7 +470,7 @@ store_commit(struct store *store, const struct applied_point *applied)
     }
     put_listed(store);
     deadlines_commit(store, applied);
-    late_commit(store, census_commit(store, applied->seq));
+    late_commit(store, applied->seq);
     resource_journal_commit(store, applied);
     put_applied(store, applied);
     store->keep_put = false;
@@ -487,6 +486,9 @@ store_commit(struct store *store, const struct applied_point *applied)
     batch_sort(&store->batch);
     pthread_mutex_lock(&store->repair.writing);
     rocks_write(store->rocks, &store->batch);
+    if (!overflow_empty(&store->overflow)) {
+        late_write_all(store, applied->seq);
+    }
     pthread_mutex_unlock(&store->repair.writing);
     store->counters.commits++;
     note_erasures(store, applied->time);

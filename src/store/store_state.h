@@ -18,6 +18,7 @@
 #include "lists/census.h"
 #include "lists/deadlines.h"
 #include "lists/left.h"
+#include "lists/overflow.h"
 #include "lists/sweep.h"
 #include "principals.h"
 #include "read_cache.h"
@@ -37,8 +38,10 @@ struct store {
 
     /* Used by the state thread only. */
     struct fetchers *fetchers;
-    struct batch batch;   /* The open batch. */
-    struct batch late;    /* Index rows that are written later: lists/late.h. */
+    struct batch batch; /* The open batch. */
+    struct batch late;  /* Index rows that are written later: lists/late.h. */
+    /* Changes of index rows that are written right after the open batch: lists/late.h. */
+    struct overflow overflow;
     struct buf event_run; /* The run of events that is being filled for the open batch. */
     /* The first seq of `event_run`, and the number of its events. */
     uint64_t event_run_seq, event_run_count;
@@ -137,6 +140,9 @@ bool keep_removes(struct rocks *rocks, uint64_t seq);
 /* The same as store_list_open(), but reads the store as of the last store_commit() instead of a
  * view, and has no row limit. Thread: state. */
 struct store_list *list_open_committed(struct store *store, const struct store_listing *listing);
+
+/* Like store_list_next(), but reads no record and has no row limit. So the row may be stale. */
+bool list_next_row(struct store_list *list, struct list_key *row_out, struct bytes *id_out);
 
 /* Reports whether the order of a list row has been in the row's state since `row->entered_seq`.
  * `bytes` gets the order's record. A missing order is a fatal error if no order was ever

@@ -109,21 +109,25 @@ find_first_event_from(struct reading *reading, int64_t time)
     return found ? seq : reading->applied_seq + 1;
 }
 
-/* Returns the seq at which a list without a cursor begins: the list has the orders after this seq,
- * or those before it if the list is descending. `last_imported` is the seq of the last event that
- * imported an order. Up to that seq, the list may not be sorted by time (see the top of this
- * file). */
+/* Returns a seq after which all orders with the requested `entered_after` have entered their
+ * state. */
 static uint64_t
-find_first_position(struct reading *reading, uint64_t last_imported)
+find_range_start(struct reading *reading)
 {
     const struct wire_request *wire = reading->wire;
-    if (!wire->descending) {
-        return wire->has_entered_after ? find_last_event_until(reading, wire->entered_after) : 0;
-    }
-    if (!wire->has_entered_before) {
+    return wire->has_entered_after ? find_last_event_until(reading, wire->entered_after) : 0;
+}
+
+/* Returns a seq before which all orders with the requested `entered_before` have entered their
+ * state. `last_imported` is the seq of the last event that imported an order. Up to that seq, the
+ * list may not be sorted by time (see the top of this file). */
+static uint64_t
+find_range_end(struct reading *reading, uint64_t last_imported)
+{
+    if (!reading->wire->has_entered_before) {
         return UINT64_MAX;
     }
-    uint64_t end = find_first_event_from(reading, wire->entered_before);
+    uint64_t end = find_first_event_from(reading, reading->wire->entered_before);
     return end > last_imported ? end : last_imported + 1;
 }
 
@@ -181,7 +185,8 @@ list_by_state(struct reading *reading, struct store_listing *listing)
     QO_PRE(reading->wire->match.data == NULL);
     uint64_t last_imported = store_view_last_imported(reading->view);
     if (reading->wire->cursor.data == NULL) {
-        listing->behind_seq = find_first_position(reading, last_imported);
+        listing->behind_seq = listing->descending ? find_range_end(reading, last_imported)
+                                                  : find_range_start(reading);
     }
     uint64_t position = listing->behind_seq;
     wire_put_result(reading->out, reading->wire->msgid);
@@ -239,14 +244,33 @@ list_by_value(struct reading *reading, uint16_t machine)
     buf_free(&id);
 }
 
+/* Narrows a search that has reached its limit to the requested states and times. Returns whether
+ * the search can continue. */
+static bool
+narrow_to_filters(struct matching *matching, struct store_listing listing)
+{
+    struct reading *reading = matching->reading;
+    const struct wire_request *wire = reading->wire;
+    if (matching->sieve != NULL || matching->looks > 0 || matching->unique ||
+        (listing.states == NULL && !wire->has_entered_after && !wire->has_entered_before)) {
+        return false;
+    }
+    listing.descending = false;
+    listing.behind_seq = find_range_start(reading);
+    uint64_t end_seq = find_range_end(reading, store_view_last_imported(reading->view));
+    return matching_narrow(matching, &listing, end_seq, QO_LIST_LOOK_MAX);
+}
+
 /* Appends a page of matching orders and sets the cursor. Returns true if this is the last page. */
 static bool
-append_matches(struct reading *reading, struct matching *matching, struct wire_list *list,
+append_matches(struct reading *reading, struct matching *matching,
+               const struct store_listing *listing, struct wire_list *list,
                char cursor[QO_CURSOR_MAX + 1])
 {
     struct order_record record;
     struct bytes id;
-    while (matching_next(matching, &id, &record)) {
+    while (matching_next(matching, &id, &record) ||
+           (narrow_to_filters(matching, *listing) && matching_next(matching, &id, &record))) {
         if (match_passes(reading, &record)) {
             if (list->count == reading->wire->limit || !reading_put_order(reading, id, &record)) {
                 return false;
@@ -259,16 +283,17 @@ append_matches(struct reading *reading, struct matching *matching, struct wire_l
 }
 
 static void
-list_by_match(struct reading *reading, uint16_t machine, const struct matching_place *from)
+list_by_match(struct reading *reading, const struct store_listing *listing,
+              const struct matching_place *from)
 {
     char cursor[QO_CURSOR_MAX + 1] = "";
     struct matching matching;
-    if (!matching_begin(&matching, reading, machine, from)) {
+    if (!matching_begin(&matching, reading, listing->machine, from)) {
         return;
     }
     wire_put_result(reading->out, reading->wire->msgid);
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_MATCHES);
-    bool at_end = append_matches(reading, &matching, &list, cursor);
+    bool at_end = append_matches(reading, &matching, listing, &list, cursor);
     QO_ASSERT(list.count <= reading->wire->limit);
     wire_end_list(&list, (struct wire_page){.cursor = at_end ? BYTES_NONE : bytes_text(cursor),
                                             .complete = matching.complete,
@@ -294,7 +319,7 @@ read_list(struct reading *reading)
     } else if (!reading_admits(reading, wire->machine) || !find_states(reading, &listing)) {
         return;
     } else if (wire->match.data != NULL) {
-        list_by_match(reading, (uint16_t)machine, &place);
+        list_by_match(reading, &listing, &place);
     } else if (wire->attribute.data != NULL) {
         list_by_value(reading, (uint16_t)machine);
     } else {

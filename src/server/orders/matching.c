@@ -115,9 +115,9 @@ choose_lead(struct matching *matching, uint16_t machine)
 
 /* -- Candidates -------------------------------------------------------------------------------- */
 
-bool
-matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,
-               const struct matching_place *from)
+static bool
+begin_search(struct matching *matching, struct reading *reading, uint16_t machine,
+             const struct matching_place *from, bool descending)
 {
     *matching = (struct matching){.reading = reading, .looks = QO_LIST_LOOK_MAX, .complete = true};
     matching->indexes = registry_indexes(reading->registry, REGISTRY_PUBLISHED, machine);
@@ -127,11 +127,24 @@ matching_begin(struct matching *matching, struct reading *reading, uint16_t mach
     if (!matching->unique) {
         matching->lead.created_at = from->created_at;
         matching->lead.id = from->id;
-        matching->rows =
-            store_matches_begin(reading->view, &matching->lead, reading->wire->descending);
+        matching->rows = store_matches_begin(reading->view, &matching->lead, descending);
         matching->complete = store_index_complete(reading->view, machine, matching->lead.attribute);
     }
     return true;
+}
+
+bool
+matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,
+               const struct matching_place *from)
+{
+    return begin_search(matching, reading, machine, from, reading->wire->descending);
+}
+
+bool
+matching_begin_newest(struct matching *matching, struct reading *reading, uint16_t machine)
+{
+    const struct matching_place first = {.id = BYTES_NONE};
+    return begin_search(matching, reading, machine, &first, true);
 }
 
 /* The first call returns the order that has the requested value of the unique attribute, if there
@@ -189,12 +202,30 @@ matching_place(const struct matching *matching, struct matching_place *place_out
     return more;
 }
 
+bool
+matching_narrow(struct matching *matching, const struct store_listing *listing, uint64_t end_seq,
+                uint32_t looks)
+{
+    struct matching_place last;
+    QO_PRE(matching->sieve == NULL);
+    if (matching_place(matching, &last)) {
+        matching->sieve = store_sieve_open(matching->reading->view, listing, end_seq);
+    }
+    if (matching->sieve == NULL) {
+        return false;
+    }
+    store_matches_narrow(matching->rows, matching->sieve);
+    matching->looks = looks;
+    return true;
+}
+
 void
 matching_end(struct matching *matching)
 {
     if (matching->rows != NULL) {
         store_matches_end(matching->rows);
     }
+    store_sieve_close(matching->sieve);
     buf_free(&matching->id);
     buf_free(&matching->lead_key);
 }

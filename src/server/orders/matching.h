@@ -7,6 +7,10 @@
  * selects at most one order, which is live (not in a final state); any other attribute selects the
  * orders in its index.
  *
+ * A request reads a limited number of candidates. If most of them have ended, as those of a seller
+ * with years of orders, it could end before it reaches a live one. So at the limit, the caller may
+ * narrow the search to some states, and continue (store/sieve.h).
+ *
  * Thread: reader.
  */
 #ifndef SERVER_ORDERS_MATCHING_H
@@ -28,7 +32,8 @@ struct matching {
     const struct machine_indexes *indexes;
     bool unique; /* That attribute is unique and has no index. */
     struct store_matches *rows;
-    struct buf id;  /* The id of the order that has the unique value. */
+    struct store_sieve *sieve; /* NULL until matching_narrow() succeeds. */
+    struct buf id;             /* The id of the order that has the unique value. */
     uint32_t looks; /* Candidates that may still be read; QO_LIST_LOOK_MAX at the start. */
     bool complete;  /* False while the index is still being filled and may miss orders. */
 };
@@ -37,10 +42,17 @@ struct matching {
  * `match` cannot be used for the search, writes an error response and returns false. */
 bool matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,
                     const struct matching_place *from);
+/* Like matching_begin(), but starts with the newest order, and continues with older ones. */
+bool matching_begin_newest(struct matching *matching, struct reading *reading, uint16_t machine);
 /* Returns the next order, valid until the next call. Returns false at the end, or after
  * QO_LIST_LOOK_MAX candidates. */
 bool matching_next(struct matching *matching, struct bytes *id_out,
                    struct order_record *record_out);
+/* Call this once, after matching_next() has returned false. If candidates remain, allows `looks`
+ * more of them, and skips most that are not selected by `listing` and `end_seq` (store/sieve.h).
+ * Returns false if no candidates remain, or if too many orders are selected. */
+bool matching_narrow(struct matching *matching, const struct store_listing *listing,
+                     uint64_t end_seq, uint32_t looks);
 /* Returns the position of the last candidate, which may not have matched, so that the client can
  * continue after it. Returns false if there are no further candidates. */
 bool matching_place(const struct matching *matching, struct matching_place *place_out);

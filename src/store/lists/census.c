@@ -117,9 +117,10 @@ put_census_row(struct store *store, struct batch *batch, uint16_t machine,
     batch_put(batch, FAMILY_META, &key, buf_bytes(value));
 }
 
-static void
-put_census_rows(struct store *store, struct batch *batch, uint64_t seq)
+void
+census_put(struct store *store, uint64_t seq)
 {
+    struct batch *batch = &store->batch;
     struct census *census = &store->census;
     uint32_t machines = registry_machines_count(store->registry, REGISTRY_STATE);
     for (uint32_t i = 0; i < machines; i++) {
@@ -138,15 +139,9 @@ put_census_rows(struct store *store, struct batch *batch, uint64_t seq)
 }
 
 bool
-census_commit(struct store *store, uint64_t seq)
+census_due(const struct store *store, uint64_t seq)
 {
-    /* Readers bring the stored counts up to date from later events, but the removal of old orders
-     * creates no event. So a batch that removes orders must also store the counts. */
-    bool due = seq / CENSUS_EVERY != store->census.written_seq / CENSUS_EVERY || store->keep_put;
-    if (due) {
-        put_census_rows(store, &store->batch, seq);
-    }
-    return due;
+    return seq / CENSUS_EVERY != store->census.written_seq / CENSUS_EVERY;
 }
 
 /* Reads the stored counts of the machine, and calls `add` with the count of each state. */
@@ -240,11 +235,7 @@ census_open(struct store *store)
         count_events_since(view, seq, add_to_store, store);
         store_view_end(view);
     }
-    bool due = store->applied.seq - seq > CENSUS_EVERY;
-    if (due) { /* Without new rows, every reader would count these events again. */
-        put_census_rows(store, &store->batch, store->applied.seq);
-    }
-    return due;
+    return store->applied.seq - seq > CENSUS_EVERY;
 }
 
 void

@@ -2,10 +2,10 @@
  * census: the number of orders in each state of each machine.
  *
  * Each order that enters or leaves a state changes a counter in memory, so a transition costs only
- * two additions. The counters are written to the store once every CENSUS_EVERY events. A reader
- * takes the stored counters from its view (a snapshot), and adjusts them for the events since they
- * were written. So the result is exact for this view, and the time to compute it does not depend on
- * the number of orders.
+ * two additions. The counters are written to the store at least once every CENSUS_EVERY events.
+ * A reader takes the stored counters from its view (a snapshot), and adjusts them for the events
+ * since they were written. So the result is exact for this view, and the time to compute it does
+ * not depend on the number of orders.
  *
  *   meta 'N'                  the seq of the last event that the rows below include
  *   meta 'N' machine:be16     (state:le16 count:le64)*
@@ -49,15 +49,16 @@ struct census {
 };
 
 /* Loads the stored counters, and adjusts them for the events since they were written. If the store
- * comes from an older release without these counters, the function has to read all events. If it
- * has read more than CENSUS_EVERY events, it puts the new counters into store->batch and returns
- * true. The caller must then write this batch. */
+ * comes from an older release without these counters, the function has to read all events. Returns
+ * true if it has read more than CENSUS_EVERY events. The caller must then write a census, or every
+ * reader would count these events again. */
 bool census_open(struct store *store);
 void census_close(struct store *store);
 void census_add(struct store *store, uint16_t machine, uint16_t state, int64_t more);
-/* Adds the rows with the counters to the batch that is about to be written, if they are due. They
- * are due once every CENSUS_EVERY events, and when old orders are removed. Returns whether they
- * were due. */
-bool census_commit(struct store *store, uint64_t seq);
+/* Reports whether CENSUS_EVERY asks for a census in the commit that ends with event `seq`. */
+bool census_due(const struct store *store, uint64_t seq);
+/* Adds the rows with the counters, which include all events up to `seq`, to store->batch. All index
+ * rows of these events must be written with this batch or before it (late.h). */
+void census_put(struct store *store, uint64_t seq);
 
 #endif

@@ -38,7 +38,9 @@ struct store_matches {
     bool descending, at_row;
     struct late_places late; /* Rows that are not written yet. */
     uint32_t late_taken;
-    struct arena arena; /* Memory of `late`. */
+    struct arena arena;              /* Memory of `late`. */
+    const struct store_sieve *sieve; /* May be NULL. */
+    uint32_t skipped;                /* Rows that did not pass the sieve. */
 };
 
 const struct machine_index *
@@ -157,15 +159,8 @@ read_row_place(struct store_matches *matches, struct late_place *place_out)
 static void
 move_to_next_row(struct store_matches *matches)
 {
-    if (matches->descending) {
-        struct bytes key = rocks_row(matches->rows).key;
-        struct key at = {.size = (uint32_t)key.size};
-        memcpy(at.bytes, key.data, key.size);
-        at = key_before(&at);
-        matches->at_row = rocks_seek_back(matches->rows, &at);
-    } else {
-        matches->at_row = rocks_next(matches->rows);
-    }
+    matches->at_row =
+        matches->descending ? rocks_previous(matches->rows) : rocks_next(matches->rows);
 }
 
 /* Moves to the next row, written or late. Returns false at the end. */
@@ -196,7 +191,11 @@ store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes 
                    struct bytes *record_out)
 {
     struct order_record record;
-    while (*looks > 0 && next_match_row(matches)) {
+    while (*looks > 0 && matches->skipped < STORE_SIEVE_ROWS_MAX && next_match_row(matches)) {
+        if (matches->sieve != NULL && !store_sieve_passes(matches->sieve, matches->of.id)) {
+            matches->skipped++;
+            continue;
+        }
         --*looks;
         /* Compares the creation time too, because a new order may reuse the id of a removed one. */
         if (view_find_order(matches->view, matches->of.id, "is in an index", &matches->record,
@@ -210,6 +209,12 @@ store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes 
         }
     }
     return false;
+}
+
+void
+store_matches_narrow(struct store_matches *matches, const struct store_sieve *sieve)
+{
+    matches->sieve = sieve;
 }
 
 bool
@@ -273,7 +278,8 @@ struct filled {
     uint8_t id_size, id[QO_ID_MAX];
 };
 
-static void
+/* Returns the number of rows. */
+static uint32_t
 put_index_rows(struct batch *batch, struct buf *filled, struct store_indexed *row,
                const struct machine_index *index, struct bytes id,
                const struct order_record *record)
@@ -291,11 +297,21 @@ put_index_rows(struct batch *batch, struct buf *filled, struct store_indexed *ro
         memcpy(one.id, id.data, id.size);
         buf_append(filled, &one, sizeof one);
     }
+    uint32_t count = values.count;
     match_values_free(&values);
+    return count;
 }
 
-/* Adds the rows of the orders that were created by the events from `next` to `last`. Reads at most
- * `*budget` events, and subtracts them. Returns the seq at which the next call continues. */
+/* An event or an order costs one unit of the budget, or one for each of its rows. */
+static void
+spend(uint32_t *budget, uint32_t rows)
+{
+    uint32_t cost = rows > 1 ? rows : 1;
+    *budget -= cost < *budget ? cost : *budget;
+}
+
+/* Adds the rows of the orders that were created by the events from `next` to `last`. Stops when
+ * `*budget` is spent. Returns the seq at which the next call continues. */
 static uint64_t
 fill_with_events(struct store_view *view, struct batch *batch, struct buf *filled,
                  struct store_indexed *row, uint64_t next, uint64_t last, uint32_t *budget)
@@ -304,17 +320,14 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
     const struct machine_index *index = index_of(view->store, row->machine, row->attribute);
     struct buf encoded = {0};
     struct event_record event;
-    for (; *budget > 0 && next <= last && view_next_event(events, &event);
-         --*budget, next = event.seq + 1) {
+    while (*budget > 0 && next <= last && view_next_event(events, &event)) {
         struct order_record record;
-        if (event.version != 1 ||
-            registry_get(view->store->registry, REGISTRY_PUBLISHED, event.definition)
-                    ->machine_number != row->machine) {
-            continue;
-        }
-        if (view_find_order(view, event.id, "has an event", &encoded, &record)) {
-            put_index_rows(batch, filled, row, index, event.id, &record);
-        }
+        bool has_rows = event.version == 1 &&
+                        registry_get(view->store->registry, REGISTRY_PUBLISHED, event.definition)
+                                ->machine_number == row->machine &&
+                        view_find_order(view, event.id, "has an event", &encoded, &record);
+        spend(budget, has_rows ? put_index_rows(batch, filled, row, index, event.id, &record) : 0);
+        next = event.seq + 1;
     }
     store_events_end(events);
     buf_free(&encoded);
@@ -335,10 +348,10 @@ fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled
     struct bytes id, encoded;
     struct order_record record;
     bool end;
-    for (; *budget > 0 && store_list_next(list, &id, &encoded); --*budget) {
+    while (*budget > 0 && store_list_next(list, &id, &encoded)) {
         bool decoded = order_record_decode(encoded, &record);
         QO_ASSERT(decoded);
-        put_index_rows(batch, filled, row, index, id, &record);
+        spend(budget, put_index_rows(batch, filled, row, index, id, &record));
     }
     next = store_list_position(list, &end) + 1;
     *last = end ? next - 1 : view->applied.seq;

@@ -11,24 +11,52 @@
 #include "rows.h"
 #include "store_state.h"
 
+static void
+add_row(struct batch *batch, enum batch_kind kind, const struct key *key)
+{
+    static const uint8_t format = KEY_FORMAT;
+    if (kind == BATCH_PUT) {
+        batch_put(batch, FAMILY_INDEX, key, bytes_make(&format, 1));
+    } else {
+        batch_delete(batch, FAMILY_INDEX, key);
+    }
+}
+
+static void
+collect_row(struct store *store, enum batch_kind kind, const struct key *key)
+{
+#if !defined(QO_MUTANT_DELETION_DELAYED)
+    if (kind == BATCH_DELETE) {
+        add_row(&store->batch, kind, key);
+    }
+#endif
+    add_row(&store->late, kind, key); /* A deletion only cancels a delayed put. */
+}
+
+static void
+change_row(struct store *store, enum batch_kind kind, const struct store_indexed *row)
+{
+    struct key key = key_indexed(row);
+    if (batch_bytes(&store->late) < LATE_BYTES_MAX) {
+        collect_row(store, kind, &key);
+    } else {
+        overflow_add(&store->overflow, kind, &key);
+    }
+    store->counters.puts += kind == BATCH_PUT;
+    store->counters.deletes += kind == BATCH_DELETE;
+    store->counters.bytes += key.size + (kind == BATCH_PUT);
+}
+
 void
 store_put_indexed(struct store *store, const struct store_indexed *row)
 {
-    static const uint8_t format = KEY_FORMAT;
-    struct key key = key_indexed(row);
-    batch_put(&store->late, FAMILY_INDEX, &key, bytes_make(&format, 1));
-    store->counters.puts++;
-    store->counters.bytes += key.size + 1;
+    change_row(store, BATCH_PUT, row);
 }
 
 void
 store_delete_indexed(struct store *store, const struct store_indexed *row)
 {
-    struct key key = key_indexed(row);
-#if !defined(QO_MUTANT_DELETION_DELAYED)
-    row_delete(store, &key);
-#endif
-    batch_delete(&store->late, FAMILY_INDEX, &key); /* Only cancels a delayed put. */
+    change_row(store, BATCH_DELETE, row);
 }
 
 /* Calls `change` with each index row of the order. */
@@ -65,7 +93,9 @@ store_delete_indexes(struct store *store, const struct definition *definition, s
 bool
 late_due(const struct store *store)
 {
-    return batch_count(&store->late) > 0 && (store->applied.seq + 1) % CENSUS_EVERY == 0;
+    size_t bytes = batch_bytes(&store->late);
+    return bytes >= LATE_BYTES - LATE_BYTES / 8 ||
+           (bytes > 0 && (store->applied.seq + 1) % CENSUS_EVERY == 0);
 }
 
 static bool
@@ -78,15 +108,10 @@ has_deletions(const struct batch *late)
     return at < count;
 }
 
-void
-late_commit(struct store *store, bool counted)
+/* Moves the collected rows into the open batch. */
+static void
+move_to_batch(struct store *store)
 {
-#if defined(QO_MUTANT_DELETION_DELAYED)
-    counted = counted || store->erases;
-#endif
-    if (!counted) {
-        return;
-    }
     struct batch *late = &store->late;
     uint32_t count = batch_count(late);
 #if defined(QO_MUTANT_DELETION_DELAYED) || defined(QO_MUTANT_DELETION_REPEATED)
@@ -108,6 +133,59 @@ late_commit(struct store *store, bool counted)
         }
     }
     batch_clear(late);
+}
+
+void
+late_commit(struct store *store, uint64_t seq)
+{
+    struct overflow *overflow = &store->overflow;
+    /* Readers bring the census up to date from later events, but the removal of old orders creates
+     * no event. So this batch needs a census, and with it all new rows, however many there are. */
+    while (store->keep_put && overflow->puts > 0) {
+        struct key key;
+        enum batch_kind kind = overflow_take(overflow, &key);
+        collect_row(store, kind, &key);
+    }
+    if (overflow->deletions > 0) {
+        repair_put_overflow(store, true);
+    }
+    bool due = store->keep_put || census_due(store, seq) || batch_bytes(&store->late) >= LATE_BYTES;
+    if (due && overflow->puts == 0) {
+        move_to_batch(store);
+        census_put(store, seq);
+    }
+#if defined(QO_MUTANT_DELETION_DELAYED)
+    if (store->erases) {
+        move_to_batch(store);
+    }
+#endif
+}
+
+static void
+write_batch(struct store *store)
+{
+    batch_sort(&store->batch);
+    rocks_write(store->rocks, &store->batch);
+}
+
+void
+late_write_all(struct store *store, uint64_t seq)
+{
+    bool deletes = store->overflow.deletions > 0;
+    move_to_batch(store);
+    while (!overflow_empty(&store->overflow)) {
+        struct key key;
+        enum batch_kind kind = overflow_take(&store->overflow, &key);
+        add_row(&store->batch, kind, &key);
+        if (batch_bytes(&store->batch) >= LATE_BYTES) {
+            write_batch(store);
+        }
+    }
+    if (deletes) {
+        repair_put_overflow(store, false);
+    }
+    census_put(store, seq);
+    write_batch(store);
 }
 
 /* -- After a restart ----------------------------------------------------------------------- */
@@ -143,12 +221,13 @@ has_indexes(const struct registry *registry)
     return false;
 }
 
-void
+bool
 late_open(struct store *store)
 {
     if (!has_indexes(store->registry)) {
-        return;
+        return false;
     }
+    bool has_written = false;
     struct store_view *view = store_view_begin(store);
     struct store_events *events = events_since_census(view);
     struct event_record event;
@@ -158,12 +237,20 @@ late_open(struct store *store)
         const struct definition *definition = definition_of(view, &event);
         if (atomic_load_explicit(&definition->indexes->count, memory_order_acquire) > 0) {
             view_read_order(view, event.id, "has an event", &encoded, &record);
-            change_rows(store, definition, event.id, &record, store_put_indexed);
+            if (record.seq == event.seq) { /* Once for each order. */
+                change_rows(store, definition, event.id, &record, store_put_indexed);
+            }
+        }
+        if (batch_bytes(&store->late) >= LATE_BYTES) {
+            move_to_batch(store);
+            write_batch(store);
+            has_written = true;
         }
     }
     buf_free(&encoded);
     store_events_end(events);
     store_view_end(view);
+    return has_written || !overflow_empty(&store->overflow);
 }
 
 /* -- Finding rows -------------------------------------------------------------------------- */

@@ -237,23 +237,34 @@ next_cursor(const struct store_list *list)
 }
 
 bool
+list_next_row(struct store_list *list, struct list_key *row_out, struct bytes *id_out)
+{
+    struct list_cursor *cursor = next_cursor(list);
+    if (cursor == NULL) {
+        return false;
+    }
+    if (cursor->id.size < 1 || cursor->id.size > QO_ID_MAX) {
+        qo_fatal(FATAL_CORRUPT, "store: a list row does not decode");
+    }
+    memcpy(list->id, cursor->id.data, cursor->id.size);
+    *id_out = bytes_make(list->id, cursor->id.size);
+    *row_out = cursor->row;
+    if (list->descending) {
+        cursor_retreat(cursor, row_out->entered_seq);
+    } else {
+        cursor_advance(cursor);
+    }
+    list->position = row_out->entered_seq;
+    return true;
+}
+
+bool
 store_list_next(struct store_list *list, struct bytes *id_out, struct bytes *record_out)
 {
-    struct list_cursor *cursor;
-    while (list->looked < list->looked_max && (cursor = next_cursor(list)) != NULL) {
-        struct list_key row = cursor->row;
-        if (cursor->id.size < 1 || cursor->id.size > QO_ID_MAX) {
-            qo_fatal(FATAL_CORRUPT, "store: a list row does not decode");
-        }
-        memcpy(list->id, cursor->id.data, cursor->id.size);
-        struct bytes id = bytes_make(list->id, cursor->id.size);
-        if (list->descending) {
-            cursor_retreat(cursor, row.entered_seq);
-        } else {
-            cursor_advance(cursor);
-        }
+    struct list_key row;
+    struct bytes id;
+    while (list->looked < list->looked_max && list_next_row(list, &row, &id)) {
         list->looked++;
-        list->position = row.entered_seq;
         if (list_row_alive(list->view, &row, id, &list->record)) {
             *id_out = id;
             *record_out = buf_bytes(&list->record);

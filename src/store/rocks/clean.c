@@ -235,6 +235,9 @@ begin_cleaning(struct store *store, store_judge_refusal *is_of_removed)
     store->clean_seq = store_view_applied(view)->seq;
     erase_refusals(store, view, is_of_removed);
     store_view_end(view);
+    /* Waits for the deletions of index rows that may still follow the view's last commit. */
+    pthread_mutex_lock(&store->repair.writing);
+    pthread_mutex_unlock(&store->repair.writing);
     store->clean_begun_s = clock_wall_us() / 1000000;
 }
 

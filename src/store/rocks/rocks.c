@@ -389,6 +389,13 @@ rocks_next(struct rocks_walk *walk)
     return is_at_row(walk);
 }
 
+bool
+rocks_previous(struct rocks_walk *walk)
+{
+    rocksdb_iter_prev(walk->iterator);
+    return is_at_row(walk);
+}
+
 struct rocks_row
 rocks_row(const struct rocks_walk *walk)
 {

@@ -104,11 +104,11 @@ struct rocks_walk;
 struct rocks_walk *rocks_walk(struct rocks *rocks, const struct rocks_range *range);
 void rocks_walk_end(struct rocks_walk *walk);
 /* rocks_seek() moves the walk to the first row at or after `key`, rocks_seek_back() to the last row
- * at or before `key`, and rocks_next() to the next row. They return false if there is no such
- * row. */
+ * at or before `key`, and the other two by one row. They return false if there is no such row. */
 bool rocks_seek(struct rocks_walk *walk, const struct key *key);
 bool rocks_seek_back(struct rocks_walk *walk, const struct key *key);
 bool rocks_next(struct rocks_walk *walk);
+bool rocks_previous(struct rocks_walk *walk);
 /* The current row. Valid until the walk moves. */
 struct rocks_row {
     struct bytes key, value;

@@ -3,7 +3,8 @@
 Goal: order.list, order.count and feeds return exactly the matching orders for every combination of
 filters.
 Method: create a few hundred orders and send them random events. Then compare random queries, page
-by page, with the result of filtering a list in Python.
+by page, with the result of filtering a list in Python. The class ManyOrders has more orders with one value
+than a request reads.
 """
 
 import itertools
@@ -184,6 +185,65 @@ class Find(quorder.Test):
                 _, (batch,) = connection.wait_notification()
                 pushed += batch["events"]
             self.assertEqual(pushed, events)
+
+
+class ManyOrders(quorder.Test):
+    """The customer `big` has two OPEN orders, too many DONE ones, one OPEN, too many BUSY, and one OPEN."""
+
+    nodes = 1
+    machines = (FIRST,)
+    TOO_MANY = 21_000
+    OPEN = ["open-1", "open-2", "open-3", "open-4"]
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+
+        def create(ids, customer="big", **more):
+            for start in range(0, len(ids), 1000):
+                cls.cluster.call(1, "order.batch", atomic=False, timeout_ms=60_000, operations=[
+                    {"op": "create", "id": name, "machine": "errand", "attributes": {"customer": customer},
+                     **more} for name in ids[start:start + 1000]])
+
+        create(cls.OPEN[:2])
+        create([f"done-{n}" for n in range(cls.TOO_MANY)], state="DONE")
+        create(cls.OPEN[2:3])
+        create([f"busy-{n}" for n in range(cls.TOO_MANY)], state="BUSY")
+        create(["other"], customer="small")
+        create(cls.OPEN[3:])
+
+    def ask(self, method, **params):
+        return self.cluster.call(1, method, machine="errand", match={"customer": "big"}, timeout_ms=60_000,
+                                 **params)
+
+    def first_page(self, **params):
+        return [order["id"] for order in self.ask("order.list", **params)["orders"]]
+
+    def test_the_count_has_each_live_state(self):
+        answer = self.ask("order.count")
+        self.assertEqual((answer["states"], answer["complete"]), ({"OPEN": 4, "BUSY": 20_000}, False))
+
+    def test_the_first_page_has_the_orders_of_a_state(self):
+        self.assertEqual(self.first_page(state="OPEN"), self.OPEN)
+        self.assertEqual(self.first_page(state="OPEN", descending=True), self.OPEN[::-1])
+        self.assertEqual(self.first_page(states=["BUSY", "OPEN"], limit=4), [*self.OPEN[:3], "busy-0"])
+        self.assertEqual(self.first_page(state="DONE", descending=True, limit=1), ["done-20999"])
+
+    def test_the_first_page_has_the_orders_of_a_period(self):
+        second, other = (self.cluster.call(1, "order.get", id=name)["entered_at"]
+                         for name in ("open-2", "other"))
+        self.assertEqual(self.first_page(entered_after=other), self.OPEN[3:])
+        self.assertEqual(self.first_page(state="OPEN", entered_after=second), self.OPEN[2:])
+        self.assertEqual(self.first_page(state="OPEN", entered_before=second + 1, descending=True),
+                         self.OPEN[1::-1])
+
+    def test_cursors_continue_after_skipped_orders(self):
+        for descending in False, True:
+            ids, cursor = [], None
+            for _ in self.OPEN:
+                page = self.ask("order.list", state="OPEN", limit=1, descending=descending, cursor=cursor)
+                ids, cursor = ids + [order["id"] for order in page["orders"]], page["cursor"]
+            self.assertEqual((ids, cursor), (sorted(self.OPEN, reverse=descending), None))
 
 
 if __name__ == "__main__":

@@ -137,7 +137,7 @@ events: {go: {from: A, to: B}}
         quorder.eventually(lambda: (self.cluster.metric(1, metric) or 0) >= minimum, what=metric)
 
     def batch(self, operations):
-        self.cluster.call(1, "order.batch", operations=operations, timeout_ms=60_000)
+        self.cluster.call(1, "order.batch", operations=operations, atomic=False, timeout_ms=60_000)
 
     def test_units_of_resources_exceed_64_bits(self):
         names = [f"book-{n}" for n in range(1100)]

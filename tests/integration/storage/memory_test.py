@@ -4,6 +4,7 @@ Goal: the leader uses only a limited amount of extra memory while a member is un
 Method: run quorder-bench at full speed on nodes with small limits, and measure the leader's resident
 memory three times: with all members, with one stopped by SIGSTOP (its socket stays open but is not
 read), and with one killed. Prints the figures.
+The class LargeItems checks that large orders and answers do not multiply a node's memory.
 """
 
 import os
@@ -57,6 +58,43 @@ class Memory(quorder.Test):
             print(f"leader with {name}: {bytes_ >> 20} MiB at most", flush=True)
         self.assertLess(stopped, whole + MORE_AT_MOST)
         self.assertLess(gone, whole + MORE_AT_MOST)
+
+
+class LargeItems(quorder.Test):
+    nodes = 1
+    flags = Memory.flags
+    LISTS = [f"box_{n}" for n in range(100)]
+    machines = ("machine: pallet\nversion: 1\ninitial: NEW\nstates: {NEW: {}, SENT: {final: true}}\n"
+                "events: {send: {from: NEW, to: SENT}}\nattributes:\n  note: {type: string}\n"
+                + "".join(f"  {name}: {{type: list, indexed: true}}\n" for name in LISTS),)
+
+    def peak(self):
+        with open(f"/proc/{self.cluster.pid(1)}/status", encoding="ascii") as status:
+            return next(int(line.split()[1]) << 10 for line in status if line.startswith("VmHWM"))
+
+    def test_one_batch_with_many_index_rows(self):
+        boxes = dict.fromkeys(self.LISTS, [chr(48 + n) for n in range(64)])
+        operations = [{"op": "create", "id": f"{n:0128}", "machine": "pallet", "attributes": boxes}
+                      for n in range(60)]
+        before = self.peak()
+        with self.cluster.connect(1, quorder.HANG) as connection:
+            connection.call("order.batch", operations=operations, atomic=False, timeout_ms=60_000)
+            count = connection.call("order.count", machine="pallet", match={"box_99": "o"})
+        self.assertEqual(count["total"], len(operations))
+        self.assertLess(self.peak() - before, 200 << 20)
+
+    def test_long_polls_keep_no_buffers_of_earlier_answers(self):
+        ids = [f"noted-{n}" for n in range(12)]
+        with self.cluster.connect(1, quorder.HANG) as connection:
+            for name in ids:
+                receipt = connection.call("order.create", id=name, machine="pallet",
+                                          attributes={"note": "x" * 15_000})
+            before = self.cluster.rss(1)
+            for _ in range(500):
+                connection.call("order.get_many", ids=ids)
+                connection.send("feed.read", {"from_seq": receipt["seq"] + 1, "wait_ms": 60_000})
+                connection.call("ping")
+            self.assertLess(self.cluster.rss(1) - before, 40 << 20)
 
 
 if __name__ == "__main__":

@@ -40,6 +40,15 @@ a_take_counts_the_orders_that_it_may_take(void **state)
 }
 
 static void
+a_hold_leaves_little_room_in_its_entry(void **state)
+{
+    const struct keep hold = {.action = KEEP_HOLD, .name = bytes_text("audit")};
+    const struct command command = {.kind = COMMAND_KEEP, .keep = &hold};
+    (void)state;
+    assert_int_equal(operations_of(&command), QO_KEEP_ORDERS_MAX);
+}
+
+static void
 a_consumer_command_counts_its_operations(void **state)
 {
     const struct consumer_command done = {
@@ -84,6 +93,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_take_counts_the_orders_that_it_may_take),
+        cmocka_unit_test(a_hold_leaves_little_room_in_its_entry),
         cmocka_unit_test(a_consumer_command_counts_its_operations),
         cmocka_unit_test(has_room_for_all_requests_and_own_commands),
     };

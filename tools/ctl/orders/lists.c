@@ -110,7 +110,8 @@ warn_about_count(const struct qo_result *result)
     struct qo_value complete;
     if (qo_result_value(result, "complete", &complete) && !complete.boolean) {
         fprintf(stderr, "quorderctl: there may be more orders: with --match the count stops at "
-                        "20,000, and an index may still be incomplete.\n");
+                        "20,000 ended orders and 20,000 in each other state, and an index may "
+                        "still be incomplete.\n");
     }
 }
 

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "store/sieve.h"
 #include "store/store.h"
 
 /* An index row. `machine` and `attribute` are numbers from store/registry.h, and `value` is
@@ -44,6 +45,9 @@ struct store_matches *store_matches_begin(struct store_view *view, const struct 
  * it by one. Returns false if there are no more orders, or if `*looks` is 0. */
 bool store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes *id_out,
                         struct bytes *record_out);
+/* From now on, skips the orders that do not pass the sieve, which is borrowed. They cost no look,
+ * but store_matches_next() returns false once STORE_SIEVE_ROWS_MAX were skipped. */
+void store_matches_narrow(struct store_matches *matches, const struct store_sieve *sieve);
 /* Sets `place_out` to the last row that was read, so that another search can continue after it.
  * Returns false if there are no more rows. */
 bool store_matches_place(const struct store_matches *matches, struct store_indexed *place_out);
@@ -53,8 +57,9 @@ void store_matches_end(struct store_matches *matches);
  * index is filled in the background. */
 bool store_index_complete(struct store_view *view, uint16_t machine, uint16_t attribute);
 /* Continues to fill new indexes. To find the existing orders, it scans the events, or the state
- * lists if old events were removed. One call reads at most `events_max` events or orders. Call it
- * several times per second. Thread: any, one at a time; the state thread may write meanwhile. */
+ * lists if old events were removed. One call reads at most `events_max` events or orders, and
+ * writes about that many rows at most. Call it several times per second. Thread: any, one at a
+ * time; the state thread may write meanwhile. */
 void store_fill_indexes(struct store *store, uint32_t events_max);
 
 #endif

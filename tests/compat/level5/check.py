@@ -40,19 +40,22 @@ def difference(found, wanted, ignored=(), place=""):
 
 
 class Store:
-    """Checks one archive. If `is_restored`, the nodes come from the backup."""
+    """Checks one archive. `kind` is "killed", "stopped" or "followed"."""
 
-    def __init__(self, build, nodes, expected, is_restored):
+    NAME, STORY = "guarded", story  # The prefix of the archives, and the module that has written them.
+
+    def __init__(self, build, nodes, expected, kind):
         self.build = build
         self.nodes = nodes
         self.expected = expected
-        self.is_restored = is_restored
-        self.ignored = ("epoch",) if is_restored else ()
+        self.kind = kind
+        self.is_restored = kind == "followed"
+        self.ignored = ("epoch",) if self.is_restored else ()
         self.callers = kit.Callers(nodes.addresses[-1])
         self.faults = []
         self.counts = collections.Counter()
 
-    def compare(self, what, found, wanted, count="level 5 steps"):
+    def compare(self, what, found, wanted, count="steps"):
         why = difference(found, wanted, self.ignored)
         if why:
             self.faults.append(f"{what}: {why}")
@@ -77,12 +80,12 @@ class Store:
             for by, method, params, wanted in self.expected["answers"]:
                 if not method.startswith(only):
                     continue
-                found = answer_of(callers[by], method,
-                                  dict(params, **local) if method.startswith(LOCAL) else params)
+                found = answer_of(callers[by], method, dict(params, **local)
+                                  if method.startswith(LOCAL) else params)
                 if "consumers" in wanted:
                     wanted = {"consumers": [self.promised(one) for one in wanted["consumers"]]}
                 self.compare(f"{method} {kit.text_of(params)[:200]} by {by} at {address}", found, wanted,
-                             "level 5 answers")
+                             "recorded answers")
 
     def promised(self, consumer):
         """Returns the part of a recorded consumer that must still be true."""
@@ -203,25 +206,27 @@ class Store:
                      [event["seq"] for event in page["events"]])
 
     def check_webhooks(self):
-        """Checks that a gateway continues at the stored positions, and signs with the release's secret."""
+        """Checks that a gateway continues at the stored positions, and signs with the secret of the release.
+        Returns the requests."""
         directory, parts = self.nodes.directory.parent, self.expected["parts"]
         (directory / "webhook.key").write_text(story.WEBHOOK_KEY)
         flags = ("--endpoints", self.nodes.addresses[0], "--webhook-key", directory / "webhook.key",
-                 "--webhook-allow", f"http://{story.RECEIVER}")
+                 "--webhook-allow", f"http://{self.STORY.RECEIVER}")
 
         def is_done():
             return not any(self.callers["admin"].call("consumer.list",
                                                       name=f"{part}.hook")["consumers"][0]["lag"]
                            for part in parts)
 
-        with kit.Receiver(story.RECEIVER) as receiver, kit.Gate(self.build, directory, story.GATE, *flags,
-                                                                QUORDER_TOKEN=kit.token("admin")):
+        with kit.Receiver(self.STORY.RECEIVER) as receiver, kit.Gate(
+                self.build, directory, self.STORY.GATE, *flags, QUORDER_TOKEN=kit.token("admin")):
             kit.eventually(is_done, "the delivery of all webhooks", 30)
         for part, recorded in parts.items():
             requests = [(headers, body) for path, headers, body in receiver.requests if path == f"/{part}"]
             self.check_delivered(part, "hook", [json.loads(body)["data"] for _, body in requests])
             signed = all(kit.is_signed(recorded["webhook_secret"], *one) for one in requests)
             self.compare(f"the signatures of {part}.hook", signed, True)
+        return receiver.requests
 
     def release(self, part):
         """Ends the waiting order, forgets another one, and releases the holds."""
@@ -255,7 +260,7 @@ class Store:
     def check_clean(self):
         """Checks that keep.clean removes erased bytes from files that the release has written."""
         directory = self.nodes.directories()[-1]
-        self.callers["admin"].timeout = kit.HANG
+        self.callers["admin"].timeout = 5 * kit.HANG  # A cleaning that has timed out continues.
         self.ask({}, "keep.clean", timeout_ms=50000)
         self.compare("files with erased bytes", kit.files_with(directory, story.ERASED), [])
 
@@ -264,15 +269,30 @@ class Store:
         stored = next(wanted for _, method, _, wanted in self.expected["answers"] if method == "audit.read")
         self.ask({"changed": True}, "access.put", name="a.idle", may=["read"],
                  tokens=[kit.token_digest("a.idle")])
-        self.ask({"records": [{"number": stored["next"], "principal": "admin", "method": "access.put",
-                               "target": "a.idle"}]}, "audit.read", **{"from": stored["next"]})
+        records = self.ask({}, "audit.read",
+                           **{"from": stored["next"]})["records"]  # An upgrade also has one.
+        self.compare("new audit records", [records[0], records[-1]], [
+            {"number": stored["next"]}, {"principal": "admin", "method": "access.put", "target": "a.idle"}])
         self.order("a first")  # After this read, the node knows the new token even if it is a follower.
         self.ask({"id": "a first"}, "order.get", "a.idle", id="a first")
 
     # -- All checks --------------------------------------------------------------------------------
 
+    def check_work(self, parts):
+        self.check_audit()
+        for step in self.check_tokens, self.check_repeats, self.check_tickets, self.check_consumers:
+            for part in parts:
+                step(part)
+        self.check_webhooks()
+        self.check_answers(self.nodes.addresses[0], "keep.")  # No hold has failed in the meantime.
+        for step in self.release, self.check_released:
+            for part in parts:
+                step(part)
+        self.check_clean()
+
     def check(self):
-        parts = self.expected["parts"]
+        """Compares the recorded answers, then continues the work. The stopped cluster is upgraded in
+        between."""
         self.nodes.start()
         with self.callers:
             if not self.is_restored:
@@ -280,16 +300,9 @@ class Store:
                          "cluster.status")
             for address in self.nodes.addresses:
                 self.check_answers(address)
-            self.check_audit()
-            for step in self.check_tokens, self.check_repeats, self.check_tickets, self.check_consumers:
-                for part in parts:
-                    step(part)
-            self.check_webhooks()
-            self.check_answers(self.nodes.addresses[0], "keep.")  # No hold has failed in the meantime.
-            for step in self.release, self.check_released:
-                for part in parts:
-                    step(part)
-            self.check_clean()
+            if self.kind == "stopped":
+                kit.upgrade(self.callers["admin"])
+            self.check_work(self.expected["parts"])
         kit.digests(self.nodes.addresses, "admin")
         self.nodes.stop()
 
@@ -297,26 +310,33 @@ class Store:
 def check_without_tokens(store):
     """Checks a restore with --drop-tokens: the principals stay, and only the secret gives access."""
     stored = next(wanted for _, method, _, wanted in store.expected["answers"] if method == "access.list")
+    dropped = {"tokens": [], "newest_token": None}
     store.nodes.start()
     with store.callers, kit.Wire(store.nodes.addresses[0]) as wire:
-        store.ask({"enabled": True, "principals": [dict(one, tokens=[]) for one in stored["principals"]]},
-                  "access.list", "root", limit=1000)
+        principals = [{key: dropped.get(key, value) for key, value in one.items()}
+                      for one in stored["principals"]]
+        store.ask({"enabled": True, "principals": principals}, "access.list", "root", limit=1000)
         store.compare("a dropped token", answer_of(wire, "hello", {"token": kit.token("admin")}),
                       {"error": 102})
     store.nodes.stop()
 
 
-def check_all(build, directory, scratch, results, read, unpack):
+RUNS = (("killed", Store.check), ("stopped", Store.check), ("followed", Store.check),
+        ("followed", check_without_tokens, "--drop-tokens"))
+
+
+def check_all(build, directory, scratch, results, read, unpack, make_store=Store, runs=RUNS):
     """Checks the three archives of a set one after the other, because they need the same ports. Appends
     (archive, faults, counts) to `results`. `read` and `unpack` are functions of check-data."""
-    expected = read(directory / "guarded.json.xz")
-    for name, check, *flags in (("killed", Store.check), ("stopped", Store.check), ("followed", Store.check),
-                                ("followed", check_without_tokens, "--drop-tokens")):
-        archive, place = directory / f"guarded-{name}.tar.xz", scratch / f"{name}{len(flags)}"
-        is_restored = name == "followed"
-        nodes = kit.Guarded(build, place / "nodes",
-                            [story.RESTORED] if is_restored else expected["addresses"])
-        store = Store(build, nodes, expected, is_restored)
+    if not (directory / f"{make_store.NAME}.json.xz").exists():
+        return
+    expected = read(directory / f"{make_store.NAME}.json.xz")
+    for kind, check, *flags in runs:
+        archive = directory / f"{make_store.NAME}-{kind}.tar.xz"
+        place, is_restored = scratch / f"{make_store.NAME}-{kind}{len(flags)}", kind == "followed"
+        addresses = [make_store.STORY.RESTORED] if is_restored else expected["addresses"]
+        nodes = kit.Guarded(build, place / "nodes", addresses)
+        store = make_store(build, nodes, expected, kind)
         try:
             place.mkdir(parents=True)
             unpack(archive, place / "backup" if is_restored else nodes.directory)

@@ -232,6 +232,7 @@ stopping_ends_leases_and_keeps_positions(void **state)
     const struct command epoch = {.kind = COMMAND_LEVEL, .level = 5, .ends_epoch = EPOCH_ANY};
     (void)world_submit(&world, &epoch, 1);
     assert_string_equal(world_take(&world, "mail", 10).stopped, "restored");
+    assert_true(world_create(&world, "b", "loop", "", NULL)->receipt.epoch > 1);
     world_close(&world);
 }
 

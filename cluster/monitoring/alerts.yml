@@ -220,7 +220,7 @@ groups:
              or 0 * max by (job, consumer) (quorder_consumer_lost_events_total)) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "Retention has removed {{ $value }} failed events of the consumer {{ $labels.consumer }}"
+          summary: "Retention or the limit of dead letters has removed {{ $value }} failed events of the consumer {{ $labels.consumer }}"
           description: "They will never be delivered. The nodes log `consumer_events_lost`. Handle dead letters sooner, or keep events longer."
 
       - alert: QuorderConsumerBehind

@@ -93,10 +93,23 @@ put_personal(struct buf *buf, const char *key, const struct wire_forgotten *forg
     }
 }
 
+static void
+put_selected(struct buf *buf, const struct wire_selected *selected, uint32_t count)
+{
+    wire_put_key(buf, "selected");
+    wire_put_array(buf, count);
+    for (uint32_t i = 0; i < count; i++) {
+        wire_put_map(buf, 2);
+        put_text(buf, "id", selected[i].id);
+        wire_put_key(buf, "attributes");
+        wire_put_attributes(buf, selected[i].attributes);
+    }
+}
+
 void
 wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten)
 {
-    wire_put_map(buf, 7);
+    wire_put_map(buf, 7u + (forgotten->selected_count > 0) + (forgotten->spellings.count > 0));
     put_natural(buf, "forgotten", forgotten->forgotten);
     put_natural(buf, "waiting", forgotten->waiting_count);
     put_text(buf, "cursor", forgotten->cursor);
@@ -110,6 +123,13 @@ wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten)
         put_text(buf, "state", forgotten->waiting[i].state);
     }
     put_boolean(buf, "dry_run", forgotten->dry_run);
+    if (forgotten->selected_count > 0) {
+        put_selected(buf, forgotten->selected, forgotten->selected_count);
+    }
+    if (forgotten->spellings.count > 0) {
+        wire_put_key(buf, "spellings");
+        record_put_texts(buf, &forgotten->spellings);
+    }
 }
 
 void
@@ -228,6 +248,15 @@ put_time(struct buf *buf, const char *key, int64_t time)
     }
 }
 
+static void
+put_warnings(struct buf *buf, struct bytes warnings)
+{
+    if (warnings.size > 0) {
+        wire_put_key(buf, "warnings");
+        wire_put_object(buf, warnings);
+    }
+}
+
 void
 wire_put_consumer_put(struct buf *buf, bool created, bool changed, uint32_t secret_version,
                       struct bytes warnings)
@@ -238,10 +267,14 @@ wire_put_consumer_put(struct buf *buf, bool created, bool changed, uint32_t secr
     if (secret_version != 0) {
         put_natural(buf, "secret_version", secret_version);
     }
-    if (warnings.size > 0) {
-        wire_put_key(buf, "warnings");
-        wire_put_object(buf, warnings);
-    }
+    put_warnings(buf, warnings);
+}
+
+void
+wire_put_consumer_reset(struct buf *buf, struct bytes warnings)
+{
+    wire_put_map(buf, warnings.size > 0 ? 1 : 0);
+    put_warnings(buf, warnings);
 }
 
 void

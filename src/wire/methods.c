@@ -145,6 +145,12 @@
     KEY("reason", LINES(TEXT(1, QO_REASON_MAX)), OPERATION(reason), "The reason, for the history.")
 #define FORGET_DRY_RUN                                                                             \
     KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the result, but erase nothing.")
+#define SPELLINGS                                                                                  \
+    KEY("spellings", TYPE_TO(IDS, 1, QO_FORGET_SPELLINGS_MAX), REQUEST(spellings),                 \
+        "Of the orders that a loose index finds, only those with these spellings.")
+#define WAITING                                                                                    \
+    KEY("waiting", TYPE(BOOLEAN), REQUEST(waiting),                                                \
+        "Also list the orders whose erasure still waits.")
 #define ATOMIC KEY("atomic", TYPE(BOOLEAN), REQUEST(atomic), "Execute all operations or none.")
 #define OPERATIONS                                                                                 \
     KEY("operations", TYPE_TO(OPERATIONS, 1, QO_OPERATIONS_MAX), REQUEST(operations),              \

@@ -261,6 +261,9 @@ check_forget(struct decoding *d)
 {
     const struct wire_request *request = d->request;
     bool several = request->machine.data != NULL || request->match.data != NULL;
+    if (request->spellings.present && request->match.data == NULL) {
+        return decode_reject_key(d, bytes_text("match"), "is missing, but `spellings` is given");
+    }
     if (request->operations->id.data != NULL) {
         return !several ||
                decode_reject_key(d, bytes_text("id"), "cannot be combined with `machine`");

@@ -121,6 +121,28 @@ class Managing(integration.Test):
         self.assertEqual({len(one.attributes) for one in self.q.get_many(ids[1:-1])}, {0})
         self.assertLessEqual(set(ids[1:-1]), set(self.q.forgotten()))
 
+    def test_spellings_and_waiting_orders(self):
+        self.q.put_machine(LETTER.replace("letter", "card").replace("indexed: true", "indexed: loose"))
+        self.q.batch([{"op": "create", "id": f"s-{n}", "machine": "card",
+                       "attributes": {"customer": "eva" if n < 100 else "e-va"}} for n in range(101)])
+        request = ("card", {"customer": "eva"}, "request")
+        self.assertRaises(quorder.BadRequest, self.q.forget_matching, *request)
+        tried = self.q.forget_matching(*request, dry_run=True)
+        self.assertEqual((sorted(tried.spellings), len(tried.selected)), (["e-va", "eva"], 101))
+        self.assertEqual(self.q.forget_matching(*request, spellings=["e-va"]).waiting, 1)
+        self.assertIn("s-100", set(self.q.forgotten(waiting=True)) - set(self.q.forgotten()))
+
+    def test_a_reset_logs_that_events_were_removed(self):
+        self.q.put_machine(LETTER.replace("letter", "note").replace("30d", "1s"))
+        seq = self.q.create("n-1", "note").seq
+        integration.eventually(lambda: self.q.retention("note").machines[0]["first_seq"] > seq,
+                               what="the removal of the event")
+        self.assertIn("Retention", self.q.put_consumer("late", machines=["note"], from_seq=1).warnings[0])
+        with self.assertLogs("quorder", "WARNING") as logs:
+            self.q.reset_consumer("late", 1)
+        self.assertIn("late: Retention has removed", logs.output[0])
+        self.q.remove_consumer("late")
+
     def test_holds(self):
         seq = self.q.create("h-1", "letter").seq
         self.assertEqual(self.q.put_hold("archive", seq=seq, machine="letter"), seq)

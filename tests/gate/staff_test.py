@@ -175,6 +175,25 @@ class Staff(page.PageTest):
         self.assertEqual(["phone" in self.attributes(order) for order in ("ended", "live", "stranger")],
                          [False, True, True])
 
+    def test_asks_which_spellings_to_forget(self):
+        for order, phone in (("mine", "7-77"), ("similar", "77-7")):
+            self.create(order, phone=phone)
+            self.ask("POST", f"/orders/{order}/events/cancel")
+        self.open("#shop//mine", "support")
+        self.see("Forget person", "#detail")
+        self.click("#forget")
+        self.select("#ask [name=scope]", "2")
+        self.see("These spellings may belong to different persons", "#ask")
+        self.see("similar (77-7)", "#ask")
+        self.assertTrue(self.browser.run("document.querySelector('#ask button.danger').disabled"))
+        self.click("#ask [name=spelling]")
+        self.see("Will be erased now in 1 ended order: phone.", "#ask")
+        self.enter("#ask [name=reason]", "asked by letter")
+        self.picture("spellings")
+        self.browser.press("Enter")
+        self.see("Erased in 1 ended order: phone.", "#ask")
+        self.assertEqual(["phone" in self.attributes(order) for order in ("mine", "similar")], [False, True])
+
     def test_shows_the_versions_of_a_definition(self):
         first = "# <b>first</b>\n" + SHOP.replace("shop", "kiosk")
         self.ask("PUT", "/machines", first)

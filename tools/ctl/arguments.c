@@ -119,6 +119,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_HOLD] = STRING(hold),
     [KEY_MAY] = STRING(may),
     [KEY_ROLE] = LIST(roles, FILTERS_MAX),
+    [KEY_SPELLING] = LIST(spellings, QO_FORGET_SPELLINGS_MAX),
 };
 
 static bool

@@ -88,7 +88,7 @@ const struct command commands[] = {
      run_order_refusals},
     {"order", "forget", "[ID|-]", 0, 1,
      OWN(KEY_REASON) | OWN(KEY_ACTOR) | OWN(KEY_MACHINE) | OWN(KEY_MATCH) | OWN(KEY_TRACE) |
-         OWN(KEY_DRY_RUN),
+         OWN(KEY_DRY_RUN) | OWN(KEY_SPELLING),
      "Erase a person's data from orders and their history.",
      "  quorderctl order forget o-1 --reason 'request of 3 May'\n"
      "  quorderctl order forget --machine order --match customer_id=c-7 --dry-run\n"
@@ -98,12 +98,14 @@ const struct command commands[] = {
      "Erases the values of attributes that the definition marks as `personal`, and the actor and\n"
      "reason of each event. A live order is forgotten when it has ended. With -, the ids come "
      "from\n"
-     "standard input, one a line, and unknown ones are skipped.\n",
+     "standard input, one a line, and unknown ones are skipped. If a loose index finds other\n"
+     "spellings than that of --match, nothing is erased until you choose with --spelling.\n",
      run_order_forget},
-    {"order", "forgotten", "", 0, 0, READS, "List the forgotten orders, one id a line.",
-     "  quorderctl order forgotten > forgotten.txt\n\n"
+    {"order", "forgotten", "", 0, 0, READS | OWN(KEY_WAITING),
+     "List the forgotten orders, one id a line.",
+     "  quorderctl order forgotten --waiting >> forgotten.txt\n\n"
      "Store the list next to your backups: after restoring an older state, forget these orders\n"
-     "again with `order forget -`.\n",
+     "again with `order forget -`. Always append, because a restored cluster lists fewer orders.\n",
      run_order_forgotten},
     {"order", "batch", "FILE|-", 1, 1, WRITES | OWN(KEY_ATOMIC) | OWN(KEY_ENCODING),
      "Create and change many orders, given as one JSON object per line.",

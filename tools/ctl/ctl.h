@@ -111,6 +111,8 @@ enum ctl_key {
     KEY_LANGUAGE,
     KEY_OUT,
     KEY_PACKAGE,
+    KEY_SPELLING,
+    KEY_WAITING,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
@@ -150,6 +152,8 @@ struct ctl {
     uint32_t states_count, machines_count, ids_count, codes_count, shards_count;
     const char *matches[ATTRIBUTES_MAX]; /* The values of --match: "attribute=value". */
     uint32_t matches_count;
+    const char *spellings[QO_FORGET_SPELLINGS_MAX]; /* For `order forget`. */
+    uint32_t spellings_count;
     /* Options of `order import`. */
     const char *maps[FILTERS_MAX]; /* "column=attribute" */
     uint32_t maps_count;

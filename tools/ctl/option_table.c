@@ -141,6 +141,9 @@ const struct option_spec option_specs[] = {
     {KEY_LANGUAGE, 0, "language", "LANGUAGE", "go, java, typescript or python; required"},
     {KEY_OUT, 0, "out", "DIR", "folder for the generated files; required"},
     {KEY_PACKAGE, 0, "package", "NAME", "package of the Go or Java code (default: machines)"},
+    {KEY_SPELLING, 0, "spelling", "VALUE",
+     "of the orders that a loose index finds, erase only those with\nthis spelling; repeatable"},
+    {KEY_WAITING, 0, "waiting", NULL, "also list live orders whose erasure waits for their end"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
@@ -173,7 +176,7 @@ static const struct {
      "change nothing; show the amended order, or the orders that\ncannot be migrated"},
     {run_order_forget, KEY_MACHINE, "forget all orders of this machine that --match selects"},
     {run_order_forget, KEY_REASON, "reason; stored with the event, and required without --dry-run"},
-    {run_order_forget, KEY_DRY_RUN, "show the attributes and orders, but erase nothing"},
+    {run_order_forget, KEY_DRY_RUN, "show the orders and their values, but erase nothing"},
     {run_machine_generate, KEY_CHECK,
      "write nothing; exit with 1 if files are missing or outdated"},
     {run_keep_hold, KEY_MACHINE, "keep only the data of this machine"},

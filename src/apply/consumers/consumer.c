@@ -296,6 +296,9 @@ put_consumer(struct apply *apply, const struct consumer_command *command,
     if (put->created && !create_consumer(&consumer, command, result)) {
         return;
     }
+    if (put->created && command->has_from_seq && command->from_seq <= 1) {
+        put->oldest_seq = consumer.record.from_seq;
+    }
     put->changed = replace_definition(&consumer, command->definition) || put->created;
     consumer.changed = put->changed;
     if (put->created && command->definition.url.data != NULL &&
@@ -316,6 +319,7 @@ put_consumer(struct apply *apply, const struct consumer_command *command,
         put->changed = true;
         if (!put->created && has_position_before(&consumer, first)) {
             consumer_stop(&consumer, bytes_text(CONSUMER_POSITION_LOST));
+            put->stopped = true;
         }
     }
     consumer_save(&consumer);
@@ -365,7 +369,8 @@ start_consumer(struct consumer *consumer, struct command_result *result)
 }
 
 static void
-reset_consumer(struct consumer *consumer, uint64_t from_seq, struct command_result *result)
+reset_consumer(struct consumer *consumer, uint64_t from_seq, struct command_result *result,
+               struct consumer_result *reset)
 {
     struct consumer_record *record = &consumer->record;
     uint64_t first = consumer_first_kept(consumer, consumer_filters_load(consumer));
@@ -373,7 +378,9 @@ reset_consumer(struct consumer *consumer, uint64_t from_seq, struct command_resu
         consumer_refuse_position(consumer, first, result);
         return;
     }
-    from_seq = from_seq <= 1 ? first : from_seq;
+    if (from_seq <= 1) {
+        reset->oldest_seq = from_seq = first;
+    }
     if (consumer_has_lost_position(consumer)) {
         record->stopped = bytes_text("operator");
     }
@@ -411,6 +418,15 @@ deliver_events_again(struct consumer *consumer, struct bytes list, struct consum
     for (struct cursor seqs = cursor_of(list); seqs.at != seqs.end;) {
         result->count += consumer_deliver_again(consumer, &filters, cursor_le64(&seqs));
     }
+}
+
+/* Reports whether `again` could make too many events wait for a retry. Below LEVEL_7, add_letter()
+ * limits them instead. */
+static bool
+exceeds_again_limit(const struct consumer *consumer, const struct consumer_command *command)
+{
+    return command->again && consumer->apply->applied.level >= LEVEL_7 &&
+           consumer->record.waiting + command->seqs.size / sizeof(uint64_t) > QO_CONSUMER_AGAIN_MAX;
 }
 
 static void
@@ -479,10 +495,17 @@ execute_action(struct consumer *consumer, uint32_t number, const struct prepared
         start_consumer(consumer, result);
         break;
     case CONSUMER_RESET:
-        reset_consumer(consumer, command->from_seq, result);
+        reset_consumer(consumer, command->from_seq, result, done);
         break;
     case CONSUMER_RETRY:
     case CONSUMER_SKIP:
+        if (exceeds_again_limit(consumer, command)) {
+            struct outcome *outcome =
+                consumer_refuse(consumer->apply, QO_BAD_REQUEST, NULL, result);
+            outcome->field = "seqs";
+            outcome->limit = QO_CONSUMER_AGAIN_MAX;
+            return;
+        }
         handle_failed_events(consumer, command, done);
         break;
     case CONSUMER_LEASE:

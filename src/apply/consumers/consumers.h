@@ -111,6 +111,9 @@ void consumer_failed_retry(struct consumer *consumer, uint64_t seq, struct consu
 void consumer_failed_pass(struct consumer *consumer, uint64_t seq,
                           const struct consumer_failed *failed);
 
+/* Counts and logs failed events that were dropped without an operator. */
+void consumer_count_lost(struct consumer *consumer, uint64_t lost, uint64_t first_seq);
+
 /* Delivers an event once more, even if it is done. Returns false if the event does not exist, or
  * the filters do not select it. */
 bool consumer_deliver_again(struct consumer *consumer, const struct consumer_filters *filters,
@@ -130,6 +133,7 @@ struct consumer_report {
     uint32_t done;   /* The first `done` events were processed or have failed. */
     /* One item for each event, which is NULL if the event has not failed. */
     const struct consumer_failure **failures;
+    struct bytes repeats; /* As in struct consumer_shard. */
 };
 /* Parks orders with a failed event, and resumes parked orders whose event was processed. */
 void consumer_settle(struct consumer *consumer, const struct consumer_report *report);

@@ -92,7 +92,8 @@ read_report(struct consumer *consumer, const struct consumer_command *command,
         .count = count,
         .parked = shard->parked,
         .done = command->has_count && command->count < count ? command->count : count,
-        .failures = arena_zalloc(scratch, count * sizeof report->failures[0])};
+        .failures = arena_zalloc(scratch, count * sizeof report->failures[0]),
+        .repeats = shard->repeats};
     if (!match_failures(consumer->apply, command->failed, seqs, count, report->failures)) {
         return false;
     }
@@ -110,11 +111,11 @@ read_report(struct consumer *consumer, const struct consumer_command *command,
 /* Delivers the events again that an operator has asked for during the lease. A failed or unfinished
  * event is delivered again anyway. */
 static void
-repeat_events(struct consumer *consumer, struct bytes repeats, const struct consumer_report *report)
+repeat_events(struct consumer *consumer, const struct consumer_report *report)
 {
     const struct consumer_filters all = {0}; /* The events were selected for the lease. */
-    for (uint32_t i = 0; i < report->done && repeats.size > 0; i++) {
-        if (report->failures[i] == NULL && consumer_seqs_have(repeats, report->seqs[i])) {
+    for (uint32_t i = 0; i < report->done && report->repeats.size > 0; i++) {
+        if (report->failures[i] == NULL && consumer_seqs_have(report->repeats, report->seqs[i])) {
             (void)consumer_deliver_again(consumer, &all, report->seqs[i]);
         }
     }
@@ -150,9 +151,8 @@ consumer_done(struct consumer *consumer, uint32_t number, const struct prepared_
     uint64_t end = shard.next > shard.position ? shard.next : shard.position;
     shard.position = streamed < report.count ? report.seqs[streamed] : end;
     shard.suspects -= shard.suspects < report.done ? shard.suspects : report.done;
-    struct bytes repeats = shard.repeats;
     consumer_shard_free(consumer, &shard, true);
     consumer_shard_save(consumer, lease.shard, &shard);
-    repeat_events(consumer, repeats, &report);
+    repeat_events(consumer, &report);
     consumer_pause(consumer, command->pause_ms);
 }

@@ -130,7 +130,8 @@ consumer_expire(struct consumer *consumer, const struct consumer_command *comman
         uint64_t seq = consumer_seq_next(&events, 0);
         const struct consumer_failure failure = {.seq = seq, .error = bytes_text("lease expired")};
         const struct consumer_failure *failures[] = {&failure};
-        const struct consumer_report report = {command->shard, &seq, 1, shard.parked, 1, failures};
+        const struct consumer_report report = {command->shard, &seq,         1, shard.parked, 1,
+                                               failures,       shard.repeats};
         consumer_settle(consumer, &report);
         /* The removal of old events (removal.c) may have moved the position past `shard.next`
          * during the lease. */

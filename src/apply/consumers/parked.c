@@ -11,9 +11,10 @@
  * A failed event that is not retried any more is a dead letter. It keeps its order parked until an
  * operator retries or skips the event. If the consumer has `skip_dead`, the order instead continues
  * without the event. Such dead letters are numbered, and only the newest QO_CONSUMER_LETTERS_MAX of
- * them are kept. */
+ * them are kept (drop_oldest_letters()). */
 #include "common/assert.h"
 #include "common/level.h"
+#include "common/log.h"
 #include "consumers/consumers.h"
 
 /* -- Rows ---------------------------------------------------------------------------------- */
@@ -162,8 +163,8 @@ consumer_order_move(struct consumer *consumer, uint8_t shard, const struct consu
 
 /* -- Dead letters whose orders have continued ---------------------------------------------- */
 
-/* Assigns the next number, n, to a dead letter and returns n. To keep only the newest letters,
- * removes the letter with the number n - QO_CONSUMER_LETTERS_MAX. */
+/* Assigns the next number, n, to a dead letter and returns n. Below LEVEL_7, also removes the
+ * letter with the number n - QO_CONSUMER_LETTERS_MAX, however few of the later ones are left. */
 static uint64_t
 add_letter(struct consumer *consumer, uint64_t seq)
 {
@@ -173,7 +174,7 @@ add_letter(struct consumer *consumer, uint64_t seq)
     put_le64(value, seq);
     struct consumer_key key = consumer_key_number(CONSUMER_LETTER, record->number, number);
     consumer_row_put(consumer->apply, &key, bytes_make(value, sizeof value));
-    if (number > QO_CONSUMER_LETTERS_MAX) {
+    if (consumer->apply->applied.level < LEVEL_7 && number > QO_CONSUMER_LETTERS_MAX) {
         key =
             consumer_key_number(CONSUMER_LETTER, record->number, number - QO_CONSUMER_LETTERS_MAX);
         struct bytes old = consumer_row_get(consumer->apply, &key);
@@ -183,6 +184,49 @@ add_letter(struct consumer *consumer, uint64_t seq)
         }
     }
     return number;
+}
+
+/* Reports whether the consumer has more dead letters than it must keep. `dead` also counts those
+ * that park their orders, of which there are at most `orders`. */
+static bool
+has_too_many_letters(const struct consumer *consumer)
+{
+    return consumer->record.dead > consumer->record.orders + QO_CONSUMER_LETTERS_MAX;
+}
+
+/* Drops the oldest dead letters above the limit, and counts them as lost. A letter that waits for a
+ * retry stays. Letters of the current log entry are not in the store yet, and stay too. */
+static void
+drop_oldest_letters(struct consumer *consumer)
+{
+    struct consumer_key prefix = consumer_key_of(CONSUMER_LETTER, consumer->record.number);
+    struct consumer_rows *rows =
+        store_consumer_rows_begin(consumer->apply->store, NULL, &prefix, NULL);
+    struct bytes key, value;
+    uint64_t lost = 0, first_seq = 0;
+    while (has_too_many_letters(consumer) && store_consumer_rows_next(rows, &key, &value)) {
+        struct consumer_failed failed;
+        uint64_t seq = get_le64(value.data);
+        if (consumer_failed_load(consumer, seq, &failed) && failed.retry_at == 0 &&
+            failed.letter == get_be64(key.data)) {
+            consumer_failed_pass(consumer, seq, &failed);
+            first_seq = lost == 0 || seq < first_seq ? seq : first_seq;
+            lost++;
+        }
+    }
+    store_consumer_rows_end(rows);
+    consumer_count_lost(consumer, lost, first_seq);
+}
+
+void
+consumer_count_lost(struct consumer *consumer, uint64_t lost, uint64_t first_seq)
+{
+    if (lost > 0) {
+        consumer->record.lost += consumer->apply->applied.level >= LEVEL_6 ? lost : 0;
+        log_line(LOG_WARN, "consumer_events_lost", "consumer=%.*s events=%llu first_seq=%llu",
+                 BYTES_FORMAT(consumer->name), (unsigned long long)lost,
+                 (unsigned long long)first_seq);
+    }
 }
 
 /* -- Failed events ------------------------------------------------------------------------- */
@@ -467,6 +511,20 @@ count_streamed(struct consumer *consumer, uint64_t seq)
     }
 }
 
+/* An operator may have asked for an event again while its last attempt was in progress. If that
+ * attempt has failed, the event must not stay a dead letter without another delivery. */
+static void
+retry_dead_repeats(struct consumer *consumer, const struct consumer_report *report)
+{
+    for (uint32_t i = 0; i < report->done && report->repeats.size > 0; i++) {
+        struct consumer_failed failed;
+        if (consumer_seqs_have(report->repeats, report->seqs[i]) &&
+            consumer_failed_load(consumer, report->seqs[i], &failed) && failed.retry_at == 0) {
+            consumer_failed_retry(consumer, report->seqs[i], &failed);
+        }
+    }
+}
+
 void
 consumer_settle(struct consumer *consumer, const struct consumer_report *report)
 {
@@ -478,6 +536,12 @@ consumer_settle(struct consumer *consumer, const struct consumer_report *report)
             fail_streamed(consumer, report->seqs[i], report->failures[i]);
         } else {
             count_streamed(consumer, report->seqs[i]);
+        }
+    }
+    if (consumer->apply->applied.level >= LEVEL_7) {
+        retry_dead_repeats(consumer, report);
+        if (has_too_many_letters(consumer)) {
+            drop_oldest_letters(consumer);
         }
     }
 }

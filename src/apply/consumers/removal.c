@@ -7,7 +7,6 @@
  * this file stops each consumer that has not processed all of them (reason `position_lost`). At
  * this point the events still exist on every member, so all members reach the same decision. */
 #include "common/assert.h"
-#include "common/log.h"
 #include "consumers/consumers.h"
 #include "machine/machine.h"
 #include "store/keep.h"
@@ -84,12 +83,7 @@ pass_failed_events(struct consumer *consumer, uint16_t machine, uint64_t end)
             lost++;
         }
     }
-    if (lost > 0) {
-        consumer->record.lost += consumer->apply->applied.level >= LEVEL_6 ? lost : 0;
-        log_line(LOG_WARN, "consumer_events_lost", "consumer=%.*s events=%llu first_seq=%llu",
-                 BYTES_FORMAT(consumer->name), (unsigned long long)lost,
-                 (unsigned long long)first_seq);
-    }
+    consumer_count_lost(consumer, lost, first_seq);
 }
 
 /* The position of a consumer in each shard, before and after the removal. */

@@ -15,11 +15,11 @@ match_form(const struct machine *machine, uint16_t attribute)
                                                                  : 0;
 }
 
-/* Returns the size of the character at the start of `text` if a loose index ignores it, or 0. */
+/* Returns the size of the character at the start of `text` if it is a space, or else 0. */
 static size_t
-ignored_size(const uint8_t *text, size_t size)
+space_size(const uint8_t *text, size_t size)
 {
-    if (text[0] == ' ' || text[0] == '-' || text[0] == '/' || text[0] == '(' || text[0] == ')') {
+    if (text[0] == ' ') {
         return 1;
     }
     if (size >= 2 && text[0] == 0xc2 && text[1] == 0xa0) { /* U+00A0 */
@@ -28,17 +28,31 @@ ignored_size(const uint8_t *text, size_t size)
     return size >= 3 && text[0] == 0xe2 && text[1] == 0x80 && text[2] == 0xaf ? 3 : 0; /* U+202F */
 }
 
+/* Appends the string in lower case and without spaces. */
+static void
+fold_text(struct buf *out, struct bytes text, bool drops_punctuation)
+{
+    for (size_t at = 0; at < text.size;) {
+        size_t space = space_size(text.data + at, text.size - at);
+        uint8_t c = text.data[at];
+        bool is_dropped = drops_punctuation && (c == '-' || c == '/' || c == '(' || c == ')');
+        if (space == 0 && !is_dropped) {
+            buf_put_u8(out, c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c);
+        }
+        at += space == 0 ? 1 : space;
+    }
+}
+
 void
 match_loosen(struct buf *out, struct bytes text)
 {
-    for (size_t at = 0; at < text.size;) {
-        size_t ignored = ignored_size(text.data + at, text.size - at);
-        uint8_t c = text.data[at];
-        if (ignored == 0) {
-            buf_put_u8(out, c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c);
-        }
-        at += ignored == 0 ? 1 : ignored;
-    }
+    fold_text(out, text, true);
+}
+
+void
+match_spelling(struct buf *out, struct bytes text)
+{
+    fold_text(out, text, false);
 }
 
 /* Appends the loose form of a string as MessagePack, and returns it. It is never longer than the

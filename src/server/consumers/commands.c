@@ -92,7 +92,7 @@ write_consumer(struct node *node, struct request *request, const struct wire_req
     consumer_write(node, request, &command, 1, wire);
 }
 
-/* The request's state is a struct buf with the encoded warnings. */
+/* The request's state is a struct consumer_warnings. */
 static void
 write_definition(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -110,7 +110,7 @@ write_definition(struct node *node, struct request *request, const struct wire_r
         request_refuse(node, request, &failure);
         return;
     }
-    request->state = mem_zalloc(sizeof(struct buf));
+    request->state = mem_zalloc(sizeof(struct consumer_warnings));
     if (node->view->level >= LEVEL_6) {
         consumer_put_warnings(node, wire, request->state);
     }
@@ -120,8 +120,9 @@ write_definition(struct node *node, struct request *request, const struct wire_r
 static void
 free_warnings(struct node *node, void *state)
 {
+    struct consumer_warnings *warnings = state;
     (void)node;
-    buf_free(state);
+    buf_free(&warnings->sentences);
     mem_free(state);
 }
 
@@ -160,9 +161,12 @@ put_decided(struct node *node, struct request *request, const struct command_res
 {
     QO_PRE(count == 1);
     if (!result->failed) {
+        struct buf encoded = {0};
+        consumer_position_warnings(result->consumer, request->state);
         wire_put_consumer_put(request_result_begin(node, request), result->consumer->created,
                               result->consumer->changed, result->consumer->secret_version,
-                              buf_bytes(request->state));
+                              consumer_warnings_encode(request->state, &encoded));
+        buf_free(&encoded);
         request_answer_end(node, request);
         return;
     }
@@ -187,13 +191,43 @@ put_count(struct buf *out, const struct command_result *result)
     wire_put_handled(out, result->consumer->count);
 }
 
+static void
+retry_decided(struct node *node, struct request *request, const struct command_result *result,
+              uint32_t count)
+{
+    QO_PRE(count == 1);
+    if (!result->failed) {
+        put_count(request_result_begin(node, request), result);
+        request_answer_end(node, request);
+        return;
+    }
+    struct wire_failure failure = render_failure(result, RENDER_ALONE, &node->arena);
+    if (bytes_equal(failure.field, bytes_text("seqs"))) {
+        failure.message = bytes_text("Too many events of this consumer would wait for a retry: "
+                                     "repeat the request when its workers have caught up.");
+    }
+    request_fail(node, request, &failure);
+}
+
+static void
+put_reset(struct buf *out, const struct command_result *result)
+{
+    struct consumer_warnings warnings = {0};
+    struct buf encoded = {0};
+    consumer_position_warnings(result->consumer, &warnings);
+    wire_put_consumer_reset(out, consumer_warnings_encode(&warnings, &encoded));
+    buf_free(&encoded);
+    buf_free(&warnings.sentences);
+}
+
 HANDLER(WIRE_CONSUMER_PUT) = {
     .start = write_definition, .decided = put_decided, .free_state = free_warnings};
 HANDLER(WIRE_CONSUMER_RETRY) = {
-    .start = write_consumer, .put_result = put_count, .action = CONSUMER_RETRY};
+    .start = write_consumer, .decided = retry_decided, .action = CONSUMER_RETRY};
 HANDLER(WIRE_CONSUMER_SKIP) = {
     .start = write_consumer, .put_result = put_count, .action = CONSUMER_SKIP};
-HANDLER(WIRE_CONSUMER_RESET) = {.start = write_consumer, .action = CONSUMER_RESET};
+HANDLER(WIRE_CONSUMER_RESET) = {
+    .start = write_consumer, .put_result = put_reset, .action = CONSUMER_RESET};
 HANDLER(WIRE_CONSUMER_STOP) = {.start = write_consumer, .action = CONSUMER_STOP};
 HANDLER(WIRE_CONSUMER_START) = {.start = write_consumer, .action = CONSUMER_START};
 HANDLER(WIRE_CONSUMER_REMOVE) = {.start = write_consumer, .action = CONSUMER_REMOVE};

@@ -9,7 +9,7 @@
 #include "requests/reading.h"
 #include "wire/writer.h"
 
-enum { SENTENCE_MAX = QO_NAME_MAX + 128 };
+enum { SENTENCE_MAX = QO_NAME_MAX + 128, POSITION_SENTENCE_MAX = 256 };
 
 /* -- The command ------------------------------------------------------------------------------- */
 
@@ -205,9 +205,15 @@ consumer_put_check(struct node *node, struct request *request, const struct wire
 struct warnings {
     struct selected selected;
     const struct wire_request *wire;
-    struct buf *sentences;
-    uint32_t count;
+    struct consumer_warnings *found;
 };
+
+static void
+add_warning(struct consumer_warnings *warnings, const char *sentence)
+{
+    wire_put_text(&warnings->sentences, bytes_text(sentence));
+    warnings->count++;
+}
 
 static void
 check_name(struct warnings *warnings, const char *param, const char *kind, struct bytes name,
@@ -216,7 +222,7 @@ check_name(struct warnings *warnings, const char *param, const char *kind, struc
     char sentence[SENTENCE_MAX];
     bool is_built_in = bytes_equal(name, bytes_text("*")) ||
                        (find == machine_event_find && bytes_equal(name, bytes_text("create")));
-    if (is_built_in || warnings->count == QO_CONSUMER_WARNINGS_MAX ||
+    if (is_built_in || warnings->found->count == QO_CONSUMER_WARNINGS_MAX ||
         has_name(&warnings->selected, name, find)) {
         return;
     }
@@ -224,8 +230,7 @@ check_name(struct warnings *warnings, const char *param, const char *kind, struc
     (void)snprintf(sentence, sizeof sentence,
                    "`%s` names the %s `%.*s`, which no definition%s has.", param, kind,
                    BYTES_FORMAT(name), limited ? " of these machines" : "");
-    wire_put_text(warnings->sentences, bytes_text(sentence));
-    warnings->count++;
+    add_warning(warnings->found, sentence);
 }
 
 static void
@@ -238,12 +243,12 @@ check_names(struct warnings *warnings, const char *param, const char *kind,
 }
 
 void
-consumer_put_warnings(struct node *node, const struct wire_request *wire, struct buf *out)
+consumer_put_warnings(struct node *node, const struct wire_request *wire,
+                      struct consumer_warnings *out)
 {
-    struct warnings warnings = {select_machines(node, wire), wire, &node->scratch, 0};
+    struct warnings warnings = {select_machines(node, wire), wire, out};
     struct attributes_iterator match = attributes_begin(wire->match);
     struct attribute wanted;
-    buf_clear(warnings.sentences);
     check_names(&warnings, "machines", "machine", &wire->machines, find_machine);
     check_names(&warnings, "states", "state", &wire->states, machine_state_find);
     check_names(&warnings, "enters", "state", &wire->enters, machine_state_find);
@@ -252,8 +257,33 @@ consumer_put_warnings(struct node *node, const struct wire_request *wire, struct
     while (attributes_next(&match, &wanted)) {
         check_name(&warnings, "match", "attribute", wanted.name, machine_attribute_find);
     }
-    if (warnings.count > 0) {
-        wire_put_array(out, warnings.count);
-        buf_append(out, warnings.sentences->data, warnings.sentences->size);
+}
+
+void
+consumer_position_warnings(const struct consumer_result *result, struct consumer_warnings *warnings)
+{
+    char sentence[POSITION_SENTENCE_MAX];
+    if (result->oldest_seq > 1) {
+        (void)snprintf(sentence, sizeof sentence,
+                       "Retention has removed old events, so the consumer starts at seq %llu and "
+                       "gets no earlier event, also of orders that still exist. If it needs all "
+                       "orders, load them from `quorderctl order export`.",
+                       (unsigned long long)result->oldest_seq);
+        add_warning(warnings, sentence);
     }
+    if (result->stopped) {
+        add_warning(warnings, "The consumer is stopped, because retention has removed events that "
+                              "its new filters select: reset it, then start it.");
+    }
+}
+
+struct bytes
+consumer_warnings_encode(const struct consumer_warnings *warnings, struct buf *out)
+{
+    buf_clear(out);
+    if (warnings->count > 0) {
+        wire_put_array(out, warnings->count);
+        buf_append(out, warnings->sentences.data, warnings->sentences.size);
+    }
+    return buf_bytes(out);
 }

@@ -76,6 +76,22 @@ hide_secrets(struct consumer_state *state, struct wire_consumer *consumer)
     }
 }
 
+/* Returns the attributes of `match` with nil for each value. Omitting them would claim that the
+ * consumer has no such filter. */
+static struct bytes
+hide_match_values(struct consumer_state *state)
+{
+    static const uint8_t nil = 0xc0;
+    struct attributes_iterator match = attributes_begin(state->filters.match);
+    struct attribute wanted;
+    buf_clear(&state->scratch);
+    struct attributes_builder builder = attributes_build(&state->scratch);
+    while (attributes_next(&match, &wanted)) {
+        attributes_append(&builder, wanted.name, VALUE_NIL, bytes_make(&nil, 1));
+    }
+    return arena_copy(state->arena, attributes_built(&builder));
+}
+
 static void
 add_level_6(struct reading *reading, struct consumer_state *state, struct wire_consumer *consumer)
 {
@@ -95,6 +111,10 @@ add_level_6(struct reading *reading, struct consumer_state *state, struct wire_c
     consumer->waiting = waiting_actors(listing->waiting, consumer->name, state->arena);
     if (principal != NULL && (principal->rights & RIGHT_OPERATE) == 0) {
         hide_secrets(state, consumer);
+    }
+    if (principal != NULL && consumer->match.data != NULL &&
+        !consumer_is_covered(&state->filters, principal)) {
+        consumer->match = hide_match_values(state);
     }
 }
 

@@ -339,7 +339,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("consumer_dead_letters", "gauge", "Events that a consumer has given up.",                    \
       sample_consumers(r, CONSUMER_GAUGE_DEAD))                                                    \
     X("consumer_lost_events_total", "counter",                                                     \
-      "Failed events of a consumer that retention has removed.",                                   \
+      "Failed events that retention, or the limit of dead letters, has removed.",                  \
       sample_consumers(r, CONSUMER_GAUGE_LOST))                                                    \
     X("consumer_blocked", "gauge",                                                                 \
       "1 while a consumer is throttled after too many failures in a row or parked orders.",        \

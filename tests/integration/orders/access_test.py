@@ -274,6 +274,22 @@ class Access(quorder.Test):
         self.assertEqual([(record["principal"], record["target"]) for record in records
                           if record["method"] == "order.forget"], [("eraser", "person")])
 
+    def test_spellings_need_the_right_to_read(self):
+        eraser, reader = self.put("blind", may=["amend"]), self.put("seeing", may=["read", "amend"])
+        with self.root() as root:
+            loose = LETTER.replace("indexed: true", "indexed: loose").replace("keep: 1s", "")
+            root.call("machine.put", source=loose.replace("letter", "card"))
+            root.call("order.create", id="card", machine="card", attributes={"to": "e-va"})
+        self.turn_on()
+        for token in eraser, reader:
+            with self.shown(token) as client, self.assertRaisesRegex(quorder.Refused, "spellings") as refused:
+                client.call("order.forget", machine="card", match={"to": "eva"}, reason="a guess")
+            self.assertEqual("e-va" in str(refused.exception), token == reader)
+        with self.shown(reader) as client:
+            client.call("order.forget", machine="card", match={"to": "eva"}, spellings=["e-va"], reason="r")
+        with self.root() as root:
+            self.assertNotIn("e-va", repr(root.call("audit.read", limit=1000)))
+
     def test_operations_of_a_worker_need_the_right_to_write(self):
         reader = self.put("reader", may=["read"])
         with self.root() as root:

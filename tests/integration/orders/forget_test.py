@@ -263,6 +263,8 @@ class Report(quorder.Test):
         request = {"machine": "parcel", "match": {"customer": "a"}, "reason": "request"}
         before = self.last_seq()
         predicted = self.client.call("order.forget", dry_run=True, **request)
+        self.assertEqual(predicted.pop("selected"),
+                         [{"id": order, "attributes": {"customer": "a"}} for order in ("a-ended", "a-live")])
         self.assertEqual(predicted, {
             "forgotten": 1, "waiting": 1, "cursor": None, "erased": ["name"], "personal": ["name", "phone"],
             "waiting_orders": [{"id": "a-live", "state": "SENT"}], "dry_run": True})
@@ -291,7 +293,8 @@ class Report(quorder.Test):
         self.assertIn("dry run", warnings)
         self.assertIn("name", self.client.call("order.get", id="c-1")["attributes"])
         lines, warnings = self.ctl(*select, "--reason", "request")
-        self.assertEqual(lines, predicted)
+        self.assertEqual(lines[:3] + lines[-3:], predicted[:3] + predicted[-3:])
+        self.assertIn(["c-100", '{"customer":"c"}'], predicted)
         self.assertEqual(lines[:3], [["forgotten", "101"], ["waiting", "1"], ["erased", "name,", "phone"]])
         self.assertEqual(lines[-1], ["c-live", "SENT"])
         self.assertNotIn("Warning", warnings)
@@ -306,6 +309,197 @@ class Report(quorder.Test):
         self.assertEqual((result["forgotten"], result["erased"]), (2, ["name"]))
         self.assertIn("no attribute of 1 order is erased, because its machine marks none as `personal`", warnings)
         self.assertIn("no order matches", self.ctl("--machine", "parcel", "--match", "customer=x", "--dry-run")[1])
+
+
+GUEST = """
+machine: guest
+version: 1
+initial: IN
+attributes:
+  email: {type: string, personal: true, indexed: loose}
+  phone: {type: string, personal: true, indexed: loose}
+states: {IN: {}, OUT: {final: true}}
+events: {leave: {from: IN, to: OUT}}
+"""
+
+
+class Spellings(quorder.Test):
+    """A loose index finds the orders of other persons too. The caller must choose which to erase."""
+    make_cluster = quorder.TemporaryNode
+    nodes = 1
+    flags = ("--log-level", "debug")
+
+    def setUp(self):
+        self.client = self.enterContext(self.cluster.client(self.rng))
+        self.machine = self.id().split(".test_")[1][:40]
+        self.client.call("machine.put", source=GUEST.replace("guest", self.machine))
+        self.orders = []
+
+    def create(self, *values, name="email", **others):
+        ids = [f"{self.machine}-{len(self.orders) + n:03}" for n in range(len(values))]
+        self.client.call("order.batch", atomic=True, operations=[
+            operation for order, value in zip(ids, values) for operation in (
+                {"op": "create", "id": order, "machine": self.machine, "attributes": {name: value, **others}},
+                {"op": "transition", "id": order, "event": "leave"})])
+        self.orders += ids
+
+    def left(self, name="email"):
+        orders = self.client.call("order.get_many", ids=self.orders)["orders"]
+        return [order["attributes"][name] for order in orders if order["attributes"]]
+
+    def forget(self, match, **params):
+        match = match if isinstance(match, dict) else {"email": match}
+        return self.client.call("order.forget", machine=self.machine, match=match, reason="request", **params)
+
+    def assert_must_choose(self, match, **params):
+        self.assertEqual(self.refused(100, self.forget, match, **params)["field"], "spellings")
+
+    def ctl(self, *words, status=0):
+        done = subprocess.run([CTL, "order", "forget", "--machine", self.machine, *words, "-e",
+                               self.cluster.address(1)],
+                              capture_output=True, text=True, timeout=quorder.HANG, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done.stdout + done.stderr
+
+    def test_the_caller_chooses(self):
+        values = ["annalena@x.org", "anna-lena@x.org", "Anna Lena@X.org", "a-nnalena@x.org",
+                  "(anna)lena@x.org"]
+        self.create(*values)
+        self.assert_must_choose("annalena@x.org")
+        predicted = self.forget("annalena@x.org", dry_run=True)
+        self.assertEqual((predicted["forgotten"], predicted["spellings"]), (0, values[:2] + values[3:]))
+        self.assertEqual([one["attributes"]["email"] for one in predicted["selected"]], values)
+        self.assert_must_choose("annalena@x.org", spellings=["annalena@x.org", "annalina@x.org"])
+        self.assertEqual(self.left(), values)
+        self.assertEqual(self.forget("annalena@x.org", spellings=["ANNALENA@x.org"])["forgotten"], 2)
+        self.assertEqual(self.forget("annalena@x.org", spellings=values[3:])["forgotten"], 2)
+        self.assert_must_choose("annalena@x.org")  # A repeat finds only the other person.
+        self.assertEqual(self.left(), ["anna-lena@x.org"])
+        self.assertEqual(self.forget("Anna-Lena@x.org")["forgotten"], 1)
+        self.assertNotIn("x.org", self.cluster.log(1).read_text())
+
+    def test_a_later_page_has_another_spelling(self):
+        self.create(*["eva@x.org"] * 3, "e-va@x.org", *["eva@x.org"] * 3)
+        self.assert_must_choose("eva@x.org", limit=2)
+        for params, counts in (({"dry_run": True}, [0, 0, 0, 0]), ({"spellings": ["eva@x.org"]}, [2, 2, 2])):
+            pages = [self.forget("eva@x.org", limit=2, **params)]
+            while pages[-1]["cursor"]:
+                pages.append(self.forget("eva@x.org", limit=2, cursor=pages[-1]["cursor"], **params))
+            self.assertEqual([page["forgotten"] for page in pages], counts)
+        self.assertEqual(self.left(), ["e-va@x.org"])
+
+    def test_another_spelling_appears_between_pages(self):
+        self.create(*["eva@x.org"] * 3)
+        cursor = self.forget("eva@x.org", limit=2)["cursor"]
+        self.create("e-va@x.org")
+        self.assert_must_choose("eva@x.org", limit=2, cursor=cursor)
+        self.assertEqual(self.left(), ["eva@x.org", "e-va@x.org"])
+
+    def test_numbers(self):
+        self.create("+43 1 234-56", "+431234-56", "12/3", "1/23", name="phone")
+        self.assertEqual(self.forget({"phone": "+43123456"})["forgotten"], 2)
+        self.assert_must_choose({"phone": "12/3"})
+        self.create("anna-1@x.org")
+        self.assert_must_choose("anna1@x.org")
+
+    def test_two_attributes(self):
+        self.create("eva@x.org", phone="1-2")
+        self.create("e-va@x.org", phone="12")
+        match = {"email": "eva@x.org", "phone": "12"}
+        self.assertEqual(self.forget(match, dry_run=True)["spellings"],
+                         ["eva@x.org", "e-va@x.org", "1-2", "12"])
+        self.assertEqual(self.forget(match, spellings=["eva@x.org"])["forgotten"], 1)
+        self.assertEqual(self.left(), ["e-va@x.org"])
+
+    def test_a_list_in_a_later_version(self):
+        self.create("eva@x.org")
+        self.client.call("machine.put", source=GUEST.replace("guest", self.machine).replace(
+            "version: 1", "version: 2").replace("string, personal: true, indexed: loose",
+                                                "list, personal: true, indexed: true", 1))
+        self.create(["bob@x.org", "Eva@x.org"], ["bob@x.org", "e-va@x.org"])
+        eventually(lambda: self.client.call("order.list", machine=self.machine,
+                                            match={"email": "eva@x.org"})["complete"], what="the new index")
+        self.assertEqual(self.forget("eva@x.org", dry_run=True)["spellings"], ["eva@x.org", "e-va@x.org"])
+        self.assert_must_choose("eva@x.org")
+        self.assertEqual(self.forget("eva@x.org", spellings=["eva@x.org"])["forgotten"], 2)
+        self.assertEqual(self.left(), [["bob@x.org", "e-va@x.org"]])
+
+    def test_many_spellings_and_long_values(self):
+        self.create(*["a" + "-" * 10000 + "-" * n for n in range(30)])
+        self.assert_must_choose("a")
+        predicted = self.forget("a", dry_run=True)
+        self.assertEqual((len(predicted["spellings"]), len(predicted["selected"])), (16, 27))
+        self.assertEqual(len(self.forget("a", dry_run=True, cursor=predicted["cursor"])["selected"]), 3)
+
+    def test_the_command(self):
+        self.create("eva@x.org", "e-va@x.org")
+        match = ("--match", "email=eva@x.org")
+        self.assertRegex(self.ctl(*match, "--dry-run"), r"(?s)-001 .*e-va@x.org.*nothing would be erased")
+        self.assertRegex(self.ctl(*match, "--reason", "request", status=1),
+                         r"(?s)`eva@x.org`, `e-va@x.org`.*--spelling VALUE")
+        self.assertRegex(self.ctl(*match, "--reason", "request", "--spelling", "eva@x.org"), "forgotten +1")
+        self.assertEqual(self.left(), ["e-va@x.org"])
+
+    def test_the_list_includes_waiting_orders(self):
+        self.create("a", "b")
+        ids = sorted(self.orders + [f"{order}-live" for order in self.orders])
+        for order in ids:
+            if order.endswith("live"):
+                self.client.call("order.create", id=order, machine=self.machine)
+            self.client.call("order.forget", id=order, reason="request")
+        for waiting, expected in ((False, self.orders), (True, ids)):
+            page, listed = {"cursor": self.machine}, []
+            while page["cursor"]:
+                page = self.client.call("order.forgotten", waiting=waiting, limit=1, cursor=page["cursor"])
+                listed += page["orders"]
+            self.assertEqual([order for order in listed if order.startswith(self.machine)], expected)
+
+
+class Restore(quorder.Test):
+    """The commands of the runbook keep the list of forgotten orders, and apply it to an older backup."""
+    nodes = 1
+    machines = (PARCEL,)
+
+    def run_line(self, start, address):
+        page = (quorder.ROOT / "docs" / "operate" / "runbooks" / "forget-a-person.md").read_text()
+        [line] = [line for line in page.splitlines() if line.strip().startswith(start)]
+        return subprocess.run(line.replace("/srv/quorder", "."), shell=True, cwd=self.cluster.directory,
+                              env=dict(os.environ, PATH=str(CTL.parent), QUORDER_ENDPOINTS=address),
+                              capture_output=True, text=True, timeout=quorder.HANG, check=True).stdout
+
+    def test_the_list_survives_and_is_applied(self):
+        backup, data = self.cluster.directory / "backup", self.cluster.directory / "restored"
+        address = f"127.0.0.1:{self.cluster.base + 8}"
+        with self.cluster.client(self.rng) as client:
+            for order in ("ended", "live", "other"):
+                client.call("order.create", id=order, machine="parcel",
+                            attributes={"customer": order, "name": "Ada"})
+            client.call("order.transition", id="ended", event="deliver")
+            subprocess.run([CTL, "backup", "create", backup, "-e", self.cluster.address(1), "-t", "60s"],
+                           check=True, capture_output=True, timeout=quorder.HANG)
+            client.call("order.create", id="later", machine="parcel", attributes={"customer": "later"})
+            for order in ("ended", "live", "later"):
+                client.call("order.forget", id=order, reason="request")
+        for _ in range(2):
+            self.run_line("quorderctl order forgotten", self.cluster.address(1))
+        quorderd = BUILD / "src" / "server" / "quorderd"
+        subprocess.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
+                        "--cluster", "again", f"--member=1={address}"],
+                       check=True, capture_output=True, timeout=quorder.HANG)
+        node = self.enterContext(subprocess.Popen([quorderd, "--data", data], stderr=subprocess.DEVNULL))
+        self.addCleanup(node.terminate)
+        with quorder.Client([address]) as client:
+            def has_name(order):
+                return "name" in client.call("order.get", id=order)["attributes"]
+
+            self.assertTrue(has_name("ended"))
+            self.run_line("quorderctl order forgotten", address)  # A nightly job runs before the operator.
+            self.assertRegex(self.run_line("quorderctl order forget -", address),
+                             r"forgotten +1\nwaiting +1\n")
+            for order in ("live", "other"):
+                client.call("order.transition", id=order, event="deliver")
+            eventually(lambda: not has_name("live"), what="the erasure of the order that has waited")
+            self.assertEqual([has_name("ended"), has_name("other")], [False, True])
 
 
 class Daily(quorder.Test):

@@ -213,6 +213,21 @@ class OneNode(Base):
         self.assertEqual(self.listed("lost", "stopped"), [1, "position_lost"])
         self.assertIn("consumer reset", self.ctl("status"))
 
+    def test_a_start_after_removed_events_warns(self):
+        self.remove_letters(self.create("old", "letter") + 1)
+        new = self.create("new", "letter")
+        warning = r"Retention has removed old events, so the consumer starts at seq \d+ .*order export`.$"
+        self.assertRegex(self.act("put", machines=["letter"], from_seq=1)["warnings"][0], warning)
+        self.assertEqual(self.seqs(), [new])
+        self.assertRegex(self.act("reset", from_seq=0)["warnings"][0], warning)
+        self.assertRegex(self.ctl("reset", "--from-seq", 1), warning)
+        self.assertEqual(self.act("reset", from_seq=new), {})
+        self.act("remove")
+        self.assertRegex(self.ctl("put", "--from-seq", 1), warning)
+        self.act("remove")
+        self.assertNotIn("warnings", self.act("put", machines=["parcel"], from_seq=1))
+        self.assertIn("The consumer is stopped", self.act("put")["warnings"][0])
+
     def test_invalid_parameters(self):
         too_many = {f"X-{n}": "" for n in range(17)}
         headers = [{name: "x"}
@@ -412,6 +427,16 @@ class ThreeNodes(Base):
                              min_seq=self.create("a"))["consumers"]
         self.assertEqual((seen["url"], seen["headers"]), ("https://Shop.example:8443", {"X-Key": None}))
         self.assertNotIn("hunter2", "".join(self.cluster.log(n).read_text() for n in self.cluster.all()))
+
+        for machines, shop in ((["parcel"], "north"), (["letter"], None), (["letter", "parcel"], None),
+                               (None, None)):
+            self.call("consumer.put", name="matching", machines=machines, match={"shop": "north"})
+            for params in ({}, {"name": "matching"}):
+                for principal, seen in ((seller, shop), (reader, "north")):
+                    listed = principal.call("consumer.list", **params)["consumers"]
+                    self.assertEqual([one["match"] for one in listed if one["name"] == "matching"],
+                                     [{"shop": seen}])
+        self.call("consumer.remove", name="matching")
 
         self.act("put", workers=[])
         self.drain()

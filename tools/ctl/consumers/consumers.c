@@ -263,6 +263,16 @@ run_consumer_secret(struct ctl *ctl)
 
 /* -- Operation ------------------------------------------------------------------------------- */
 
+static bool
+has_seq(const json_t *seqs, uint64_t seq)
+{
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(seqs) && !has; i++) {
+        has = (uint64_t)json_integer_value(json_array_get(seqs, i)) == seq;
+    }
+    return has;
+}
+
 /* Calls the method for the events whose seqs follow the consumer's name on the command line. If
  * there are none, the parameter `seqs` is omitted, which means all failed events. */
 static int
@@ -279,7 +289,9 @@ handle_events(struct ctl *ctl, const char *method)
             qo_request_free(request);
             return EXIT_USAGE;
         }
-        json_add(seqs, json_natural(seq));
+        if (!has_seq(seqs, seq)) { /* The result counts each event once. */
+            json_add(seqs, json_natural(seq));
+        }
     }
     if (ctl->arguments_count > 1) {
         consumer_set_json(request, "seqs", json_incref(seqs));

@@ -28,6 +28,12 @@ static const struct table_column waiting_columns[] = {
 };
 enum { WAITING_COLUMNS = sizeof waiting_columns / sizeof waiting_columns[0] };
 
+static const struct table_column selected_columns[] = {
+    {"ORDER", "id", TABLE_PLAIN},
+    {"VALUES", "attributes", TABLE_PLAIN},
+};
+enum { SELECTED_COLUMNS = sizeof selected_columns / sizeof selected_columns[0] };
+
 /* Totals over several requests. `forgotten` counts the orders that are in a final state and whose
  * data is now erased. `waiting` counts the orders whose data will be erased when they reach a final
  * state. `unknown` counts the ids for which no order exists. */
@@ -38,6 +44,7 @@ struct sum {
     bool lacks_details;
     json_t *erased, *personal; /* Sorted names of attributes. */
     json_t *waiting_orders;
+    json_t *selected, *spellings; /* Only a dry run with --match has them. */
 };
 
 /* -- order forget ---------------------------------------------------------------------------- */
@@ -81,6 +88,10 @@ add_result(struct sum *sum, const struct qo_result *result)
     json_t *erased = json_of_key(result, "erased");
     json_t *personal = json_of_key(result, "personal");
     json_t *waiting_orders = json_of_key(result, "waiting_orders");
+    json_t *selected = json_of_key(result, "selected");
+    json_t *spellings = json_of_key(result, "spellings");
+    (void)json_array_extend(sum->selected, selected);
+    merge_names(sum->spellings, spellings);
     sum->forgotten += forgotten;
     sum->waiting += waiting;
     if (json_is_array(personal)) {
@@ -94,6 +105,8 @@ add_result(struct sum *sum, const struct qo_result *result)
     json_decref(erased);
     json_decref(personal);
     json_decref(waiting_orders);
+    json_decref(selected);
+    json_decref(spellings);
 }
 
 static bool
@@ -125,12 +138,14 @@ forget_id(struct ctl *ctl, const char *id, bool skips, struct sum *sum)
     return status;
 }
 
-/* Forgets the orders whose ids are on standard input, one per line. */
+/* Forgets the orders whose ids are on standard input, one per line. Skips repeated ids, so that
+ * each order is counted once. */
 static int
 forget_lines(struct ctl *ctl, struct sum *sum)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     const size_t mark_size = sizeof byte_order_mark - 1;
+    json_t *seen = json_object();
     char *line = NULL;
     size_t capacity = 0;
     int status = EXIT_OK;
@@ -139,7 +154,8 @@ forget_lines(struct ctl *ctl, struct sum *sum)
         line[strcspn(line, "\r\n")] = '\0';
         bool marked = first && strncmp(line, byte_order_mark, mark_size) == 0;
         const char *id = marked ? line + mark_size : line;
-        if (id[0] != '\0') {
+        if (id[0] != '\0' && json_object_get(seen, id) == NULL) {
+            (void)json_object_set_new_nocheck(seen, id, json_null());
             status = forget_id(ctl, id, true, sum);
         }
     }
@@ -148,7 +164,25 @@ forget_lines(struct ctl *ctl, struct sum *sum)
         status = EXIT_ERROR;
     }
     free(line);
+    json_decref(seen);
     return status;
+}
+
+static bool
+needs_spelling(const struct qo_result *result)
+{
+    const struct qo_failure *failure = result == NULL || qo_result_outcome(result) == QO_OUTCOME_OK
+                                           ? NULL
+                                           : qo_result_failure(result);
+    return failure != NULL && failure->field != NULL && strcmp(failure->field, "spellings") == 0;
+}
+
+static void
+print_spelling_hint(void)
+{
+    fprintf(stderr,
+            "Repeat the command with --spelling VALUE for each spelling that belongs to the "
+            "person. --dry-run lists the orders.\n");
 }
 
 /* Forgets all orders that --machine and --match select, one page of orders per request. */
@@ -163,6 +197,9 @@ forget_matches(struct ctl *ctl, struct sum *sum)
     struct qo_request *request = make_request(ctl);
     (void)qo_request_set_text(request, "machine", ctl->machines[0]);
     (void)qo_request_set_attributes(request, "match", match);
+    if (ctl->spellings_count > 0) {
+        (void)qo_request_set_texts(request, "spellings", ctl->spellings, ctl->spellings_count);
+    }
     ctl->subject_machine = ctl->machines[0];
     for (bool more = true; more && status == EXIT_OK;) {
         struct qo_result *result = ctl_call(ctl, request);
@@ -170,6 +207,8 @@ forget_matches(struct ctl *ctl, struct sum *sum)
         more = status == EXIT_OK && pages_continue(request, result);
         if (status == EXIT_OK) {
             add_result(sum, result);
+        } else if (needs_spelling(result) && ctl->format == FORMAT_TABLE) {
+            print_spelling_hint();
         }
         qo_result_free(result);
     }
@@ -206,8 +245,18 @@ print_sum(const struct ctl *ctl, const struct sum *sum)
         json_set(object, "waiting_orders", json_incref(sum->waiting_orders));
         json_set(object, "dry_run", json_boolean(ctl->dry_run));
     }
+    if (json_array_size(sum->selected) > 0) {
+        json_set(object, "selected", json_incref(sum->selected));
+    }
+    if (json_array_size(sum->spellings) > 0) {
+        json_set(object, "spellings", json_incref(sum->spellings));
+    }
     ctl_print_object(ctl, object, sum_columns, SUM_COLUMNS - (sum->lacks_details ? 1 : 0));
     json_decref(object);
+    if (is_table && json_array_size(sum->selected) > 0) {
+        (void)puts("");
+        ctl_print_rows(ctl, sum->selected, selected_columns, SELECTED_COLUMNS);
+    }
     if (is_table && json_array_size(sum->waiting_orders) > 0) {
         (void)puts("");
         ctl_print_rows(ctl, sum->waiting_orders, waiting_columns, WAITING_COLUMNS);
@@ -222,6 +271,10 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
     if (sum->unknown > 0) {
         fprintf(stderr, "%lld %s not exist.\n", (long long)sum->unknown,
                 sum->unknown == 1 ? "order does" : "orders do");
+    } else if (json_array_size(sum->spellings) > 0) {
+        fprintf(stderr, "Warning: nothing would be erased, because the orders have other spellings "
+                        "than --match, and may belong to other persons.\n");
+        print_spelling_hint();
     } else if (sum->forgotten + sum->waiting == 0 && ctl->machines_count > 0) {
         fprintf(stderr, "Warning: no order matches, so nothing is erased.\n");
     }
@@ -253,6 +306,8 @@ run_order_forget(struct ctl *ctl)
                             ? "requires a --reason, which the history of the order shows"
                         : is_one == (ctl->machines_count > 0) ? "requires either an ID or --machine"
                         : is_one && ctl->matches_count > 0 ? "accepts --match only with --machine"
+                        : is_one && ctl->spellings_count > 0
+                            ? "accepts --spelling only with --match"
                         : !is_one && (ctl->machines_count != 1 || ctl->matches_count == 0)
                             ? "requires one --machine and --match"
                             : NULL;
@@ -260,8 +315,11 @@ run_order_forget(struct ctl *ctl)
         fprintf(stderr, "quorderctl order forget %s.\n", error);
         return EXIT_USAGE;
     }
-    struct sum sum = {
-        .erased = json_array(), .personal = json_array(), .waiting_orders = json_array()};
+    struct sum sum = {.erased = json_array(),
+                      .personal = json_array(),
+                      .waiting_orders = json_array(),
+                      .selected = json_array(),
+                      .spellings = json_array()};
     int status = !is_one ? forget_matches(ctl, &sum)
                  : strcmp(ctl->arguments[0], "-") == 0
                      ? forget_lines(ctl, &sum)
@@ -273,6 +331,8 @@ run_order_forget(struct ctl *ctl)
     json_decref(sum.erased);
     json_decref(sum.personal);
     json_decref(sum.waiting_orders);
+    json_decref(sum.selected);
+    json_decref(sum.spellings);
     return status;
 }
 
@@ -303,6 +363,9 @@ run_order_forgotten(struct ctl *ctl)
     int status = EXIT_OK;
     ctl_set_consistency(ctl, request);
     (void)qo_request_set_integer(request, "limit", QO_LIMIT_MAX);
+    if ((ctl->given & OWN(KEY_WAITING)) != 0) {
+        (void)qo_request_set_boolean(request, "waiting", true);
+    }
     for (bool more = true; more && status == EXIT_OK;) {
         struct qo_result *result = ctl_call(ctl, request);
         status = ctl_check_result(ctl, result);

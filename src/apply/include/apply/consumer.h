@@ -110,6 +110,10 @@ struct consumer_result {
     bool created;            /* PUT */
     bool changed;            /* PUT */
     uint32_t secret_version; /* PUT: as in the protocol's result, or 0. */
+    bool stopped;            /* PUT: the new filters select removed events. */
+    /* PUT, RESET: the position that the request for the oldest event has set, or else 0. It is
+     * above 1 if retention has removed events. */
+    uint64_t oldest_seq;
     /* DONE: the command is a repeat, and returns the outcomes of its first execution. */
     bool replayed;
     bool refused;   /* DONE: the command failed because of one of its operations. */

@@ -74,6 +74,8 @@
 /* If a consumer has `skip_dead`, an event whose last retry has failed no longer delays the later
  * events of its order. The newest of these dead events are kept, up to this number. */
 #define QO_CONSUMER_LETTERS_MAX 10000u
+/* consumer.retry with `again` is refused if more events than this could then wait for a retry. */
+#define QO_CONSUMER_AGAIN_MAX 50000u
 /* Events that consumer.list examines to count the lag. Guessed: this takes 0.3 s. */
 #define QO_CONSUMER_LAG_LOOK_MAX 1000000u
 #define QO_CONSUMER_LAG_MAX 10000u /* The highest lag that consumer.list reports. */
@@ -231,6 +233,9 @@
 /* Events that order.forget rewrites in one entry. Guessed: some 10 ms, in which no other entry is
  * executed. */
 #define QO_FORGET_EVENTS_MAX 256u
+#define QO_FORGET_SPELLINGS_MAX 16u /* Spellings that one order.forget lists or chooses. */
+/* A page of a dry run of order.forget ends once its values have this size. */
+#define QO_FORGET_SHOWN_BYTES_MAX QO_KIB(256u)
 /* order.forget can mark an order so that its data is erased once the order has ended. Every
  * QO_FORGET_SCAN_MS, the leader examines up to QO_FORGET_LOOK_MAX of these orders, and proposes
  * commands for up to QO_FORGETS_PER_ENTRY_MAX. Guessed: with 100,000 waiting orders, each one is

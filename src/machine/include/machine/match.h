@@ -25,6 +25,8 @@ uint8_t match_form(const struct machine *machine, uint16_t attribute);
 
 /* Appends the bytes of a string that an index with MATCH_LOOSE compares. */
 void match_loosen(struct buf *out, struct bytes text);
+/* Like match_loosen(), but keeps the punctuation: it ignores only case and spaces. */
+void match_spelling(struct buf *out, struct bytes text);
 
 /* Distinct values in canonical MessagePack. They point into `memory`, or into the attribute. */
 struct match_values {

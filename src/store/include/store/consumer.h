@@ -118,7 +118,7 @@ struct consumer_record {
     /* These fields are 0 below LEVEL_6, and are stored only if one of them is not 0. */
     bool matches;         /* The consumer's filters have a `match`. */
     int64_t paused_until; /* No lease begins before this time. */
-    uint64_t lost;        /* Failed events that retention has removed. */
+    uint64_t lost;        /* Failed events that retention or QO_CONSUMER_LETTERS_MAX has removed. */
 };
 
 struct consumer_shard {

@@ -88,9 +88,9 @@ enum wire_class {
       PARAMS({MACHINE}, {ID}, {CODES}, {LIMIT}, {CURSOR}, READ))                                   \
     X(WIRE_ORDER_FORGET, "order.forget", WRITE, 5, AMEND, RECORDED,                                \
       PARAMS({OPERATION_ID}, {MACHINE}, {MATCH}, {FORGET_REASON, REQUIRED}, {ACTOR}, {LIMIT},      \
-             {CURSOR}, {FORGET_DRY_RUN, FROM_LEVEL(6)}))                                           \
+             {CURSOR}, {FORGET_DRY_RUN, FROM_LEVEL(6)}, {SPELLINGS}))                              \
     X(WIRE_ORDER_FORGOTTEN, "order.forgotten", LINEARIZABLE, 5, READ, SILENT,                      \
-      PARAMS({LIMIT}, {CURSOR}, READ))                                                             \
+      PARAMS({LIMIT}, {CURSOR}, {WAITING}, READ))                                                  \
     X(WIRE_ORDER_BATCH, "order.batch", WRITE, 1, WRITE, SILENT,                                    \
       PARAMS({ATOMIC, REQUIRED}, {OPERATIONS, REQUIRED}, {BATCH_REQUEST_ID}))                      \
     X(WIRE_FEED_READ, "feed.read", LOCAL, 1, READ, SILENT,                                         \

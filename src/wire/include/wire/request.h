@@ -142,6 +142,9 @@ struct wire_request {
     struct bytes value; /* Canonical; never nil. */
     struct bytes cursor;
 
+    struct wire_names spellings; /* order.forget */
+    bool waiting;                /* order.forgotten */
+
     bool has_from_seq; /* feed.* */
     uint64_t from_seq;
     uint32_t wait_ms;

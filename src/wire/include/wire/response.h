@@ -60,6 +60,9 @@ void wire_put_upgrade(struct buf *buf, uint32_t level, bool changed);
 struct wire_waiting {
     struct bytes id, state;
 };
+struct wire_selected {
+    struct bytes id, attributes;
+};
 struct wire_forgotten {
     uint64_t forgotten; /* The number of ended orders. */
     uint32_t waiting_count, personal_count;
@@ -68,6 +71,10 @@ struct wire_forgotten {
     const bool *erased;                 /* For each of these names: a value was erased. */
     struct bytes cursor;                /* BYTES_NONE if no more orders match. */
     bool dry_run;
+    /* For a dry run with `match`. Each key is omitted if its list is empty. */
+    uint32_t selected_count;
+    const struct wire_selected *selected;
+    struct wire_texts spellings;
 };
 void wire_put_forgotten(struct buf *buf, const struct wire_forgotten *forgotten);
 void wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id);
@@ -76,6 +83,7 @@ void wire_put_status(struct buf *buf, const struct wire_status *status);
 /* `warnings` is an encoded list. Keys are omitted if it is empty, or if `secret_version` is 0. */
 void wire_put_consumer_put(struct buf *buf, bool created, bool changed, uint32_t secret_version,
                            struct bytes warnings);
+void wire_put_consumer_reset(struct buf *buf, struct bytes warnings);
 /* The value of an event's key `order`. `attributes` is an attribute list. */
 void wire_put_included(struct buf *buf, struct bytes state, uint64_t version,
                        struct bytes attributes);

@@ -67,18 +67,21 @@ function failedItem(name, one, title) {
       element('button', { type: 'button', className: 'quiet', onclick: () => confirmSkip(name, one) }, 'Skip…')));
 }
 
+/* The cluster hides the values from a principal that may not see all machines of the consumer. */
+const describeMatch = (match) => (Object.values(match).includes(null) ? `${Object.keys(match).join(', ')} (values hidden)` : describeValue(match));
+
 /* Returns the filters, options and workers of a consumer, as pairs of a label and its content. */
 function consumerFacts(one) {
   const names = (list) => list && (list.join(', ') || 'none');
   const workers = [...new Set([...workingLeases(one).map(({ actor }) => actor), ...(one.waiting || [])].map((actor) => actor || 'unnamed'))];
   const filters = [['machines', names(one.machines)], ['states', names(one.states)], ['enters', names(one.enters)], ['events', names(one.events)],
-    ['match', one.match && describeValue(one.match)], ['imports', one.skip_imported && 'skipped']].filter(([, content]) => content);
+    ['match', one.match && describeMatch(one.match)], ['imports', one.skip_imported && 'skipped']].filter(([, content]) => content);
   return [['sends to', one.url], ...(filters.length > 0 ? filters : [['events', 'all']]),
     ['includes', one.include?.includes('*') ? 'all attributes' : names(one.include)],
     ['workers', workers.length > 0 && names(workers)], ['allowed workers', names(one.workers)],
     ['concurrency', one.concurrency > 1 && String(one.concurrency)],
     ['oldest open event', one.oldest_at !== null && timeElement(one.oldest_at)],
-    ['lost', one.lost > 0 && `${count(one.lost, 'failed event')}, removed by retention`]].filter(([, content]) => content);
+    ['lost', one.lost > 0 && `${count(one.lost, 'failed event')}, removed by retention or the limit of dead letters`]].filter(([, content]) => content);
 }
 
 const mayReadFailures = (one) => !rights.machines?.length || (hasLevel6(one) && !!one.machines?.every(covers));

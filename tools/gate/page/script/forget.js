@@ -1,7 +1,7 @@
 // The dialog that forgets a person. It shows the result of a dry run, and after the confirmation the real result.
 
 const FORGET_ORDERS_MAX = 1000; // A value that more orders have is unlikely to identify one person.
-const WAITING_ROWS = 10;        // The maximum number of live orders that the dialog names.
+const NAMED_ORDERS_MAX = 10;    // The maximum number of orders that the dialog names in one list.
 
 /* Returns the choices of the dialog: the order alone, or all orders that share an indexed value with it. */
 function forgetScopes({ id, machine, attributes }, outline) {
@@ -10,7 +10,7 @@ function forgetScopes({ id, machine, attributes }, outline) {
     { label: `All with ${name} ${attributes[name]}`, selects: { machine, match: { [name]: attributes[name] } } }))];
 }
 
-const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [] });
+const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [] });
 
 /* Calls order.forget page by page, and adds the results to `sum`, which stays valid if a call fails. Returns false if a
  * dry run has found too many orders. */
@@ -19,24 +19,38 @@ async function forgetOrders(parameters, sum) {
   do {
     const page = await callGateway('/forget', { method: 'POST', headers: changeHeaders(), body: formatValue({ ...parameters, ...(next && { cursor: next }) }) });
     for (const key of ['forgotten', 'waiting']) sum[key] += page[key];
-    for (const key of ['erased', 'personal', 'waiting_orders']) sum[key] = [...new Set([...sum[key], ...page[key]])];
-    if (parameters.dry_run && sum.forgotten + sum.waiting > FORGET_ORDERS_MAX) return false;
+    for (const key of ['erased', 'personal', 'waiting_orders', 'selected', 'spellings']) sum[key] = [...new Set([...sum[key], ...(page[key] ?? [])])];
+    if (parameters.dry_run && Math.max(sum.forgotten + sum.waiting, sum.selected.length) > FORGET_ORDERS_MAX) return false;
     next = page.cursor;
   } while (next !== null);
   return true;
 }
 
+/* Names the orders that a dry run has selected, with their values. */
+function describeSelected(selected) {
+  const named = selected.slice(0, NAMED_ORDERS_MAX).map(({ id, attributes }) => `${id} (${Object.values(attributes).map(describeValue).join(', ')})`);
+  return element('p', { className: 'small' }, `Orders: ${named.join(', ')}${selected.length > NAMED_ORDERS_MAX ? ' and others' : ''}.`);
+}
+
+/* Returns a checkbox for each spelling that a loose index has found. */
+function spellingChoices(spellings, onchange) {
+  return [element('p', { className: 'warn' }, 'These spellings may belong to different persons. Choose the ones to erase.'),
+    ...spellings.map((value) => element('label', {}, element('input', { type: 'checkbox', name: 'spelling', value, onchange }), ` ${value}`))];
+}
+
 /* Describes the result of a dry run, or of the real call if `isDone`. */
-function describeForgetting({ forgotten, waiting, erased, personal, waiting_orders: live }, isDone) {
+function describeForgetting({ forgotten, waiting, erased, personal, waiting_orders: live, selected, spellings }, isDone) {
+  if (spellings.length > 0) return [describeSelected(selected)];
   if (forgotten + waiting === 0) return [element('p', {}, 'No order matches, so nothing is erased.')];
-  const named = live.slice(0, WAITING_ROWS).map(({ id, state }) => `${id} (${state})`).join(', ');
+  const named = live.slice(0, NAMED_ORDERS_MAX).map(({ id, state }) => `${id} (${state})`).join(', ');
   return [
+    selected.length > 0 && describeSelected(selected),
     personal.length === 0 && element('p', { className: 'warn' }, 'The definition marks no attribute as personal, so all attributes remain.'),
     forgotten > 0 && element('p', {}, element('b', {}, `${isDone ? 'Erased' : 'Will be erased now'} in ${count(forgotten, 'ended order')}: `),
       erased.length > 0 ? `${erased.join(', ')}. This includes the history, with its actors and reasons.`
         : 'no attribute, only the actors and reasons in the history.'),
     waiting > 0 && element('p', {}, element('b', { className: 'warn' }, `${isDone ? 'Not erased yet' : 'Will wait'}: ${count(waiting, 'live order')}. `),
-      `${named}${waiting > WAITING_ROWS ? ' and others' : ''}. A live order keeps all its data until it ends.`,
+      `${named}${waiting > NAMED_ORDERS_MAX ? ' and others' : ''}. A live order keeps all its data until it ends.`,
       personal.length > 0 && ` Then these attributes are erased: ${personal.join(', ')}.`),
     element('p', { className: 'soft small' }, 'Other attributes, ids, orders of other machines, and copies outside Quorder remain.'),
   ].filter(Boolean);
@@ -46,11 +60,12 @@ function confirmForgetting(outline) {
   const scopes = forgetScopes(order, outline);
   const scope = element('select', { name: 'scope' }, ...scopes.map(({ label }, place) => element('option', { value: String(place) }, label)));
   const reason = element('input', { name: 'reason', required: true, autocomplete: 'off' });
+  const choices = element('div', { className: 'whole' });
   const preview = element('div', { className: 'whole', role: 'status' });
   const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
   const button = element('button', { className: 'main danger' }, 'Forget');
   const form = showDialog('Forget this person?', element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
-    element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope), preview,
+    element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope), choices, preview,
     element('label', {}, element('span', {}, 'Reason (stays in the history, so do not name the person)'), reason),
     problem, closeButtons(button));
   const showProblem = (error, text) => {
@@ -59,15 +74,20 @@ function confirmForgetting(outline) {
     problem.textContent = text;
     problem.scrollIntoView({ block: 'nearest' });
   };
+  const selection = () => {
+    const spellings = [...choices.querySelectorAll('input:checked')].map(({ value }) => value);
+    return { ...scopes[scope.value].selects, ...(spellings.length > 0 && { spellings }) };
+  };
   let latest = null; // The sum of the latest dry run. The results of earlier ones are ignored.
-  scope.onchange = () => {
+  const showPreview = () => {
     const sum = noneForgotten();
     latest = sum;
     button.disabled = true;
     problem.hidden = true;
     preview.replaceChildren(element('p', { className: 'soft' }, 'Checking what would be erased…'));
-    forgetOrders({ ...scopes[scope.value].selects, reason: 'dry run', dry_run: true }, sum).then((isComplete) => {
+    forgetOrders({ ...selection(), reason: 'dry run', dry_run: true }, sum).then((isComplete) => {
       if (sum !== latest) return;
+      if (sum.spellings.length > 0) choices.replaceChildren(...spellingChoices(sum.spellings, showPreview));
       preview.replaceChildren(...(isComplete ? describeForgetting(sum, false)
         : [element('p', {}, `More than ${count(FORGET_ORDERS_MAX, 'order')} match. To forget them, use \`quorderctl order forget\`.`)]));
       button.disabled = !isComplete || sum.forgotten + sum.waiting === 0;
@@ -77,13 +97,17 @@ function confirmForgetting(outline) {
       showProblem(error, error.message);
     });
   };
+  scope.onchange = () => {
+    choices.replaceChildren();
+    showPreview();
+  };
   form.onsubmit = async (event) => {
     event.preventDefault();
     const sum = noneForgotten();
     button.disabled = true;
     scope.disabled = true;
     try {
-      await forgetOrders({ ...scopes[scope.value].selects, reason: reason.value }, sum);
+      await forgetOrders({ ...selection(), reason: reason.value }, sum);
       showDialog(sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased',
         element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
     } catch (error) {

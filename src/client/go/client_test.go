@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"log/slog"
 	"reflect"
 	"strings"
 	"sync"
@@ -189,4 +190,42 @@ func TestClockOutlivesTheClient(t *testing.T) {
 	begin := node.Now()
 	q.Close()
 	equal(t, node.Advance(time.Hour).At, begin.Add(time.Hour))
+}
+
+const guest = `
+machine: guest
+version: 1
+keep: 1h
+initial: IN
+attributes: {email: {type: string, personal: true, indexed: loose}}
+states: {IN: {}, OUT: {final: true}}
+events: {leave: {from: IN, to: OUT}}
+`
+
+func TestTheCallerChoosesAmongSpellings(t *testing.T) {
+	_, q := start(t)
+	must(q.PutMachine(ctx, guest))
+	must(q.Create(ctx, "a", "guest", quorder.Attributes{"email": "eva"}))
+	must(q.Create(ctx, "b", "guest", quorder.Attributes{"email": "e-va"}))
+	match := quorder.Attributes{"email": "eva"}
+	is(t, errOf(q.ForgetMatching(ctx, "guest", match, "request")), quorder.ErrBadRequest)
+	tried := must(q.ForgetMatching(ctx, "guest", match, "test", quorder.WithDryRun(), quorder.WithParam("limit", 1)))
+	equal(t, tried.Spellings, []string{"e-va", "eva"})
+	equal(t, tried.Selected[1].Attributes, quorder.Attributes{"email": "e-va"})
+	must(q.ForgetMatching(ctx, "guest", match, "request", quorder.WithSpellings("eva")))
+	equal(t, all(q.Forgotten(ctx, quorder.WithWaiting())), []string{"a"})
+}
+
+func TestAResetLogsThatEventsWereRemoved(t *testing.T) {
+	node, q := start(t)
+	must(q.PutMachine(ctx, guest))
+	must(q.Create(ctx, "a", "guest", nil))
+	node.Advance(3 * time.Hour)
+	var lines strings.Builder
+	logger := slog.New(slog.NewTextHandler(&lines, nil))
+	logging := must(quorder.New(quorder.Config{Endpoints: []string{node.Address}, Logger: logger}))
+	equal(t, len(must(logging.PutConsumer(ctx, quorder.ConsumerConfig{Name: "late", FromSeq: 1})).Warnings), 1)
+	equal(t, logging.ResetConsumer(ctx, "late", 1), nil)
+	logging.Close()
+	equal(t, strings.Contains(lines.String(), "Retention has removed"), true)
 }

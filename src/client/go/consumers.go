@@ -46,7 +46,7 @@ type Consumer struct {
 	OldestAt time.Time `msgpack:"oldest_at"` // The time of the first of these events.
 	Parked   int       `msgpack:"parked"`    // Orders that wait for a retry.
 	Dead     int       `msgpack:"dead"`      // Events whose last retry has failed.
-	Lost     int       `msgpack:"lost"`      // Failed events that retention has removed.
+	Lost     int       `msgpack:"lost"`      // Failed events that were removed without an operator.
 	Waiting  []string  `msgpack:"waiting"`   // The actors of the workers that wait for events.
 	Leases   []Lease   `msgpack:"leases"`
 }
@@ -72,7 +72,7 @@ type FailedEvent struct {
 type ConsumerChange struct {
 	Created  bool     `json:"created"`
 	Changed  bool     `json:"changed"`
-	Warnings []string `json:"warnings"` // Names in the filters that no definition has.
+	Warnings []string `json:"warnings"` // Removed events, and names that no definition has.
 }
 
 // PutConsumer creates a consumer, or replaces its whole definition. It never moves its position.
@@ -142,9 +142,14 @@ func (c *Client) SkipEvents(ctx context.Context, name string, seqs []int64) (int
 	return result.Count, err
 }
 
-// ResetConsumer moves a consumer to an event, ends its leases and discards its failed events.
+// ResetConsumer moves a consumer to an event, ends its leases and discards its failed events. If
+// retention has removed the oldest events, [Config.Logger] receives a warning.
 func (c *Client) ResetConsumer(ctx context.Context, name string, fromSeq int64) error {
-	return c.invoke(ctx, "consumer.reset", params{{"name", name}, {"from_seq", fromSeq}}, nil)
+	change, err := fetch[ConsumerChange](ctx, c, "consumer.reset", params{{"name", name}, {"from_seq", fromSeq}})
+	for _, warning := range change.Warnings {
+		c.cluster.config.Logger.Warn("quorder: "+warning, "consumer", name)
+	}
+	return err
 }
 
 // StopConsumer ends the leases of a consumer, whose workers then get no events. It accepts

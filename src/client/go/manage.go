@@ -63,6 +63,13 @@ type Erasure struct {
 		ID    string `json:"id"`
 		State string `json:"state"`
 	} `json:"waiting_orders"`
+	// Selected has the orders of a dry run of [Client.ForgetMatching], with their matched values.
+	Selected []struct {
+		ID         string     `json:"id"`
+		Attributes Attributes `json:"attributes"`
+	} `json:"selected,omitempty"`
+	// Spellings is set by a dry run if the real call needs [WithSpellings].
+	Spellings []string `json:"spellings,omitempty"`
 }
 
 // Forget erases the personal attributes of an order and its history. A repeat is harmless. It
@@ -72,7 +79,8 @@ func (c *Client) Forget(ctx context.Context, id, reason string, options ...Optio
 }
 
 // ForgetMatching is like [Client.Forget] for all orders of a machine with these values of indexed
-// attributes. After an error, some orders may already be erased: repeat the call.
+// attributes. After an error, some orders may already be erased: repeat the call. If a loose index
+// finds other spellings, it returns [ErrBadRequest] until [WithSpellings] chooses among them.
 func (c *Client) ForgetMatching(ctx context.Context, machine string, match Attributes, reason string, options ...Option) (Erasure, error) {
 	p := newParams(options, Option{"machine", machine}, WithMatch(match), Option{"reason", reason})
 	var total Erasure
@@ -89,6 +97,8 @@ func (c *Client) ForgetMatching(ctx context.Context, machine string, match Attri
 		total.Erased = slices.Compact(slices.Sorted(slices.Values(append(total.Erased, result.Erased...))))
 		total.Personal = result.Personal
 		total.WaitingOrders = append(total.WaitingOrders, result.WaitingOrders...)
+		total.Selected = append(total.Selected, result.Selected...)
+		total.Spellings = slices.Compact(slices.Sorted(slices.Values(append(total.Spellings, result.Spellings...))))
 		if result.Cursor == nil {
 			return total, nil
 		}
@@ -96,7 +106,8 @@ func (c *Client) ForgetMatching(ctx context.Context, machine string, match Attri
 	}
 }
 
-// Forgotten iterates over the ids of the forgotten orders that still exist.
+// Forgotten iterates over the ids of the forgotten orders that still exist. It accepts
+// [WithWaiting].
 func (c *Client) Forgotten(ctx context.Context, options ...Option) iter.Seq2[string, error] {
 	return list[string](ctx, c, "order.forgotten", "orders", newParams(options))
 }

@@ -63,6 +63,14 @@ func WithState(state string) Option { return Option{"state", state} }
 // WithDryRun returns the result of forgetting, but erases nothing.
 func WithDryRun() Option { return Option{"dry_run", true} }
 
+// WithSpellings forgets only the orders with these spellings, of those that a loose index finds.
+func WithSpellings(spellings ...string) Option {
+	return Option{"spellings", append([]string{}, spellings...)}
+}
+
+// WithWaiting also lists the orders whose erasure waits for their end.
+func WithWaiting() Option { return Option{"waiting", true} }
+
 // WithLocalRead lets any node answer a read from its own data, which may be stale. Every read
 // accepts it.
 func WithLocalRead() Option { return Option{"consistency", "local"} }

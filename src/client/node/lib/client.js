@@ -330,7 +330,8 @@ export class Client {
 
   /** @type {import('../index.js').Client['resetConsumer']} */
   async resetConsumer(name, fromSeq, options = {}) {
-    await this.#change('consumer.reset', { name, from_seq: fromSeq }, options);
+    const { warnings = [] } = await this.#change('consumer.reset', { name, from_seq: fromSeq }, options);
+    for (const warning of warnings) this.#cluster.options.log(`${name}: ${warning}`, 'warn');
   }
 
   /** @type {import('../index.js').Client['stopConsumer']} */
@@ -377,6 +378,8 @@ export class Client {
       total.cursor = page.cursor;
       total.erased = [...new Set([total.erased ?? [], page.erased ?? []].flat())].sort();
       total.waitingOrders = [total.waitingOrders ?? [], page.waitingOrders ?? []].flat();
+      if (page.selected) total.selected = [...(total.selected ?? []), ...page.selected];
+      if (page.spellings) total.spellings = [...new Set([...(total.spellings ?? []), ...page.spellings])];
     }
     return total;
   }

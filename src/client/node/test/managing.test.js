@@ -116,6 +116,32 @@ test('a program manages a consumer', async () => {
   await assert.rejects(q.getConsumer('mail'), NotFound);
 });
 
+test('the caller chooses among spellings', async () => {
+  await q.putMachine(LETTER.replace('letter', 'card').replace('indexed: true', 'indexed: loose'));
+  for (let n = 0; n <= 100; n++) await q.create(`s-${n}`, 'card', { customer_id: n < 100 ? 'eva' : 'e-va' });
+  const match = { customer_id: 'eva' };
+  await assert.rejects(q.forgetMatching('card', match, 'request'), { field: 'spellings' });
+  const tried = await q.forgetMatching('card', match, 'a test', { dryRun: true });
+  assert.deepEqual(tried.spellings, ['eva', 'e-va']);
+  assert.deepEqual(tried.selected?.[100], { id: 's-100', attributes: { customer_id: 'e-va' } });
+  assert.equal((await q.forgetMatching('card', match, 'request', { spellings: ['e-va'] })).waiting, 1);
+  assert.ok((await all(q.listForgotten({ waiting: true }))).includes('s-100'));
+});
+
+test('a reset logs that events were removed', async () => {
+  await q.putMachine(LETTER.replace('letter', 'note').replace('30d', '1s'));
+  const { seq } = await q.create('n-1', 'note');
+  while ((await q.retention({ machine: 'note' })).machines[0].firstSeq <= seq);
+  /** @type {string[]} */
+  const lines = [];
+  const logging = new Client(cluster.addresses, { log: (line) => lines.push(line) });
+  await logging.putConsumer('late', { machines: ['note'] });
+  await logging.resetConsumer('late', 1);
+  await logging.removeConsumer('late');
+  await logging.close();
+  assert.ok(lines.some((line) => line.startsWith('late: Retention has removed')));
+});
+
 test('forgetting covers all pages', async () => {
   const ids = Array.from({ length: 250 }, (_, n) => `f-${n}`);
   const ended = ids.slice(1, -1);

@@ -1,5 +1,6 @@
 """The client for asyncio and its methods. blocking.py offers them to programs without asyncio."""
 
+import logging
 import os
 import re
 from asyncio import Future
@@ -18,6 +19,8 @@ from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Or
                       Resource, Retention, Status)
 from .security import Security
 from .wire import Request
+
+_log = logging.getLogger("quorder")
 
 Attributes = Optional[Mapping[str, Any]]
 # Maps one attribute to the candidate values from which the cluster chooses (see create()). A candidate is the
@@ -448,7 +451,7 @@ class AsyncClient:
         `secret_version`, `headers` and `workers`. A new consumer starts at `from_seq`, by default with the
         next event; an existing one keeps its position. With `url`, gateways deliver the events as webhooks.
         The options from `enters` on need cluster level 6. Returns `created` and `changed`, and `warnings`
-        if no definition has one of the names."""
+        if retention has removed the oldest events, or if no definition has one of the names."""
         return await self.call("consumer.put", {
             "name": name, "machines": machines, "states": states, "events": events, "from_seq": from_seq,
             "lease_ms": lease_ms, "retry_ms": retry_ms, "max_leases": max_leases,
@@ -489,8 +492,11 @@ class AsyncClient:
         return int((await self.call("consumer.skip", {"name": name, "seqs": seqs}, timeout=timeout)).count)
 
     async def reset_consumer(self, name: str, from_seq: int, /, *, timeout: Optional[float] = None) -> None:
-        """Moves a consumer to the event `from_seq`, ends its leases and discards its failed events."""
-        await self.call("consumer.reset", {"name": name, "from_seq": from_seq}, timeout=timeout)
+        """Moves a consumer to the event `from_seq`, ends its leases and discards its failed events. If
+        retention has removed the oldest events, the logger "quorder" gets a warning."""
+        result = await self.call("consumer.reset", {"name": name, "from_seq": from_seq}, timeout=timeout)
+        for warning in result.get("warnings", ()):
+            _log.warning("%s: %s", name, warning)
 
     async def stop_consumer(self, name: str, /, *, reason: Optional[str] = None,
                             timeout: Optional[float] = None) -> None:
@@ -517,12 +523,14 @@ class AsyncClient:
 
     async def forget_matching(self, machine: str, match: Mapping[str, Any], reason: str, /, *,
                               actor: Optional[str] = None, dry_run: bool = False,
+                              spellings: Optional[Sequence[str]] = None,
                               timeout: Optional[float] = None) -> Erasure:
         """Like forget(), for all orders of a machine with these values of indexed attributes. Makes a request
         for each page of orders, each with its own `timeout`, and returns the sum of their results. After an
-        error, some orders may already be erased: repeat the call."""
+        error, some orders may already be erased: repeat the call. If a loose index finds other spellings,
+        raises BadRequest until `spellings` chooses among them; a dry run lists them."""
         params = {"machine": machine, "match": match, "reason": reason, "actor": actor,
-                  "dry_run": dry_run or None}
+                  "dry_run": dry_run or None, "spellings": spellings}
         total = Erasure(await self.call("order.forget", params, timeout=timeout))
         while total.cursor is not None:
             params["cursor"] = total.cursor
@@ -530,11 +538,16 @@ class AsyncClient:
             total.update(forgotten=total.forgotten + page.forgotten, waiting=total.waiting + page.waiting,
                          cursor=page.cursor, erased=sorted({*(total.erased or ()), *(page.erased or ())}),
                          waiting_orders=[*(total.waiting_orders or ()), *(page.waiting_orders or ())])
+            if page.selected:
+                total["selected"] = [*(total.selected or ()), *page.selected]
+            if page.spellings:
+                total["spellings"] = sorted({*(total.spellings or ()), *page.spellings})
         return total
 
-    def forgotten(self) -> Pages[str]:
-        """Iterates over the ids of the forgotten orders that still exist."""
-        return Listing(partial(self._call, "order.forgotten"), {}, "orders", str)
+    def forgotten(self, *, waiting: bool = False) -> Pages[str]:
+        """Iterates over the ids of the forgotten orders that still exist. With `waiting`, includes the orders
+        whose erasure waits for their end."""
+        return Listing(partial(self._call, "order.forgotten"), {"waiting": waiting or None}, "orders", str)
 
     async def put_hold(self, name: str, /, *, seq: Optional[int] = None, machine: Optional[str] = None,
                        timeout: Optional[float] = None) -> int:

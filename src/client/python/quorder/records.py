@@ -193,7 +193,7 @@ class Consumer(Record):
     headers: Optional[Dict[str, Any]]  # The headers of the webhook; without `operate`, each value is None.
     workers: Optional[List[str]]  # The only principals that need no `operate` to work; None: all.
     paused_until: Optional[int]  # The end of the pause that a worker has requested.
-    lost: int  # The number of failed events that retention has removed.
+    lost: int  # The number of failed events that retention, or the limit of dead letters, has removed.
     waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
 
 
@@ -219,7 +219,11 @@ class Erasure(Record):
     # The live orders, which still have all their data. Keys: id, state.
     waiting_orders: Optional[List[Dict[str, Any]]]
     dry_run: Optional[bool]  # If true, the result is a prediction, and nothing has changed.
-    may_lack = frozenset({"erased", "personal", "waiting_orders", "dry_run"})
+    # In a dry run with `match`: the orders of this page, if it has any. Keys: id, attributes.
+    selected: Optional[List[Dict[str, Any]]]
+    # In a dry run: the spellings among which the caller must choose. Until then, nothing is erased.
+    spellings: Optional[List[str]]
+    may_lack = frozenset({"erased", "personal", "waiting_orders", "dry_run", "selected", "spellings"})
 
 
 class Retention(Record):

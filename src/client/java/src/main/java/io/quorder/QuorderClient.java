@@ -1,5 +1,6 @@
 package io.quorder;
 
+import java.lang.System.Logger.Level;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,8 @@ import javax.net.ssl.SSLContext;
 public final class QuorderClient implements AutoCloseable {
   /** The limit of the protocol for the ids or names of one read. */
   private static final int MAX_IDS = 256;
+
+  private static final System.Logger LOG = System.getLogger("io.quorder");
 
   private final EventLoop loop;
   private final AsyncQuorderClient async;
@@ -324,11 +327,18 @@ public final class QuorderClient implements AutoCloseable {
 
   /**
    * Creates a consumer, or replaces its whole definition but keeps its position. Returns whether
-   * anything has changed.
+   * anything has changed. Logs the cluster's warnings, such as that events were removed.
    */
   public boolean putConsumer(String name, ConsumerConfig config) {
-    return loop.execute(
-        config.command("consumer.put").with("name", name), answer -> answer.bool("changed"));
+    return changeConsumer(name, config.command("consumer.put")).bool("changed");
+  }
+
+  private Fields changeConsumer(String name, Command command) {
+    Fields answer = loop.execute(command.with("name", name), Function.identity());
+    for (String warning : answer.strings("warnings")) {
+      LOG.log(Level.WARNING, "{0}: {1}", name, warning);
+    }
+    return answer;
   }
 
   /** Returns the definition and the state of a consumer. */
@@ -381,11 +391,12 @@ public final class QuorderClient implements AutoCloseable {
         answer -> answer.integer("count"));
   }
 
-  /** Moves a consumer to an event, ends its leases and discards its failed events. */
+  /**
+   * Moves a consumer to an event, ends its leases and discards its failed events. Logs a warning if
+   * retention has removed the oldest events.
+   */
   public void resetConsumer(String name, long fromSeq) {
-    loop.execute(
-        new Command("consumer.reset").with("name", name).with("from_seq", fromSeq),
-        Function.identity());
+    changeConsumer(name, new Command("consumer.reset").with("from_seq", fromSeq));
   }
 
   /** Stops the deliveries of a consumer. The reason may be null. */
@@ -461,7 +472,8 @@ public final class QuorderClient implements AutoCloseable {
 
   /**
    * Erases the personal data of all orders with these values of indexed attributes. After an
-   * exception, some may already be erased: repeat the call.
+   * exception, some may already be erased: repeat the call. If a loose index finds other spellings,
+   * the call is rejected until {@link ForgetOptions#spellings} chooses among them.
    */
   public Erasure forgetMatching(
       String machine, Map<String, ?> match, String reason, ForgetOptions options) {
@@ -483,6 +495,12 @@ public final class QuorderClient implements AutoCloseable {
   /** Iterates over the ids of the forgotten orders that still exist. */
   public Pages<String> forgotten() {
     return Pages.listing(loop, new Command("order.forgotten"), page -> page.strings("orders"));
+  }
+
+  /** Works like {@link #forgotten}, and includes the orders whose erasure waits for their end. */
+  public Pages<String> forgottenOrWaiting() {
+    Command command = new Command("order.forgotten").with("waiting", true);
+    return Pages.listing(loop, command, page -> page.strings("orders"));
   }
 
   /** Keeps data until {@link #releaseHold}, with the default options. */

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -254,6 +255,39 @@ class ClientTest {
     assertEquals(Map.of("parcel", List.of(1L)), client.machines());
     assertEquals(MACHINE, client.getMachine("parcel").source());
     assertEquals(node.address(), client.status().leader());
+  }
+
+  @Test
+  void theCallerChoosesAmongSpellings() {
+    client.putMachine(MACHINE.replace("parcel", "card").replace("indexed: true", "indexed: loose"));
+    client.create("a", "card", Map.of("owner", "eva"));
+    client.create("b", "card", Map.of("owner", "e-va"));
+    Map<String, String> match = Map.of("owner", "eva");
+    assertThrows(BadRequestException.class, () -> client.forgetMatching("card", match, "request"));
+    Erasure tried =
+        client.forgetMatching(
+            "card", match, "test", new ForgetOptions().dryRun().param("limit", 1));
+    assertEquals(List.of("e-va", "eva"), tried.spellings());
+    assertEquals(Map.of("owner", "e-va"), tried.selected().get(1).get("attributes"));
+    client.forgetMatching("card", match, "request", new ForgetOptions().spellings("eva"));
+    assertEquals(List.of("a"), client.forgottenOrWaiting().toList());
+  }
+
+  @Test
+  void removedEventsAreLogged() {
+    client.putMachine(MACHINE.replace("parcel", "note\nkeep: 1h"));
+    client.create("a", "note");
+    node.advance(Duration.ofHours(3));
+    List<Object> warnings = new CopyOnWriteArrayList<>();
+    Logger logger = Logger.getLogger("io.quorder");
+    logger.setFilter(line -> !warnings.add(line.getParameters()[1]));
+    try {
+      client.putConsumer("late", new ConsumerConfig().param("from_seq", 1));
+      client.resetConsumer("late", 1);
+    } finally {
+      logger.setFilter(null);
+    }
+    assertEquals(2, warnings.stream().filter(one -> one.toString().contains("Retention")).count());
   }
 
   @Test

@@ -42,11 +42,10 @@ type_name(enum wire_type type)
     case WIRE_TYPE_VALUE:
         return "value of an attribute";
     case WIRE_TYPE_TEXTS:
+    case WIRE_TYPE_IDS:
         return "list of strings";
     case WIRE_TYPE_NAMES:
         return "list of names";
-    case WIRE_TYPE_IDS:
-        return "list of ids";
     case WIRE_TYPE_SHARDS:
     case WIRE_TYPE_SEQS:
     case WIRE_TYPE_DELAYS:

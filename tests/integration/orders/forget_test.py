@@ -494,7 +494,7 @@ class Restore(quorder.Test):
 
             self.assertTrue(has_name("ended"))
             self.run_line("quorderctl order forgotten", address)  # A nightly job runs before the operator.
-            self.assertRegex(self.run_line("quorderctl order forget -", address),
+            self.assertRegex(self.run_line("quorderctl order forget - ", address),
                              r"forgotten +1\nwaiting +1\n")
             for order in ("live", "other"):
                 client.call("order.transition", id=order, event="deliver")

@@ -28,7 +28,7 @@ async function forgetOrders(parameters, sum) {
 
 /* Names the orders that a dry run has selected, with their values. */
 function describeSelected(selected) {
-  const named = selected.slice(0, NAMED_ORDERS_MAX).map(({ id, attributes }) => `${id} (${Object.values(attributes).map(describeValue).join(', ')})`);
+  const named = selected.slice(0, NAMED_ORDERS_MAX).map(({ id, attributes }) => `${id} (${Object.values(attributes).map((value) => describeValue(value)).join(', ')})`);
   return element('p', { className: 'small' }, `Orders: ${named.join(', ')}${selected.length > NAMED_ORDERS_MAX ? ' and others' : ''}.`);
 }
 

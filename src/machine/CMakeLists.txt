@@ -1,8 +1,9 @@
 qo_module(machine
     SOURCES
         compile.c machine.c outline.c
-        checks/check.c checks/check_event.c checks/check_timeout.c checks/held.c checks/reach.c
-        checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_values.c
+        checks/check.c checks/check_event.c checks/check_timeout.c checks/fit.c checks/held.c
+        checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
+        checks/warn_values.c
         decide/amend.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
         decide/empty.c decide/evaluate.c decide/lists.c decide/match.c
         decide/names.c decide/result.c decide/roles.c decide/uses.c

@@ -88,6 +88,9 @@ compile_source(struct bytes source, const struct machine_others *others, struct 
         recognise_diagram(source, findings);
     }
     valid = valid && encode_draft(&draft, compiled_out);
+    if (valid && others != NULL) {
+        draft_check_others(&draft);
+    }
     definition_free(&draft.definition);
     arena_free(&arena);
     return valid ? QO_OK : QO_INVALID_MACHINE;

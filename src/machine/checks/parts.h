@@ -39,19 +39,18 @@ void warn_of_events(struct draft *draft, const struct attribute_set *held,
  * only in some cases (warn_rules.c). */
 void warn_of_rules(struct draft *draft, const struct attribute_set *held);
 
-/* Warns about comparisons of emptied counts with nil, and about copies of personal attributes that
- * are not personal (warn_values.c). */
+/* Warns about comparisons of emptied counts with nil, about copies of personal attributes that
+ * are not personal, and about effects that send outdated values (warn_values.c). */
 void warn_of_values(struct draft *draft);
 /* Warns if the effect copies a personal attribute to an attribute of `other` that is not personal.
  * `item` is the effect in the source. */
 void warn_of_sent_values(struct draft *draft, const struct definition_effect *effect,
                          const struct definition *other, const struct node *item);
 
-/* Warns about conflicts with the other machines of the cluster, and with live orders
- * (warn_others.c). */
-void warn_of_others(struct draft *draft);
+/* Warns if the finished draft refuses effects of stored definitions (warn_senders.c). */
+void warn_of_senders(struct draft *draft);
 
-/* Adds all warnings (warn.c). Changes `held`. */
+/* Adds all warnings that need no other machine (warn.c). Changes `held`. */
 void warn_of_all(struct draft *draft, struct attribute_set *held, const struct reach *reach);
 
 #endif

@@ -1,71 +1,15 @@
 /* Warns if a new definition conflicts with the other machines of the cluster, or with live orders
- * (those that have not ended). See parts.h. An effect sends an event to another order, or creates
+ * (those that have not ended). See check.h. An effect sends an event to another order, or creates
  * one. A rule is the conditions and actions of one transition or creation. Thread: any. */
 #include <inttypes.h>
 
-#include "language/code.h"
+#include "check.h"
+#include "fit.h"
 #include "machine/machine.h"
 #include "opened.h"
 #include "parts.h"
 
 /* -- Effects on orders of other machines ----------------------------------------------------- */
-
-/* Whether the effect may send the attribute to the other order. */
-static bool
-sends_attribute(const struct definition *definition, const struct definition_effect *effect,
-                struct bytes name)
-{
-    for (uint32_t i = effect->withs; i < effect->withs + effect->withs_count; i++) {
-        if (bytes_equal(definition->withs[i].name, name)) {
-            return !code_is_nil(definition->withs[i].value);
-        }
-    }
-    return false;
-}
-
-/* Returns an attribute that the other machine's rule requires and the effect does not send, or -1.
- * `rule` is NULL if the effect creates an order and the other definition has no `create`
- * section. */
-static int32_t
-missing_for_rule(const struct definition *definition, const struct definition_effect *effect,
-                 const struct definition *other, const struct definition_rule *rule)
-{
-    static const struct definition_rule none;
-    rule = rule == NULL ? &none : rule;
-    struct attribute_set sets = definition_sets(other, rule);
-    for (uint16_t i = 0; i < other->attributes_count; i++) {
-        bool needed = effect->creates && other->attributes[i].required && !set_contains(&sets, i);
-        if ((needed || set_contains(&rule->requires, i)) &&
-            !sends_attribute(definition, effect, other->attributes[i].name)) {
-            return i;
-        }
-    }
-    return -1;
-}
-
-/* Checks the other machine's rules for the event or creation that the effect causes. Returns -1 if
- * the effect sends all attributes that at least one of these rules requires. Otherwise returns a
- * missing attribute. */
-static int32_t
-missing_for_all_rules(const struct definition *definition, const struct definition_effect *effect,
-                      const struct definition *other, int32_t event)
-{
-    bool creates = effect->creates;
-    int32_t found = -1;
-    if (creates && other->creations_count == 0) {
-        return missing_for_rule(definition, effect, other, NULL);
-    }
-    for (uint32_t i = 0; i < (creates ? other->creations_count : other->edges_count); i++) {
-        if (creates || other->edges[i].event == event) {
-            uint16_t rule = creates ? other->creations[i].rule : other->edges[i].rule;
-            found = missing_for_rule(definition, effect, other, &other->rules[rule]);
-            if (found < 0) {
-                return -1;
-            }
-        }
-    }
-    return found;
-}
 
 /* Whether the rule probably sends an event to an order of `machine`. This is assumed if the
  * attribute that holds the id of the receiving order is named after `machine`. */
@@ -101,35 +45,28 @@ may_return(const struct definition *definition, const struct definition_effect *
 }
 
 static void
-warn_of_effect(struct draft *draft, const struct definition_effect *effect, struct bytes machine,
+warn_of_effect(struct draft *draft, const struct definition_effect *effect,
                const struct definition *other, const struct node *item)
 {
+    const struct fit fit = {&draft->definition, effect, other};
+    struct misfit misfit;
+    warn_of_sent_values(draft, effect, other, item);
+    if (!fit_is_possible(&fit, &misfit)) {
+        (void)DRAFT_WARNING(draft, item, "machine `%s` %s%s: %s", QUOTE(other->name), misfit.reason,
+                            misfit.remedy != NULL ? " and will refuse this" : "",
+                            misfit.remedy != NULL ? misfit.remedy : "its orders will refuse this");
+    }
     int32_t event =
         definition_find(other->events, other->events_count, sizeof other->events[0], effect->name);
-    if (!effect->creates && event < 0) {
-        (void)DRAFT_WARNING(draft, item,
-                            "machine `%s` has no event `%s`: its orders will refuse this",
-                            QUOTE(machine), QUOTE(effect->name));
-        return;
-    }
-    int32_t missing = missing_for_all_rules(&draft->definition, effect, other, event);
-    if (missing >= 0) {
-        (void)DRAFT_WARNING(draft, item,
-                            "machine `%s` requires `%s` and will refuse this: add it to `with`",
-                            QUOTE(machine), QUOTE(other->attributes[missing].name));
-    }
-    if (may_return(&draft->definition, effect, other, event)) {
+    if (other != &draft->definition && may_return(&draft->definition, effect, other, event)) {
         (void)DRAFT_WARNING(draft, item,
                             "machine `%s` may send an event back to this order, which is refused: "
                             "let a client or a timeout send it",
-                            QUOTE(machine));
+                            QUOTE(other->name));
     }
 }
 
-/* Checks each effect against the machine of the receiving order. An effect that creates an order
- * specifies that machine. An effect that sends an event specifies only the attribute that holds the
- * order's id. If this attribute has the name of a machine, the order probably belongs to that
- * machine. */
+/* Checks each effect against the machine that probably receives it. */
 static void
 warn_of_effects(struct draft *draft)
 {
@@ -140,14 +77,13 @@ warn_of_effects(struct draft *draft)
             rule->effects_count == 0 ? NULL : draft->entries[i].words[ENTRY_THEN].value->first;
         for (uint32_t e = 0; e < rule->effects_count; e++, item = item->next) {
             const struct definition_effect *effect = &definition->effects[rule->effects + e];
-            struct bytes name =
-                effect->creates ? effect->name : definition->attributes[effect->attribute].name;
+            struct bytes name = fit_created_machine(definition, effect);
+            name = name.data != NULL ? name : definition->attributes[effect->attribute].name;
             const struct machine *other = draft->others->find(draft->others->context, name);
             if (bytes_equal(name, definition->name)) {
-                warn_of_sent_values(draft, effect, definition, item);
+                warn_of_effect(draft, effect, definition, item);
             } else if (other != NULL) {
-                warn_of_sent_values(draft, effect, &other->definition, item);
-                warn_of_effect(draft, effect, name, &other->definition, item);
+                warn_of_effect(draft, effect, &other->definition, item);
             }
         }
     }
@@ -202,10 +138,12 @@ warn_of_live_orders(struct draft *draft)
 }
 
 void
-warn_of_others(struct draft *draft)
+draft_check_others(struct draft *draft)
 {
-    if (draft->others != NULL) {
-        warn_of_effects(draft);
-        warn_of_live_orders(draft);
+    QO_PRE(draft->others != NULL);
+    warn_of_effects(draft);
+    warn_of_live_orders(draft);
+    if (draft->others->get != NULL) {
+        warn_of_senders(draft);
     }
 }

@@ -1,5 +1,6 @@
 /* See parts.h: warnings about `roles`, `actor` and the keywords for resources. Thread: any. */
 #include "language/code.h"
+#include "machine/machine.h"
 #include "parts.h"
 
 /* Warns once about `roles` and once about `actor`: both protect an order only while access control
@@ -87,7 +88,9 @@ warn_of_empty_spends(struct draft *draft)
 void
 warn_of_rules(struct draft *draft, const struct attribute_set *held)
 {
-    warn_of_clients(draft);
+    if (draft->others == NULL || !draft->others->has_access_control) {
+        warn_of_clients(draft);
+    }
     warn_of_unused_kinds(draft);
     warn_of_absent_names(draft, held);
     warn_of_empty_spends(draft);

@@ -91,11 +91,103 @@ warn_of_sent_values(struct draft *draft, const struct definition_effect *effect,
     }
 }
 
+/* -- Values from before `set` ---------------------------------------------------------------- */
+
+/* Whether the expression is nil or 0. An event that sends a value and resets it means the old one.
+ */
+static bool
+is_reset(struct bytes code)
+{
+    static const uint8_t zero[1 + sizeof(int64_t)] = {EXPRESSION_INTEGER};
+    return code_is_nil(code) || bytes_equal(code, bytes_make(zero, sizeof zero));
+}
+
+/* Whether `with` probably means the old value of the attribute, because it repeats an expression of
+ * `set` that computes the new value or uses the old one. */
+static bool
+means_old_value(const struct definition *definition, const struct definition_rule *rule,
+                const struct definition_with *with, uint16_t attribute)
+{
+    bool is_renamed = !bytes_equal(with->name, definition->attributes[attribute].name);
+    for (uint32_t i = rule->sets; i < rule->sets + rule->sets_count; i++) {
+        const struct definition_set *set = &definition->sets[i];
+        struct attribute_set reads = code_reads(definition, set->value);
+        bool is_own = set->attribute == attribute;
+        if ((is_own && is_reset(set->value)) ||
+            ((is_own || (is_renamed && set_contains(&reads, attribute))) &&
+             code_includes(definition, with->value, set->value))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the attributes in which the rule stores the ids of new orders, and for which no command
+ * can have sent a value. */
+static struct attribute_set
+generated_ids(const struct draft *draft, const struct definition_rule *rule)
+{
+    struct attribute_set ids = {{0, 0}};
+    for (uint32_t i = rule->effects; i < rule->effects + rule->effects_count; i++) {
+        const struct definition_effect *effect = &draft->definition.effects[i];
+        if (effect->creates && !draft->definition.attributes[effect->attribute].required) {
+            set_add(&ids, effect->attribute);
+        }
+    }
+    for (uint32_t i = 0; i < draft->rules_count && !set_empty(&ids); i++) {
+        const struct definition_rule *other = &draft->rules[i];
+        ids = set_without(ids, set_union(other->requires, other->accepts));
+        ids = set_without(ids, definition_sets(&draft->definition, other));
+    }
+    return ids;
+}
+
+/* `with` is computed from the attributes before `set`, and before ids are generated. */
+static void
+warn_of_old_values(struct draft *draft, const struct definition_rule *rule,
+                   const struct definition_effect *effect, const struct node *item)
+{
+    const struct definition *definition = &draft->definition;
+    struct attribute_set sets = definition_sets(definition, rule), ids = generated_ids(draft, rule);
+    for (uint32_t w = effect->withs; w < effect->withs + effect->withs_count; w++) {
+        const struct definition_with *with = &definition->withs[w];
+        struct attribute_set reads = code_reads(definition, with->value);
+        for (uint16_t i = 0; i < definition->attributes_count; i++) {
+            if (!set_contains(&reads, i)) {
+                continue;
+            }
+            if (set_contains(&ids, i)) {
+                (void)DRAFT_WARNING(draft, place_of_with(item, with->name),
+                                    "`with` is computed before `%s` gets the id of the new order: "
+                                    "send it with a later event, or let the client choose the id",
+                                    CHECK_NAME(draft, attributes, i));
+            } else if (set_contains(&sets, i) && !means_old_value(definition, rule, with, i)) {
+                (void)DRAFT_WARNING(draft, place_of_with(item, with->name),
+                                    "`with` uses the value of `%s` from before `set`: to send the "
+                                    "new value, repeat its expression here",
+                                    CHECK_NAME(draft, attributes, i));
+            }
+        }
+    }
+}
+
+static void
+warn_of_withs(struct draft *draft, uint32_t entry)
+{
+    const struct definition_rule *rule = &draft->rules[entry];
+    const struct node *item =
+        rule->effects_count == 0 ? NULL : draft->entries[entry].words[ENTRY_THEN].value->first;
+    for (uint32_t i = 0; i < rule->effects_count; i++, item = item->next) {
+        warn_of_old_values(draft, rule, &draft->definition.effects[rule->effects + i], item);
+    }
+}
+
 void
 warn_of_values(struct draft *draft)
 {
     warn_of_nil_tests(draft);
     for (uint32_t i = 0; i < draft->rules_count; i++) {
         warn_of_personal_sets(draft, i);
+        warn_of_withs(draft, i);
     }
 }

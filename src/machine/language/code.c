@@ -318,6 +318,35 @@ code_first_attribute(const struct definition *definition, struct bytes code)
 }
 
 struct attribute_set
+code_reads(const struct definition *definition, struct bytes code)
+{
+    struct cursor cursor = cursor_of(code);
+    struct operation next;
+    struct attribute_set reads = {{0, 0}};
+    while (next_operation(definition, &cursor, &next)) {
+        if (next.operation >= EXPRESSION_ATTRIBUTE && next.operation <= EXPRESSION_MISSING) {
+            set_add(&reads, next.attribute);
+        }
+    }
+    return reads;
+}
+
+bool
+code_includes(const struct definition *definition, struct bytes code, struct bytes part)
+{
+    struct cursor cursor = cursor_of(code);
+    struct operation next;
+    /* In postfix order, the operations of each part are consecutive. */
+    do {
+        if ((size_t)(cursor.end - cursor.at) >= part.size &&
+            bytes_equal(bytes_make(cursor.at, part.size), part)) {
+            return true;
+        }
+    } while (next_operation(definition, &cursor, &next));
+    return false;
+}
+
+struct attribute_set
 code_copies(const struct definition *definition, struct bytes code)
 {
     struct cursor cursor = cursor_of(code);

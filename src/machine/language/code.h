@@ -87,6 +87,12 @@ bool code_contains(const struct definition *definition, struct bytes code,
 /* Returns the first attribute whose value the expression uses, or -1. */
 int32_t code_first_attribute(const struct definition *definition, struct bytes code);
 
+/* Returns the attributes that the expression uses, or compares with nil. */
+struct attribute_set code_reads(const struct definition *definition, struct bytes code);
+
+/* Whether the expression `part` is the whole expression, or a part of it. */
+bool code_includes(const struct definition *definition, struct bytes code, struct bytes part);
+
 /* Returns the attributes whose values become the result, or items of it. */
 struct attribute_set code_copies(const struct definition *definition, struct bytes code);
 

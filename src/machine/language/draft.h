@@ -95,6 +95,7 @@ struct draft {
     const struct machine_others *others; /* May be NULL. */
     struct definition definition;        /* draft_finish() fills its rules and edges. */
     struct draft_names attributes, kinds, states, events;
+    const struct node *version;
     struct draft_name create; /* The event `create`, which is not in `events`. */
     struct draft_attribute *attribute_nodes;
     struct draft_state *state_nodes;

@@ -38,6 +38,7 @@ read_version(struct draft *draft, struct pair pair)
         return;
     }
     draft->definition.version = (uint32_t)version;
+    draft->version = value;
     source_locate(draft->source, value->at, &draft->definition.line, &draft->definition.column);
 }
 

@@ -11,6 +11,7 @@
 #include "requests/reading.h"
 #include "requests/writes.h"
 #include "store/keep.h"
+#include "store/principals.h"
 #include "store/store.h"
 #include "wire/response.h"
 #include "wire/writer.h"
@@ -52,6 +53,15 @@ find_latest(void *context, struct bytes name)
     const struct definition *found =
         registry_find(store_registry(context), REGISTRY_PUBLISHED, name, 0);
     return found == NULL ? NULL : found->machine;
+}
+
+static const struct machine *
+get_version(void *context, uint32_t index)
+{
+    const struct registry *registry = store_registry(context);
+    return index < registry_count(registry, REGISTRY_PUBLISHED)
+               ? registry_get(registry, REGISTRY_PUBLISHED, index)->machine
+               : NULL;
 }
 
 /* Counts the orders of a machine that are not in a final state. If the versions of the machine
@@ -135,7 +145,11 @@ compile_definition(struct reading *reading)
 {
     struct read_job *job = reading->job;
     struct compilation *compilation = job->context;
-    const struct machine_others others = {find_latest, count_live, reading->store};
+    const struct machine_others others = {.find = find_latest,
+                                          .live = count_live,
+                                          .get = get_version,
+                                          .context = reading->store,
+                                          .has_access_control = store_access_on(reading->store)};
     struct bytes source = job->wire.source;
     struct machine_findings found;
     struct machine_error error;

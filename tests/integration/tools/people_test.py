@@ -162,6 +162,23 @@ class People(quorder.Test):
             self.cluster.restart(n, "--disk-reserve", "1")
         self.wait_for_status(0, "healthy: ")
 
+    def test_put_warns_only_about_effects_that_remain_broken(self):
+        def put(*sources):
+            paths = [self.cluster.directory / f"put-{n}.yaml" for n in range(len(sources))]
+            for path, source in zip(paths, sources):
+                path.write_text(source)
+            return self.ctl(0, "machine", "put", *map(str, paths))[1]
+
+        def tour(version, attribute):
+            return (DEFINITION.replace("walk", "tour").replace("version: 1", f"version: {version}")
+                    + f"attributes: {{{attribute}: {{type: string}}}}\n")
+
+        guide = (tour(2, "tour").replace("machine: tour", "machine: guide")
+                 .replace("to: GONE", "to: GONE, then: [{create: tour, id: tour, with: {guide: id}}]"))
+        self.assertEqual(put(tour(1, "note"), guide, tour(2, "guide")), "")
+        self.assertRegex(put(guide, tour(3, "note")),
+                         r"^\S+put-1.yaml:2:10: warning: this version has no attribute `guide`.*\n$")
+
     def test_errors_name_the_mistake(self):
         self.ctl(0, "machine", "put", str(MACHINES / "order.yaml"), str(MACHINES / "payment.yaml"))
         order = ("order", "create", "m-1", "order", "-a", "customer_id=c")

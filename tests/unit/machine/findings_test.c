@@ -236,14 +236,22 @@ warns_about_numbers_of_another_unit(void **state)
         "warning 7:39 `cents` is an integer: write an integer in the same unit, not `50.00`\n");
 }
 
+/* The context is a list of machines that ends with NULL. Later versions come last. */
 static const struct machine *
 find_machine(void *context, struct bytes name)
 {
-    struct machine *const *machines = context;
-    while (*machines != NULL && !bytes_equal(machine_name(*machines), name)) {
-        machines++;
+    const struct machine *latest = NULL;
+    for (struct machine *const *machines = context; *machines != NULL; machines++) {
+        latest = bytes_equal(machine_name(*machines), name) ? *machines : latest;
     }
-    return *machines;
+    return latest;
+}
+
+static const struct machine *
+get_machine(void *context, uint32_t index)
+{
+    struct machine *const *machines = context;
+    return machines[index];
 }
 
 static uint64_t
@@ -276,7 +284,8 @@ warns_about_effects_that_other_machines_will_refuse(void **state)
                           "  ring: {from: A}\n"),
         NULL,
     };
-    const struct machine_others others = {find_machine, report_three_live_orders, machines};
+    const struct machine_others others = {
+        .find = find_machine, .live = report_three_live_orders, .context = machines};
     (void)state;
     expect_findings_with(
         &others,
@@ -315,7 +324,8 @@ warns_if_a_new_version_holds_resources_that_live_orders_do_not(void **state)
                                  "events: {go: {from: A, to: B}, end: {from: B, to: C}}\n"),
         NULL,
     };
-    const struct machine_others others = {find_machine, report_three_live_orders, machines};
+    const struct machine_others others = {
+        .find = find_machine, .live = report_three_live_orders, .context = machines};
     (void)state;
     expect_findings_with(
         &others,
@@ -339,6 +349,233 @@ warns_if_a_new_version_holds_resources_that_live_orders_do_not(void **state)
         "warning 7:7 the live orders of older versions (3) do not hold `car` here, so other "
         "orders may take it: move them to this version\n");
     machine_close(machines[0]);
+}
+
+/* -- Senders and receivers of effects -------------------------------------------------------- */
+
+enum { SOURCE_SIZE = 1024 };
+
+/* A version of the machine `refund`, which receives effects. */
+struct receiver {
+    const char *attributes, *events;
+};
+
+static const char *
+write_receiver(char *out, int version, struct receiver receiver)
+{
+    (void)snprintf(out, SOURCE_SIZE,
+                   "machine: refund\nversion: %d\ninitial: A\nattributes: {%s}\n"
+                   "states: {A: {}, B: {}, C: {final: true}}\n"
+                   "events: {next: {from: A, to: B}, end: {from: B, to: C}, %s}\n",
+                   version, receiver.attributes, receiver.events);
+    return out;
+}
+
+static const char *
+write_sender(char *out, int version, const char *effect)
+{
+    (void)snprintf(out, SOURCE_SIZE,
+                   "machine: sale\nversion: %d\ninitial: A\n"
+                   "attributes: {refund: {type: string}, refund_id: {type: string}, "
+                   "sale_id: {type: string}, other: {type: string}, cents: {type: integer}, "
+                   "note: {type: string}}\n"
+                   "states: {A: {}, B: {final: true}}\n"
+                   "events: {end: {from: A, to: B, then: [%s]}}\n",
+                   version, effect);
+    return out;
+}
+
+/* Expects one warning that contains `wanted`, or none if `wanted` is NULL. */
+static void
+expect_warning(const struct machine_others *others, const char *source, const char *wanted)
+{
+    static struct machine_findings found;
+    struct buf compiled = {0};
+    assert_int_equal(machine_check(bytes_text(source), others, &compiled, &found), QO_OK);
+    buf_free(&compiled);
+    if (found.warnings_count != (wanted != NULL) ||
+        (wanted != NULL && strstr(found.warnings[0].why, wanted) == NULL)) {
+        fail_msg("%s%u warnings: %s; not: %s", source, found.warnings_count,
+                 found.warnings_count > 0 ? found.warnings[0].why : "",
+                 wanted != NULL ? wanted : "");
+    }
+}
+
+static struct machine_others
+cluster_of(struct machine **machines)
+{
+    return (struct machine_others){.find = find_machine,
+                                   .live = report_three_live_orders,
+                                   .get = get_machine,
+                                   .context = machines};
+}
+
+#define CENTS "cents: {type: integer}"
+#define NOTE "note: {type: string}"
+#define BOTH CENTS ", " NOTE
+#define PAY "pay: {from: [A, B], accepts: [cents, note]}"
+#define CREATES "{create: refund, id: other, with: [cents, note]}"
+#define PAYS(attribute) "{order: " attribute ", event: pay, with: [cents, note]}"
+
+static void
+warns_if_a_new_version_refuses_an_effect(void **state)
+{
+    static const struct {
+        const char *effect;
+        struct receiver second;
+        const char *at_receiver, *at_sender;
+    } cases[] = {
+        {CREATES, {BOTH ", more: {type: string}", PAY}, NULL, NULL},
+        {CREATES,
+         {BOTH ", more: {type: string, required: true}", PAY},
+         "this version requires `more`, so it refuses the effect `create` from version 1 of "
+         "machine `sale`: allow it, or update that machine and migrate its live orders",
+         "requires `more`"},
+        {CREATES,
+         {BOTH ", at: {type: timestamp, required: true}", "create: {set: {at: now}}, " PAY},
+         NULL,
+         NULL},
+        {CREATES, {CENTS, ""}, "has no attribute `note`", "has no attribute `note`"},
+        {CREATES,
+         {"cents: {type: string}, " NOTE, PAY},
+         "`cents` with another type",
+         "`cents` with another type"},
+        {CREATES, {"cents: {type: number}, " NOTE, PAY}, NULL, NULL},
+        {CREATES,
+         {BOTH, "create: {accepts: [cents]}"},
+         "does not accept `note`",
+         "does not accept `note`"},
+        {CREATES,
+         {BOTH, "create: {when: cents > 5}"},
+         "other conditions for `create`, so it may",
+         NULL},
+        {CREATES, {"cents: {type: integer, max: 9}, " NOTE, PAY}, "fewer values for `cents`", NULL},
+        {CREATES,
+         {CENTS ", note: {type: enum, values: [X]}", PAY},
+         "fewer values for `note`",
+         NULL},
+        {CREATES, {CENTS ", note: {type: string, unique: true}", PAY}, "makes `note` unique", NULL},
+        {CREATES,
+         {CENTS ", note: {type: string, required: true}", PAY},
+         "requires `note`, which the sender may not have",
+         NULL},
+        {CREATES, {"cents: {type: integer, required: true}, " NOTE, PAY}, NULL, NULL},
+        {"{create: refund, id: other, with: {cents: 10}}",
+         {"cents: {type: integer, max: 9}", ""},
+         "the value for `cents`",
+         "the value for `cents`"},
+        {"{create: refund, id: other, with: {note: '\"Y\"'}}",
+         {"note: {type: enum, values: [X]}", ""},
+         "the value for `note`",
+         "the value for `note`"},
+        {PAYS("refund"), {BOTH, ""}, "has no event `pay`, so it refuses", "has no event `pay`"},
+        {PAYS("refund_id"), {BOTH, ""}, "has no event `pay`, so it refuses", NULL},
+        {PAYS("other"), {BOTH, ""}, "has no event `pay`, so it may refuse", NULL},
+        {PAYS("sale_id"), {BOTH, ""}, NULL, NULL},
+        {"{order: other, event: unrelated}", {BOTH, ""}, NULL, NULL},
+        {PAYS("refund"),
+         {BOTH, "pay: {from: [A, B], accepts: [cents]}"},
+         "does not accept `note`",
+         "does not accept `note`"},
+        {PAYS("refund"),
+         {BOTH, "pay: {from: A, accepts: [cents, note]}"},
+         "the event in `B`",
+         NULL},
+        {PAYS("refund"),
+         {BOTH, "pay: {from: [A, B], when: cents > 5, accepts: [cents, note]}"},
+         "the event in `A`",
+         NULL},
+        {PAYS("refund"),
+         {CENTS ", note: {type: string, immutable: true}", PAY},
+         "makes `note` immutable",
+         NULL},
+        /* Effects are not checked against roles. */
+        {PAYS("refund"),
+         {BOTH, "pay: {from: [A, B], accepts: [cents, note], roles: [boss]}"},
+         NULL,
+         NULL},
+    };
+    char source[SOURCE_SIZE];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct machine *machines[] = {
+            open_text("first", write_receiver(source, 1, (struct receiver){BOTH, PAY})),
+            open_text("sale", write_sender(source, 1, cases[i].effect)), NULL, NULL};
+        struct machine_others others = cluster_of(machines);
+        others.has_access_control = true;
+        expect_warning(&others, source, NULL);
+        expect_warning(&others, write_receiver(source, 2, cases[i].second), cases[i].at_receiver);
+        machines[2] = open_text("second", source);
+        expect_warning(&others, write_sender(source, 2, cases[i].effect), cases[i].at_sender);
+        for (uint32_t m = 0; machines[m] != NULL; m++) {
+            machine_close(machines[m]);
+        }
+    }
+}
+
+static uint64_t
+report_no_live_orders(void *context, struct bytes name)
+{
+    (void)context;
+    (void)name;
+    return 0;
+}
+
+static void
+checks_first_versions_and_the_senders_with_live_orders(void **state)
+{
+    const struct receiver strict = {BOTH ", more: {type: string, required: true}", PAY};
+    char source[SOURCE_SIZE];
+    struct machine *machines[] = {open_text("sale", write_sender(source, 1, CREATES)), NULL, NULL,
+                                  NULL};
+    struct machine_others others = cluster_of(machines);
+    (void)state;
+    expect_warning(&others, write_receiver(source, 1, strict), "requires `more`");
+    machines[1] = open_text("first", write_receiver(source, 1, (struct receiver){BOTH, PAY}));
+    machines[2] = open_text("sale", write_sender(source, 2, PAYS("refund")));
+    expect_warning(&others, write_receiver(source, 2, strict),
+                   "version 1 of machine `sale`: allow it, or migrate the live orders");
+    others.live = report_no_live_orders;
+    expect_warning(&others, source, NULL);
+    expect_warning(&others, write_sender(source, 3, "{create: sale, id: other, with: {more: 1}}"),
+                   "machine `sale` has no attribute `more`");
+    for (uint32_t m = 0; machines[m] != NULL; m++) {
+        machine_close(machines[m]);
+    }
+}
+
+static void
+warns_if_an_effect_sends_a_value_from_before_set(void **state)
+{
+    static const struct {
+        const char *set, *with, *wanted;
+    } cases[] = {
+        {"total: total + cents", "[total]",
+         "`with` uses the value of `total` from before `set`: to send the new value, repeat its "
+         "expression here"},
+        {"total: cents", "{due: total * 2}", "`total` from before"},
+        {"total: cents", "{is_known: total != nil}", "`total` from before"},
+        {"total: total + cents", "{due: (total + cents) * 2}", NULL},
+        {"total: total + cents", "[cents]", NULL},
+        {"total: 0", "[total]", NULL},
+        {"total: nil", "[total]", NULL},
+        {"total: 5", "[total]", "`total` from before"},
+        {"last: total, total: cents", "{last: total}", NULL},
+        {"last: total, total: cents", "[total]", "`total` from before"},
+        {"total: cents", "{own_id: bill}", "before `bill` gets the id of the new order"},
+    };
+    char source[SOURCE_SIZE];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        (void)snprintf(source, sizeof source,
+                       HEAD "attributes: {" CENTS
+                            ", total: {type: integer}, last: {type: integer}, "
+                            "bill: {type: string}}\nstates: {A: {}, B: {final: true}}\n"
+                            "events: {go: {from: A, to: B, set: {%s}, "
+                            "then: [{create: bill, id: bill, with: %s}]}}\n",
+                       cases[i].set, cases[i].with);
+        expect_warning(NULL, source, cases[i].wanted);
+    }
 }
 
 /* The shipped machines use `roles` and `actor`, which always cause warnings. */
@@ -377,6 +614,9 @@ main(void)
         cmocka_unit_test(warns_about_numbers_of_another_unit),
         cmocka_unit_test(warns_about_effects_that_other_machines_will_refuse),
         cmocka_unit_test(warns_if_a_new_version_holds_resources_that_live_orders_do_not),
+        cmocka_unit_test(warns_if_a_new_version_refuses_an_effect),
+        cmocka_unit_test(checks_first_versions_and_the_senders_with_live_orders),
+        cmocka_unit_test(warns_if_an_effect_sends_a_value_from_before_set),
         cmocka_unit_test(shipped_machines_have_no_other_warnings),
     };
     return cmocka_run_group_tests_name("machine/findings", tests, NULL, NULL);

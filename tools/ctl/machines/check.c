@@ -105,7 +105,8 @@ int
 run_machine_check(struct ctl *ctl)
 {
     struct check check;
-    const struct machine_others others = {find_latest, count_no_orders, &check};
+    const struct machine_others others = {
+        .find = find_latest, .live = count_no_orders, .context = &check};
     json_t *rows = json_array();
     int status = EXIT_OK;
     read_files(&check, ctl);

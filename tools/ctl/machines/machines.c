@@ -24,6 +24,7 @@ struct upload {
      * sorted by version, so a definition with errors is sent first. If the node refuses it too, no
      * other definition is sent. */
     uint32_t version;
+    char name[QO_NAME_MAX + 1]; /* Of the machine; empty if `version` is 0. */
     struct machine_findings findings;
 };
 
@@ -39,7 +40,10 @@ read_upload(const char *path, const char *encoding)
         return NULL;
     }
     struct machine *machine = definition_open(buf_bytes(&file->source), NULL, &file->findings);
-    file->version = machine != NULL ? machine_version(machine) : 0;
+    if (machine != NULL) {
+        file->version = machine_version(machine);
+        (void)snprintf(file->name, sizeof file->name, "%.*s", BYTES_FORMAT(machine_name(machine)));
+    }
     machine_close(machine);
     return file;
 }
@@ -67,10 +71,30 @@ replace_warnings(const struct qo_result *result, struct machine_findings *findin
     json_decref(warnings);
 }
 
-/* Uploads a definition and adds the result to `rows`. Returns the exit status. */
-static int
-upload_definition(struct ctl *ctl, struct upload *file, json_t *rows)
+/* Removes the warnings that a machine will refuse an effect, because the same command stores
+ * `later`, another version of that machine. If `later` refuses the effect too, the node warns
+ * again. */
+static void
+drop_premature_warnings(struct machine_findings *findings, const struct upload *later)
 {
+    char start[sizeof "machine `` " + QO_NAME_MAX];
+    int size = snprintf(start, sizeof start, "machine `%s` ", later->name);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < findings->warnings_count; i++) {
+        const char *why = findings->warnings[i].why;
+        if (strncmp(why, start, (size_t)size) != 0 || strstr(why, "will refuse this") == NULL) {
+            findings->warnings[kept++] = findings->warnings[i];
+        }
+    }
+    findings->warnings_count = kept;
+}
+
+/* Uploads the first of the `left` remaining definitions, and adds the result to `rows`. Returns the
+ * exit status. */
+static int
+upload_definition(struct ctl *ctl, struct upload *const *files, int left, json_t *rows)
+{
+    struct upload *file = files[0];
     struct machine_findings *findings = &file->findings;
     struct bytes source = buf_bytes(&file->source);
     if (source.size == 0 || memchr(source.data, '\0', source.size) != NULL) {
@@ -83,6 +107,9 @@ upload_definition(struct ctl *ctl, struct upload *file, json_t *rows)
     struct qo_result *result = ctl_call(ctl, &request);
     const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
     replace_warnings(result, findings);
+    for (int i = 1; i < left; i++) {
+        drop_premature_warnings(findings, files[i]);
+    }
     /* The node decides whether the definition is valid, because it may be a newer release than
      * quorderctl. But a node reports only one error. So if both find errors, quorderctl prints its
      * own list. */
@@ -147,7 +174,7 @@ run_machine_put(struct ctl *ctl)
         files[at] = file;
     }
     for (int i = 0; i < count && status == EXIT_OK; i++) {
-        status = upload_definition(ctl, files[i], rows);
+        status = upload_definition(ctl, &files[i], count - i, rows);
     }
     print_put(ctl, rows);
     json_decref(rows);

@@ -56,6 +56,10 @@ struct machine_others {
     /* Returns the number of orders of a machine that have not ended. */
     uint64_t (*live)(void *context, struct bytes name);
     void *context;
+    /* Iterates over all versions of all machines, by `index` from 0. Returns NULL at the end. If
+     * this function is NULL, the effects of other machines are not checked. */
+    const struct machine *(*get)(void *context, uint32_t index);
+    bool has_access_control; /* The cluster verifies roles and actors. */
 };
 
 /* Like machine_compile(), but reports all errors and warnings. A definition with warnings only is

@@ -1,0 +1,128 @@
+/* See parts.h: warns if a new definition refuses effects of the stored definitions, the *senders*.
+ * Thread: any. */
+#include <inttypes.h>
+
+#include "fit.h"
+#include "machine/machine.h"
+#include "opened.h"
+#include "parts.h"
+
+/* Whether an effect reaches orders of the draft's machine. */
+enum aim { AIM_ELSEWHERE, AIM_UNKNOWN, AIM_HERE };
+
+/* An effect with an event names only the attribute that holds the id of the receiving order. An
+ * attribute such as `payment` or `payment_id` probably refers to the machine `payment`. */
+static enum aim
+find_aim(const struct draft *draft, const struct definition *sender,
+         const struct definition_effect *effect)
+{
+    static const char *const suffixes[] = {"", "_id", "_ids", "s"};
+    struct bytes created = fit_created_machine(sender, effect);
+    if (created.data != NULL) {
+        return bytes_equal(created, draft->definition.name) ? AIM_HERE : AIM_ELSEWHERE;
+    }
+    struct bytes attribute = sender->attributes[effect->attribute].name;
+    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+        struct bytes suffix = bytes_text(suffixes[i]);
+        if (attribute.size <= suffix.size) {
+            continue;
+        }
+        struct bytes stem = bytes_make(attribute.data, attribute.size - suffix.size);
+        if (!bytes_equal(bytes_make(stem.data + stem.size, suffix.size), suffix)) {
+            continue;
+        }
+        if (bytes_equal(stem, draft->definition.name)) {
+            return AIM_HERE;
+        }
+        if (draft->others->find(draft->others->context, stem) != NULL) {
+            return AIM_ELSEWHERE;
+        }
+    }
+    return AIM_UNKNOWN;
+}
+
+/* Reports an effect that the previous version, `before`, accepts and the draft does not. `before`
+ * may be NULL. An effect that has never fitted is reported only if it is known to come here from
+ * the latest version of the sender. */
+static void
+warn_of_sent_effect(struct draft *draft, const struct definition *before,
+                    const struct definition *sender, bool is_latest,
+                    const struct definition_effect *effect)
+{
+    enum aim aim = find_aim(draft, sender, effect);
+    const struct fit fit = {sender, effect, &draft->definition}, old = {sender, effect, before};
+    struct misfit misfit;
+    if (aim == AIM_ELSEWHERE) {
+        return;
+    }
+    bool has_fitted = before != NULL && fit_is_possible(&old, &misfit);
+    bool fits = fit_is_possible(&fit, &misfit);
+    bool warns = fits ? has_fitted && fit_is_narrower(&fit, before, &misfit)
+                      : has_fitted || (aim == AIM_HERE && is_latest);
+    if (warns) {
+        (void)DRAFT_WARNING(draft, draft->version,
+                            "this version %s, so it %s the effect `%s` from version %" PRIu32
+                            " of machine `%s`: %s",
+                            misfit.reason, !fits && aim == AIM_HERE ? "refuses" : "may refuse",
+                            effect->creates ? EVENT_RESERVED : QUOTE(effect->name), sender->version,
+                            QUOTE(sender->name),
+                            is_latest
+                                ? "allow it, or update that machine and migrate its live orders"
+                                : "allow it, or migrate the live orders of that version");
+    }
+}
+
+/* Returns the version of the draft's machine that precedes it, or NULL. */
+static const struct definition *
+find_previous(const struct draft *draft)
+{
+    const struct machine *machine;
+    for (uint32_t i = 0; (machine = draft->others->get(draft->others->context, i)) != NULL; i++) {
+        if (bytes_equal(machine->definition.name, draft->definition.name) &&
+            machine->definition.version + 1 == draft->definition.version) {
+            return &machine->definition;
+        }
+    }
+    return NULL;
+}
+
+/* Checks the effects of the latest version of each machine, or of the older versions. */
+static void
+warn_of_versions(struct draft *draft, const struct definition *before, bool of_latest)
+{
+    const struct machine_others *others = draft->others;
+    const struct machine *machine;
+    for (uint32_t i = 0;
+         !draft->findings->more && (machine = others->get(others->context, i)) != NULL; i++) {
+        const struct definition *sender = &machine->definition;
+        bool is_own = bytes_equal(sender->name, draft->definition.name);
+        if (sender->effects_count == 0 ||
+            (is_own && sender->version >= draft->definition.version)) {
+            continue;
+        }
+        bool is_latest = !is_own && others->find(others->context, sender->name) == machine;
+        /* An older version has effects only while it has live orders. The cluster counts them only
+         * for all versions together. */
+        if (is_latest != of_latest ||
+            (!is_latest && others->live(others->context, sender->name) == 0)) {
+            continue;
+        }
+        for (uint32_t e = 0; e < sender->effects_count; e++) {
+            warn_of_sent_effect(draft, before, sender, is_latest, &sender->effects[e]);
+        }
+    }
+}
+
+void
+warn_of_senders(struct draft *draft)
+{
+    const struct machine *latest =
+        draft->others->find(draft->others->context, draft->definition.name);
+    if (latest != NULL && latest->definition.version > draft->definition.version) {
+        return; /* Storing an older version again changes nothing. */
+    }
+    /* The latest versions come first, because the number of warnings is limited. */
+    const struct definition *before = find_previous(draft);
+    warn_of_versions(draft, before, true);
+    warn_of_versions(draft, before, false);
+}

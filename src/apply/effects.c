@@ -198,6 +198,7 @@ run_effect(struct apply *apply, struct changes *changes, struct reach *reach,
     if (effect->fails) {
         outcome->error = QO_INVALID_ATTRIBUTE;
         outcome->why = effect->why;
+        outcome->flaw = effect->flaw;
         outcome->attribute = effect->at;
         outcome->resource =
             effect->item.data == NULL ? BYTES_NONE : arena_copy(apply->results, effect->item);

@@ -305,6 +305,7 @@ check_attributes(struct apply *apply, enum qo_error decided, bool timer,
         outcome->error = decided;
         outcome->attribute = arena_copy(apply->results, refusal->attribute);
         outcome->why = refusal->why;
+        outcome->flaw = refusal->flaw;
         outcome->resource =
             refusal->item.data == NULL ? BYTES_NONE : arena_copy(apply->results, refusal->item);
         return false;

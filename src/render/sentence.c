@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "common/level.h"
 #include "common/limits.h"
 #include "machine/machine.h"
 #include "machine/outline.h"
 #include "machine/rules.h"
+#include "wire/reader.h"
 
 struct sentence {
     char text[QO_ERROR_MESSAGE_MAX + 1];
@@ -128,8 +128,7 @@ add_bound(struct sentence *sentence, const struct machine *machine, uint16_t att
     struct machine_bound bound = is_max ? machine_attribute_max(machine, attribute)
                                         : machine_attribute_min(machine, attribute);
     enum machine_type type = machine_attribute_type(machine, attribute);
-    /* If the attribute has no such bound, the value was refused because a computation overflowed.
-     * The standard message is used for that. */
+    /* A stored refusal has no flaw, so it may be about a bound that is not declared. */
     sentence->is_cut = sentence->is_cut || !bound.given;
     add(sentence, "at %s ", is_max ? "most" : "least");
     if (bound.attribute >= 0) {
@@ -166,33 +165,50 @@ add_needed(struct sentence *sentence, const struct machine *machine, struct byte
     }
 }
 
-/* Adds the message for a refusal that an indexed list or a calculation has caused. Returns false if
- * the refusal has another cause. */
+/* Adds the message for a refusal that the index of a list has caused. Returns false if the refusal
+ * has another cause. */
 static bool
-add_list_or_calculation(struct sentence *sentence, const struct machine *machine,
-                        uint16_t attribute, enum machine_why why)
+add_indexed_list(struct sentence *sentence, const struct machine *machine, uint16_t attribute,
+                 enum machine_why why)
 {
-    struct bytes name = machine_attribute_name(machine, attribute);
-    enum machine_type type = machine_attribute_type(machine, attribute);
     int32_t kind = -1;
-    if (type == MACHINE_LIST && machine_attribute_indexed(machine, attribute) &&
+    if (machine_attribute_type(machine, attribute) == MACHINE_LIST &&
+        machine_attribute_indexed(machine, attribute) &&
         (why == MACHINE_MAX ||
          (why == MACHINE_TYPE && !machine_names_resource(machine, attribute, &kind)))) {
         add(sentence,
             "The attribute `%.*s` is indexed, so it must be a list of at most %u strings.",
-            BYTES_FORMAT(name), (unsigned)MACHINE_INDEXED_ITEMS_MAX);
-        return true;
-    }
-    /* Only definitions of level 6 can divide. */
-    if (why == MACHINE_MAX && type != MACHINE_LIST &&
-        !machine_attribute_max(machine, attribute).given &&
-        machine_level(machine_compiled(machine)) >= LEVEL_6) {
-        add(sentence,
-            "A calculation with `%.*s` has a result that is too large, or divides by zero.",
-            BYTES_FORMAT(name));
+            BYTES_FORMAT(machine_attribute_name(machine, attribute)),
+            (unsigned)MACHINE_INDEXED_ITEMS_MAX);
         return true;
     }
     return false;
+}
+
+static_assert(QO_COUNTS_MAX == 256 && QO_RESOURCE_NAME_MAX == 128 && QO_COUNT_MAX == 1ll << 53 &&
+                  QO_ATTRIBUTES_MAX == 16384,
+              "the limits are in the messages below");
+
+/* Adds the message for a value, sent or computed, that exceeds a limit of its type. */
+static void
+add_flaw(struct sentence *sentence, const struct outcome *outcome)
+{
+    static const char *const predicates[] = {
+        [FLAW_NAMES] = "has too many names: at most 256 are allowed",
+        [FLAW_NAME_SIZE] = "has a name that is empty or too long: use 1 to 128 bytes",
+        [FLAW_COUNT] = "has a number that is too large: at most 9007199254740992 (2^53) is allowed",
+        [FLAW_NEGATIVE_COUNT] = "has a count below 0",
+        [FLAW_INEXACT] = "is an integer beyond 2^53, which the type `number` cannot hold exactly",
+        [FLAW_OVERFLOW] = "has a result that does not fit into 64 bits",
+        [FLAW_DIVISION_BY_ZERO] = "divides by zero",
+        [FLAW_LIST_SIZE] = "has a list that exceeds the 16384 bytes of an order",
+    };
+    if (outcome->order.data != NULL) {
+        add(sentence, "Order `%.*s`: ", BYTES_FORMAT(wire_cut_text(outcome->order, 64)));
+    }
+    add(sentence, "%s `%.*s` %s.",
+        outcome->why == MACHINE_TYPE ? "The attribute" : "A calculation with",
+        BYTES_FORMAT(outcome->attribute), predicates[outcome->flaw]);
 }
 
 struct bytes
@@ -206,6 +222,10 @@ sentence_of_attribute(const struct outcome *outcome, struct arena *arena)
             outcome->order.data == NULL ? "in the attribute" : "to compute", BYTES_FORMAT(name));
         return finish_sentence(&sentence, arena);
     }
+    if (outcome->flaw != FLAW_NONE) {
+        add_flaw(&sentence, outcome);
+        return finish_sentence(&sentence, arena);
+    }
     /* If `outcome->order` is set, the attribute belongs to that order, and `outcome->of` may be the
      * definition of another machine. */
     bool is_own = outcome->of != NULL && outcome->order.data == NULL;
@@ -215,7 +235,7 @@ sentence_of_attribute(const struct outcome *outcome, struct arena *arena)
     }
     const struct machine *machine = outcome->of->machine;
     uint16_t attribute = (uint16_t)found;
-    if (add_list_or_calculation(&sentence, machine, attribute, outcome->why)) {
+    if (add_indexed_list(&sentence, machine, attribute, outcome->why)) {
         return finish_sentence(&sentence, arena);
     }
     bool is_type = outcome->why == MACHINE_TYPE;

@@ -30,6 +30,7 @@ struct qo_attributes {
     struct arena arena;             /* For qo_attributes_add_raw(). */
     char rejected[QO_NAME_MAX + 1]; /* The first rejected name, possibly truncated. */
     bool has_rejected;
+    const char *rejected_why; /* See attributes_why(). */
 };
 
 struct qo_attributes *
@@ -172,6 +173,24 @@ is_resource_name(const char *text)
     return text != NULL && strnlen(text, QO_RESOURCE_NAME_MAX + 1) <= QO_RESOURCE_NAME_MAX;
 }
 
+static_assert(QO_COUNTS_MAX == 256 && QO_RESOURCE_NAME_MAX == 128,
+              "the limits are in the messages below");
+
+/* Records the limit that the names exceed, if no attribute was rejected before. */
+static void
+explain_names(struct qo_attributes *attributes, const char *const *names, size_t count)
+{
+    const char *why = count > QO_COUNTS_MAX ? "has too many names: at most 256 are allowed" : NULL;
+    for (size_t i = 0; i < count && why == NULL; i++) {
+        if (names[i] != NULL && !is_resource_name(names[i])) {
+            why = "has a name that is too long: use 1 to 128 bytes";
+        }
+    }
+    if (!attributes->has_rejected) {
+        attributes->rejected_why = why;
+    }
+}
+
 /* Appends the counts as a map. Returns false if there are too many or a name is invalid. */
 static bool
 put_counts(struct buf *map, const char *const *things, const int64_t *counts, size_t count)
@@ -192,6 +211,7 @@ qo_attributes_add_counts(struct qo_attributes *attributes, const char *name,
 {
     struct buf map = {0};
     bool valid = put_counts(&map, things, counts, count);
+    explain_names(attributes, things, count);
     valid = valid ? qo_attributes_add_raw(attributes, name, map.data, map.size)
                   : reject_attribute(attributes, name);
     buf_free(&map);
@@ -274,6 +294,7 @@ qo_attributes_offer_counts(struct qo_attributes *attributes, const char *name,
 {
     struct buf offer = {0};
     bool is_valid = put_counts(&offer, things, counts, count);
+    explain_names(attributes, things, count);
     return add_offer(attributes, name, &offer, is_valid);
 }
 
@@ -283,6 +304,7 @@ qo_attributes_offer_names(struct qo_attributes *attributes, const char *name,
 {
     struct buf offer = {0};
     bool is_valid = put_names(&offer, things, count);
+    explain_names(attributes, things, count);
     return add_offer(attributes, name, &offer, is_valid);
 }
 
@@ -316,6 +338,12 @@ qo_attributes_add_raw(struct qo_attributes *attributes, const char *name, const 
         return reject_attribute(attributes, name);
     }
     return add_value(attributes, name, type, value);
+}
+
+const char *
+attributes_why(const struct qo_attributes *attributes)
+{
+    return attributes->rejected_why;
 }
 
 const char *

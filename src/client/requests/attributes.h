@@ -14,5 +14,8 @@
  * `attributes` may be NULL. */
 const char *attributes_copy(const struct qo_attributes *attributes, struct arena *arena,
                             struct wire_operation *operation);
+/* Returns the limit that the first rejected attribute exceeds, as the end of a sentence, or NULL if
+ * it is not known. The string is static. */
+const char *attributes_why(const struct qo_attributes *attributes);
 
 #endif

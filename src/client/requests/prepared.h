@@ -42,7 +42,8 @@ struct prepared {
 
     /* If the request cannot be sent, the name of the field that is invalid. */
     const char *invalid_field;
-    int64_t limit; /* That field's limit in bytes, or -1 if no limit is reported. */
+    const char *invalid_why; /* The end of a sentence about that field. May be NULL. */
+    int64_t limit;           /* That field's limit in bytes, or -1 if no limit is reported. */
 };
 
 /* Appends one copy as a message. If `named` has a method, only `msgid`, `timeout_ms` and `trace` of

@@ -17,9 +17,10 @@ struct preparation {
     const struct request_defaults *defaults;
     const struct qo_request *from;
     struct prepared *to;
-    struct arena *arena;       /* Points into `to`. */
-    struct wire_request *wire; /* Points into `to`. */
-    const char *invalid;       /* NULL, or the name of the invalid field. */
+    struct arena *arena;         /* Points into `to`. */
+    struct wire_request *wire;   /* Points into `to`. */
+    const char *invalid;         /* NULL, or the name of the invalid field. */
+    const char *explained, *why; /* An invalid attribute, and its attributes_why(). */
 };
 
 /* Copies a string that the protocol requires. A missing string is sent as "", so that the node's
@@ -70,7 +71,10 @@ prepare_operation(struct preparation *preparation, const struct qo_operation *fr
         to->expect_state = params_text(arena, from->expect_state);
     }
     const char *invalid = attributes_copy(from->attributes, arena, to);
-    preparation->invalid = invalid == NULL ? preparation->invalid : invalid;
+    if (invalid != NULL) {
+        preparation->invalid = preparation->explained = invalid;
+        preparation->why = attributes_why(from->attributes);
+    }
 }
 
 static void
@@ -380,6 +384,7 @@ request_prepare(const struct qo_request *request, const struct request_defaults 
     /* The name of the invalid field is copied, because it may point into the caller's request. */
     if (preparation.invalid != NULL) {
         const char *field = preparation.invalid;
+        prepared->invalid_why = field == preparation.explained ? preparation.why : NULL;
         prepared->invalid_field =
             (const char *)arena_copy(&prepared->arena, bytes_make(field, strlen(field) + 1)).data;
     }

@@ -71,7 +71,9 @@ result_of_invalid_request(const struct prepared *request)
     char message[QO_ERROR_MESSAGE_MAX + 1];
     const char *field = request->invalid_field;
     QO_PRE(request->encoded_bytes == 0 && field != NULL);
-    if (request->limit < 0) {
+    if (request->invalid_why != NULL) {
+        (void)snprintf(message, sizeof message, "`%s` %s.", field, request->invalid_why);
+    } else if (request->limit < 0) {
         (void)snprintf(message, sizeof message,
                        "`%s` is invalid or exceeds a limit of the protocol.", field);
     } else {

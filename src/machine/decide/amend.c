@@ -45,7 +45,8 @@ convert_values(struct amendment *amendment, struct bytes held)
         uint16_t index = (uint16_t)found;
         enum machine_why why;
         if (!value_fits(amendment->machine, index, &attribute, &why)) {
-            return refuse_attribute(amendment->refusal, attribute.name, why);
+            (void)refuse_attribute(amendment->refusal, attribute.name, why);
+            return value_explain(amendment->machine, index, &attribute, amendment->refusal);
         }
         amendment->values.of[index] = value_as_declared(
             amendment->machine, index, (struct value){attribute.type, attribute.value},

@@ -22,6 +22,30 @@ counts_valid(struct bytes map, int64_t least)
     return wire_reader_done(&reader);
 }
 
+enum machine_flaw
+counts_flaw(struct bytes map)
+{
+    struct wire_reader reader = wire_reader_of(map);
+    struct wire_token count;
+    uint32_t names = wire_read_map(&reader);
+    if (names > QO_COUNTS_MAX) {
+        return FLAW_NAMES;
+    }
+    for (uint32_t i = 0; i < names; i++) {
+        size_t size = wire_read_text(&reader).size;
+        if (size == 0 || size > QO_RESOURCE_NAME_MAX) {
+            return FLAW_NAME_SIZE;
+        }
+        if (!wire_next(&reader, &count) || count.kind != WIRE_INTEGER) {
+            return FLAW_NONE;
+        }
+        if (count.integer > QO_COUNT_MAX) {
+            return FLAW_COUNT;
+        }
+    }
+    return FLAW_NONE;
+}
+
 struct counts
 counts_begin(struct bytes map)
 {

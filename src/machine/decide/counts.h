@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "machine/machine.h"
 #include "wire/reader.h"
 
 struct counts {
@@ -21,6 +22,9 @@ struct counts {
 /* Returns whether a MessagePack map is a valid value: it has at most QO_COUNTS_MAX names, each with
  * a number from `least` to QO_COUNT_MAX. */
 bool counts_valid(struct bytes map, int64_t least);
+
+/* Returns the limit that a MessagePack map exceeds, as a value of type counts or amounts. */
+enum machine_flaw counts_flaw(struct bytes map);
 
 /* Starts to iterate over a valid map, in the order of the names. */
 struct counts counts_begin(struct bytes map);

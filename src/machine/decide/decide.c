@@ -96,6 +96,7 @@ survey_brought(const struct request *request, struct survey *survey)
             keep_first_refusal(request, brought.name, MACHINE_NOT_ACCEPTED);
         } else if (!may_change(request, index, &brought, &why)) {
             keep_first_refusal(request, brought.name, why);
+            (void)value_explain(request->machine, index, &brought, request->refusal);
         }
         if (brought.type == VALUE_NIL) {
             set_add(&survey->removed, index);

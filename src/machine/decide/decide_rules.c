@@ -83,7 +83,8 @@ add_brought(struct decision *decision, const struct attribute *brought)
     }
     enum machine_why why;
     if (!is_nil && !value_fits(decision->machine, index, brought, &why)) {
-        return refuse_attribute(decision->refusal, attribute->name, why);
+        (void)refuse_attribute(decision->refusal, attribute->name, why);
+        return value_explain(decision->machine, index, brought, decision->refusal);
     }
     if (is_nil && decision->creates) {
         return true; /* A creation ignores nil. */
@@ -119,6 +120,7 @@ refuse_evaluation(const struct decision *decision, struct bytes attribute)
     (void)refuse_attribute(decision->refusal,
                            evaluation->why == MACHINE_MISSING ? evaluation->at : attribute,
                            evaluation->why);
+    decision->refusal->flaw = evaluation->flaw;
     decision->refusal->item = evaluation->item;
     return false;
 }

@@ -79,6 +79,7 @@ collect_attributes(struct evaluation *evaluation, const struct definition_effect
     made->attributes = value_finish_list(evaluation->command->arena, &builder);
     made->fails = evaluation->failed;
     made->why = evaluation->why;
+    made->flaw = evaluation->flaw;
     made->at = evaluation->at;
     if (made->fails && evaluation->item.data != NULL) {
         made->item = arena_copy(evaluation->command->arena, evaluation->item);

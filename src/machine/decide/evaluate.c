@@ -111,11 +111,12 @@ load_attribute(const struct evaluation *evaluation, uint8_t attribute)
 
 /* Marks the evaluation as failed, and returns nil. */
 static struct operand
-fail_range(struct evaluation *evaluation, enum machine_why why)
+fail_range(struct evaluation *evaluation, enum machine_why why, enum machine_flaw flaw)
 {
     if (!evaluation->failed) {
         evaluation->failed = true;
         evaluation->why = why;
+        evaluation->flaw = flaw;
         evaluation->item = BYTES_NONE;
     }
     return (struct operand){.type = VALUE_NIL};
@@ -126,7 +127,7 @@ sum_integers(struct evaluation *evaluation, int64_t a, int64_t b, bool subtract)
 {
     int64_t sum;
     if (subtract ? __builtin_sub_overflow(a, b, &sum) : __builtin_add_overflow(a, b, &sum)) {
-        return fail_range(evaluation, a < 0 ? MACHINE_MIN : MACHINE_MAX);
+        return fail_range(evaluation, a < 0 ? MACHINE_MIN : MACHINE_MAX, FLAW_OVERFLOW);
     }
     return (struct operand){.type = VALUE_INTEGER, .integer = sum};
 }
@@ -154,8 +155,10 @@ sum_counts(struct evaluation *evaluation, struct bytes a, struct bytes b, bool s
     uint32_t count = 0;
     while (counts_pair_next(&pair)) {
         int64_t sum = subtract ? pair.in_a - pair.in_b : pair.in_a + pair.in_b;
-        if (sum < 0 || sum > QO_COUNT_MAX) {
-            (void)fail_range(evaluation, sum < 0 ? MACHINE_MIN : MACHINE_MAX);
+        if (sum < 0) {
+            (void)fail_range(evaluation, MACHINE_MIN, FLAW_NEGATIVE_COUNT);
+        } else if (sum > QO_COUNT_MAX) {
+            (void)fail_range(evaluation, MACHINE_MAX, FLAW_COUNT);
         }
         if (sum != 0) {
             wire_put_text(&pairs, pair.name);
@@ -164,7 +167,7 @@ sum_counts(struct evaluation *evaluation, struct bytes a, struct bytes b, bool s
         }
     }
     if (count > QO_COUNTS_MAX) {
-        (void)fail_range(evaluation, MACHINE_MAX);
+        (void)fail_range(evaluation, MACHINE_MAX, FLAW_NAMES);
     }
     return finish_map(evaluation, &pairs, count);
 }
@@ -181,7 +184,7 @@ change_list(struct evaluation *evaluation, struct operand list, struct bytes tex
     struct bytes changed =
         subtract ? list_remove_text(items, text, arena) : list_append_text(items, text, arena);
     /* A canonical list of attributes cannot hold a longer value. */
-    return changed.size > UINT16_MAX ? fail_range(evaluation, MACHINE_MAX)
+    return changed.size > UINT16_MAX ? fail_range(evaluation, MACHINE_MAX, FLAW_LIST_SIZE)
                                      : (struct operand){.type = VALUE_LIST, .encoded = changed};
 }
 
@@ -212,12 +215,12 @@ multiply_amounts(struct evaluation *evaluation, struct operand counts, struct op
             continue;
         }
         if (!pair.is_in_b) {
-            (void)fail_range(evaluation, MACHINE_MISSING);
+            (void)fail_range(evaluation, MACHINE_MISSING, FLAW_NONE);
             evaluation->at = amounts.text;
             evaluation->item = pair.name;
         } else if (__builtin_mul_overflow(pair.in_a, pair.in_b, &product) ||
                    product > QO_COUNT_MAX) {
-            (void)fail_range(evaluation, MACHINE_MAX);
+            (void)fail_range(evaluation, MACHINE_MAX, FLAW_COUNT);
         } else {
             wire_put_text(&pairs, pair.name);
             wire_put_integer(&pairs, product);
@@ -244,14 +247,16 @@ run_arithmetic(struct evaluation *evaluation, uint8_t operation, struct operand 
     if (operation == EXPRESSION_MULTIPLY) {
         return __builtin_mul_overflow(a.integer, b.integer, &result.integer)
                    ? fail_range(evaluation,
-                                (a.integer < 0) != (b.integer < 0) ? MACHINE_MIN : MACHINE_MAX)
+                                (a.integer < 0) != (b.integer < 0) ? MACHINE_MIN : MACHINE_MAX,
+                                FLAW_OVERFLOW)
                    : result;
     }
     if (operation != EXPRESSION_DIVIDE) {
         return (a.integer < b.integer) == (operation == EXPRESSION_MIN) ? a : b;
     }
     if (b.integer == 0 || (a.integer == INT64_MIN && b.integer == -1)) {
-        return fail_range(evaluation, MACHINE_MAX);
+        return fail_range(evaluation, MACHINE_MAX,
+                          b.integer == 0 ? FLAW_DIVISION_BY_ZERO : FLAW_OVERFLOW);
     }
     result.integer = a.integer / b.integer;
     return result;

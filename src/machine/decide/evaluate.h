@@ -19,6 +19,7 @@ struct evaluation {
      * name, and `at` is the attribute with the amounts. */
     bool failed;
     enum machine_why why;
+    enum machine_flaw flaw;
     struct bytes at, item;
     /* A comparison with an absent value is false. This is the name of the first such value, for the
      * error message: an attribute, or `actor`. The caller clears it before it evaluates a

@@ -99,8 +99,12 @@ check_resource_names(const struct machine *machine, uint16_t state,
             continue;
         }
         if (!names_resources(value)) {
-            return refuse_attribute(refusal_out, definition->attributes[kind->attribute].name,
-                                    MACHINE_TYPE);
+            (void)refuse_attribute(refusal_out, definition->attributes[kind->attribute].name,
+                                   MACHINE_TYPE);
+            if (value.type == VALUE_LIST && list_items_begin(value.encoded).left > QO_COUNTS_MAX) {
+                refusal_out->flaw = FLAW_NAMES;
+            }
+            return false;
         }
     }
     return true;

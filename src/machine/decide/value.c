@@ -59,6 +59,22 @@ value_fits(const struct machine *machine, uint16_t index, const struct attribute
            definition_has_value(&machine->definition, attribute, value_text(brought->value));
 }
 
+bool
+value_explain(const struct machine *machine, uint16_t attribute, const struct attribute *brought,
+              struct machine_refusal *refusal)
+{
+    enum machine_type type = machine_attribute_type(machine, attribute);
+    if (refusal->why != MACHINE_TYPE || !bytes_equal(refusal->attribute, brought->name)) {
+        return false;
+    }
+    if (type == MACHINE_NUMBER && brought->type == VALUE_INTEGER) {
+        refusal->flaw = FLAW_INEXACT;
+    } else if ((type == MACHINE_COUNTS || type == MACHINE_AMOUNTS) && brought->type == VALUE_MAP) {
+        refusal->flaw = counts_flaw(brought->value);
+    }
+    return false;
+}
+
 struct value
 value_as_declared(const struct machine *machine, uint16_t attribute, struct value value,
                   struct arena *arena)

@@ -27,6 +27,10 @@ struct attribute_values {
 bool value_fits(const struct machine *machine, uint16_t attribute, const struct attribute *brought,
                 enum machine_why *why_out);
 
+/* Adds the flaw to a refusal, if the refusal is about the type of `brought`. Returns false. */
+bool value_explain(const struct machine *machine, uint16_t attribute,
+                   const struct attribute *brought, struct machine_refusal *refusal);
+
 /* Converts the value to the declared type of the attribute: if that type is `number`, an integer
  * becomes a 64-bit float. */
 struct value value_as_declared(const struct machine *machine, uint16_t attribute,

@@ -18,6 +18,31 @@ import quorder
 from quorder import Gone, Refused, scale
 
 GOOD = {"owner": "o"}
+CART = """
+machine: cart
+version: 1
+initial: OPEN
+attributes:
+  goods:  {type: counts, max: 99}
+  part:   {type: counts}
+  prices: {type: amounts}
+  seats:  {type: list}
+  weight: {type: number}
+  people: {type: integer}
+  next:   {type: string}
+resources: {seat: seats}
+states: {OPEN: {holds: [seat]}, DONE: {final: true}}
+events:
+  edit:   {from: OPEN, accepts: [prices, seats, weight]}
+  add:    {from: OPEN, requires: [part], set: {goods: goods + part}}
+  remove: {from: OPEN, requires: [part], set: {goods: goods - part}}
+  share:  {from: OPEN, requires: [people], set: {people: 6 / people}}
+  copy:
+    from: OPEN
+    to: DONE
+    requires: [part]
+    then: [{create: cart, id: next, with: {goods: goods + part}}]
+"""
 
 
 class Errors(quorder.Test):
@@ -243,6 +268,38 @@ class Errors(quorder.Test):
                     with self.subTest(attribute=attribute, why=why, node=n):
                         details = self.refused(204, connection.call, method, **params)
                         self.assertEqual((details["attribute"], details["why"]), (attribute, why))
+
+    def test_messages_name_the_exceeded_limit(self):
+        call = self.connection.call
+        call("machine.put", source=CART)
+        full = {f"a-{n}": 1 for n in range(256)}
+        call("order.create", id="cart", machine="cart", attributes={"goods": full, "next": "cart-2"})
+        too_many, too_large = "has too many names: at most 256", "at most 9007199254740992"
+        for event, attributes, why, message in (
+                ("edit", {"prices": {**full, "b": 1}}, "type", f"The attribute `prices` {too_many}"),
+                ("edit", {"prices": {"x" * 129: 1}}, "type", "use 1 to 128 bytes"),
+                ("edit", {"prices": {"": 1}}, "type", "use 1 to 128 bytes"),
+                ("edit", {"prices": {"a": 2**53 + 1}}, "type", too_large),
+                ("edit", {"prices": {"a": -1}}, "type", "integers of 0 or more"),
+                ("edit", {"weight": 2**53 + 1}, "type", "cannot hold exactly"),
+                ("edit", {"seats": [*full, "b"]}, "type", f"The attribute `seats` {too_many}"),
+                ("add", {"part": {"b": 1}}, "max", f"A calculation with `goods` {too_many}"),
+                ("remove", {"part": {"b": 1}}, "min", "has a count below 0"),
+                ("share", {"people": 0}, "max", "divides by zero"),
+                ("copy", {"part": {"b": 1}}, "max",
+                 f"Order `cart-2`: A calculation with `goods` {too_many}")):
+            with self.assertRaises(Refused) as caught:
+                call("order.transition", id="cart", event=event, attributes=attributes)
+            self.assertEqual(caught.exception.details["why"], why)
+            self.assertIn(message, str(caught.exception))
+        call("machine.put", source=quorder.TOGGLE.replace("toggle", "scale").replace("string", "number"))
+        for method, params, message in (
+                ("order.amend", {"id": "cart", "reason": "r", "attributes": {"part": {**full, "b": 1}}},
+                 too_many),
+                ("order.create", {"id": "scale", "machine": "scale", "attributes": {"note": 2**53 + 1}},
+                 "cannot hold exactly")):
+            with self.assertRaisesRegex(Refused, message):
+                call(method, **params)
 
     def test_not_unique(self):
         self.parcel("holder")

@@ -12,6 +12,8 @@
 #include "common/attributes.h"
 #include "peer.h"
 #include "requests/attributes.h"
+#include "requests/request.h"
+#include "results/result.h"
 #include "support/seed.h"
 #include "wire/writer.h"
 
@@ -231,6 +233,39 @@ rejects_what_it_cannot_send(void **state)
     qo_attributes_free(bad);
 }
 
+/* Checks the error of a creation whose attribute `goods` has these names. */
+static void
+expect_message(const char *const *things, size_t count, const char *message)
+{
+    static const int64_t counts[QO_COUNTS_MAX + 1];
+    const struct request_defaults defaults = {.timeout_ms = 1000, .deadline_ms = 1000};
+    struct qo_attributes *attributes = qo_attributes_new();
+    const struct qo_request request = {
+        .method = QO_METHOD_CREATE, .id = "o", .machine = "m", .attributes = attributes};
+    struct prepared prepared = {0};
+    assert_false(qo_attributes_add_counts(attributes, "goods", things, counts, count));
+    assert_true(qo_attributes_add_counts(attributes, "later", things, counts, 0));
+    request_prepare(&request, &defaults, &prepared);
+    struct qo_result *result = result_of_invalid_request(&prepared);
+    assert_string_equal(qo_result_failure(result)->message, message);
+    qo_result_free(result);
+    arena_free(&prepared.arena);
+    qo_attributes_free(attributes);
+}
+
+static void
+names_the_limit_that_counts_exceed(void **state)
+{
+    static const char *const things[QO_COUNTS_MAX + 1] = {"a"};
+    char long_name[QO_RESOURCE_NAME_MAX + 2] = {0};
+    (void)state;
+    memset(long_name, 'x', QO_RESOURCE_NAME_MAX + 1);
+    expect_message(things, QO_COUNTS_MAX + 1,
+                   "`attributes.goods` has too many names: at most 256 are allowed.");
+    expect_message((const char *const[]){long_name}, 1,
+                   "`attributes.goods` has a name that is too long: use 1 to 128 bytes.");
+}
+
 int
 main(void)
 {
@@ -240,6 +275,7 @@ main(void)
         cmocka_unit_test(remembers_the_first_rejected_name),
         cmocka_unit_test(limits_the_offers_of_counts),
         cmocka_unit_test(rejects_what_it_cannot_send),
+        cmocka_unit_test(names_the_limit_that_counts_exceed),
     };
     return cmocka_run_group_tests_name("client/attributes", tests, NULL, NULL);
 }

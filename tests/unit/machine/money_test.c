@@ -3,12 +3,15 @@
  * place and a remedy. Definitions that use these words need level 6, and no others do.
  *
  * Method: tables of definitions, with `^` at the place of the error or warning. tests/rules checks
- * the results of the expressions.
+ * the results of the expressions; only those at the ends of their ranges are checked here.
  */
 #include "support/test.h"
 
+#include "common/arena.h"
+#include "common/attributes.h"
 #include "common/level.h"
 #include "unit/machine/support.h"
+#include "wire/writer.h"
 
 #define HEAD "machine: m\nversion: 1\ninitial: A\n"
 #define ATTRIBUTES                                                                                 \
@@ -213,6 +216,79 @@ only_the_new_words_need_level_6(void **state)
     }
 }
 
+/* Creates an order whose `result` is the expression. The command brings the integers `a` and `b`,
+ * and the same numbers for the name `x` in `goods` and `prices`, if they are valid there. */
+static enum machine_flaw
+compute(const char *expression, int64_t a, int64_t b, int64_t *result_out)
+{
+    char source[512];
+    (void)snprintf(source, sizeof source,
+                   HEAD
+                   "attributes: {a: {type: integer}, b: {type: integer}, goods: {type: counts}, "
+                   "prices: {type: amounts}, result: {type: integer}}\n" STATES(
+                       "{}") "  create: {set: {result: %s}}\n",
+                   expression);
+    struct machine *machine = open_text(expression, source);
+    struct buf list = {0}, value = {0}, out = {0};
+    struct attributes_builder builder = attributes_build(&list);
+    const char *const names[] = {"a", "b", "goods", "prices"};
+    for (size_t i = 0; i < (a > 0 && b > 0 ? 4 : 2); i++) {
+        buf_clear(&value);
+        if (i >= 2) {
+            wire_put_map(&value, 1);
+            wire_put_key(&value, "x");
+        }
+        wire_put_integer(&value, i % 2 == 0 ? a : b);
+        attributes_append(&builder, bytes_text(names[i]), i >= 2 ? VALUE_MAP : VALUE_INTEGER,
+                          buf_bytes(&value));
+    }
+    struct arena arena = {0};
+    const struct machine_command command = {.brought = attributes_built(&builder), .arena = &arena};
+    struct machine_step step;
+    struct machine_refusal refusal = {.flaw = FLAW_NONE};
+    struct attribute result;
+    if (machine_create(machine, &command, &out, &step, &refusal) == QO_OK) {
+        assert_true(attributes_find(step.held, bytes_text("result"), &result));
+        *result_out = value_integer(result.value);
+    } else {
+        assert_int_equal(refusal.why, MACHINE_MAX);
+    }
+    buf_free(&list);
+    buf_free(&value);
+    buf_free(&out);
+    arena_free(&arena);
+    machine_close(machine);
+    return refusal.flaw;
+}
+
+static void
+refuses_results_that_are_out_of_range(void **state)
+{
+    static const struct {
+        const char *expression;
+        int64_t a, b, result;
+        enum machine_flaw flaw;
+    } cases[] = {
+        {"sum(goods * prices)", 2, QO_COUNT_MAX / 2, QO_COUNT_MAX, FLAW_NONE},
+        {"sum(goods * prices)", 3, QO_COUNT_MAX / 3 + 1, 0, FLAW_COUNT}, /* 2^53 + 1 */
+        {"sum(goods * prices)", INT64_C(1) << 32, INT64_C(1) << 32, 0, FLAW_COUNT},
+        {"sum(goods + goods)", QO_COUNT_MAX, 1, 0, FLAW_COUNT},
+        {"a / b", INT64_MIN + 1, -1, INT64_MAX, FLAW_NONE},
+        {"a / b", INT64_MIN, 1, INT64_MIN, FLAW_NONE},
+        {"a / b", INT64_MIN, -1, 0, FLAW_OVERFLOW},
+        {"a / b", 1, 0, 0, FLAW_DIVISION_BY_ZERO},
+        {"a * b", INT64_MIN, -1, 0, FLAW_OVERFLOW},
+        {"a - b", INT64_MAX, -1, 0, FLAW_OVERFLOW},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        int64_t result = 0;
+        assert_int_equal(compute(cases[i].expression, cases[i].a, cases[i].b, &result),
+                         cases[i].flaw);
+        assert_int_equal(result, cases[i].result);
+    }
+}
+
 int
 main(void)
 {
@@ -222,6 +298,7 @@ main(void)
         cmocka_unit_test(rejects_wrong_timeouts),
         cmocka_unit_test(warns_of_empty_counts_and_personal_copies),
         cmocka_unit_test(only_the_new_words_need_level_6),
+        cmocka_unit_test(refuses_results_that_are_out_of_range),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -103,8 +103,7 @@ names_what_an_attribute_may_be(void **state)
     assert_string_equal(render_attribute("at", MACHINE_MISSING),
                         "The attribute `at` is required here, but missing. A creation needs `at` "
                         "and `size`.");
-    /* `big` has no `min`, so this refusal means that the value is below the range of 64-bit
-     * integers. */
+    /* `big` has no `min`, so the message must not name one. */
     assert_string_equal(render_attribute("big", MACHINE_MIN), "");
     assert_string_equal(render_attribute("other", MACHINE_UNDECLARED), "");
 }

@@ -97,9 +97,10 @@ struct outcome {
     /* For invalid_attribute and not_unique, the attribute in question. For invalid_transition, the
      * missing attribute that the condition needs. */
     struct bytes attribute;
-    enum machine_why why; /* invalid_attribute */
-    struct bytes when;    /* invalid_transition: the condition that did not hold */
-    struct bytes held_by; /* not_unique, resource_taken: the holder's id (data NULL if unknown) */
+    enum machine_why why;   /* invalid_attribute */
+    enum machine_flaw flaw; /* invalid_attribute */
+    struct bytes when;      /* invalid_transition: the condition that did not hold */
+    struct bytes held_by;   /* not_unique, resource_taken: the holder's id (data NULL if unknown) */
     /* resource_taken, insufficient: kind/name. invalid_attribute: a name that has no amount. */
     struct bytes resource;
     int64_t available; /* insufficient */

@@ -199,6 +199,20 @@ enum machine_why {
 };
 const char *machine_why_text(enum machine_why why);
 
+/* The limit behind MACHINE_TYPE, MACHINE_MIN or MACHINE_MAX, if it is not one that the definition
+ * declares. Only the error message uses it; it is never stored. */
+enum machine_flaw {
+    FLAW_NONE,
+    FLAW_NAMES,          /* More than QO_COUNTS_MAX names. */
+    FLAW_NAME_SIZE,      /* A name is empty, or longer than QO_RESOURCE_NAME_MAX. */
+    FLAW_COUNT,          /* A count or an amount above QO_COUNT_MAX. */
+    FLAW_NEGATIVE_COUNT, /* A subtraction of counts has a result below 0. */
+    FLAW_INEXACT,        /* An integer that a `number` cannot hold exactly. */
+    FLAW_OVERFLOW,       /* An integer outside 64 bits. */
+    FLAW_DIVISION_BY_ZERO,
+    FLAW_LIST_SIZE, /* A computed list is too large to be encoded. */
+};
+
 struct machine_refusal {
     enum qo_error error; /* QO_INVALID_TRANSITION, QO_FORBIDDEN or QO_INVALID_ATTRIBUTE. */
     struct bytes when; /* With QO_INVALID_TRANSITION: the last condition that failed, or no data. */
@@ -207,6 +221,7 @@ struct machine_refusal {
      * absent. Otherwise it has no data. The name points into the machine or the command. */
     struct bytes attribute;
     enum machine_why why;
+    enum machine_flaw flaw;
     /* With MACHINE_MISSING: the name for which `counts * amounts` has found no amount, or no data.
      * It points into the command or its arena. */
     struct bytes item;

@@ -43,10 +43,11 @@ struct machine_effect {
     struct bytes machine;    /* The machine of the order to create; BYTES_NONE for an event. */
     struct bytes attributes; /* Sent to the other order; encoded as in common/attributes.h. */
     /* Set if an expression failed while `attributes` was computed. The effect is then refused as if
-     * the other order had refused it. `why` is the reason, and `at` names the attribute. `item` is
-     * as in struct machine_refusal. */
+     * the other order had refused it. `why` is the reason, and `at` names the attribute. `flaw` and
+     * `item` are as in struct machine_refusal. */
     bool fails;
     enum machine_why why;
+    enum machine_flaw flaw;
     struct bytes at, item;
 };
 

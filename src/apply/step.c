@@ -291,15 +291,27 @@ ask_machine(struct apply *apply, const struct operation *operation, const struct
     return machine_transition(machine, command, &apply->machine_out, step, refusal);
 }
 
-/* Checks that the machine has accepted the attributes, and that they are not too large. The size
- * limit is doubled if a timeout causes the event, because otherwise an order at the limit could
- * refuse that event forever. Returns false and fills `outcome` if the command is refused. */
+/* Reports whether the order may have the attributes `held` after the step. The size limit is
+ * doubled if a timeout causes the event, because otherwise an order at the limit could refuse that
+ * event forever. From LEVEL_7 on, an order that is above the limit for this reason accepts all
+ * commands that do not make it larger. */
+static bool
+has_room(const struct apply *apply, bool timer, const struct order_record *record,
+         struct bytes held)
+{
+    size_t size = attributes_encoded_size(held);
+    return size <= (timer ? 2 * QO_ATTRIBUTES_MAX : QO_ATTRIBUTES_MAX) ||
+           (apply->applied.level >= LEVEL_7 && record->version > 0 &&
+            size <= attributes_encoded_size(record->attributes));
+}
+
+/* Checks that the machine has accepted the attributes, and that they are not too large. Returns
+ * false and fills `outcome` if the command is refused. */
 static bool
 check_attributes(struct apply *apply, enum qo_error decided, bool timer,
-                 const struct machine_refusal *refusal, const struct machine_step *step,
-                 struct outcome *outcome)
+                 const struct order_record *record, const struct machine_refusal *refusal,
+                 const struct machine_step *step, struct outcome *outcome)
 {
-    size_t bytes_max = timer ? 2 * QO_ATTRIBUTES_MAX : QO_ATTRIBUTES_MAX;
     if (decided != QO_OK) {
         QO_ASSERT(decided == QO_INVALID_ATTRIBUTE);
         outcome->error = decided;
@@ -310,7 +322,7 @@ check_attributes(struct apply *apply, enum qo_error decided, bool timer,
             refusal->item.data == NULL ? BYTES_NONE : arena_copy(apply->results, refusal->item);
         return false;
     }
-    if (attributes_encoded_size(step->held) > bytes_max) {
+    if (!has_room(apply, timer, record, step->held)) {
         outcome->error = QO_BAD_REQUEST;
         outcome->field = "attributes";
         outcome->limit = QO_ATTRIBUTES_MAX;
@@ -361,7 +373,7 @@ find_step(struct apply *apply, const struct operation *operation, struct machine
         outcome->roles_count = refusal.roles_count;
         return false;
     }
-    return check_attributes(apply, decided, cause->timer, &refusal, step, outcome);
+    return check_attributes(apply, decided, cause->timer, record, &refusal, step, outcome);
 }
 
 bool

@@ -10,12 +10,14 @@ from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import Optional
 
+import msgpack
 from expressions import INT_MAX, Scope, Unfit, Value, named
 from machines import Attribute, Effect, Entry, Machine, State, Timeout
 
 SECOND = 10**6
 EFFECTS_MAX = 16
 EVENTS_MAX = 1024
+ATTRIBUTES_MAX = 16384  # Bytes as MessagePack.
 # Limits for one call of World.wait(). Quorder's own limits are higher.
 TIMEOUTS_MAX = 2000
 ORDERS_MAX = 1000
@@ -385,6 +387,7 @@ class World:
             check_wanted(machine, brought, entry, order is None)
         version = 1 if order is None else order.version + 1
         result = work_out(machine, entry, scope, held, operation.id, version)
+        check_size(machine, held, result, operation.actor == "timer")
         after = self.entered(order, machine, entry, operation, result)
         owed = Owed(any(targets(effect, after) for effect in entry.then))
         self.claim_unique(order, after, owed)
@@ -748,6 +751,13 @@ def check_wanted(machine: Machine, brought: Attributes, entry: Entry, creation: 
             why = "missing"
         if why is not None:
             raise Refused("invalid_attribute", attribute=name, why=why)
+
+
+def check_size(machine: Machine, held: Attributes, result: Attributes, by_timer: bool) -> None:
+    """Refuses an event that makes the order larger, if the order then exceeds the limit."""
+    before, after = (len(msgpack.packb(canonical(one, machine))) for one in (held, result))
+    if after > max(before, ATTRIBUTES_MAX * (2 if by_timer else 1)):
+        raise Refused("bad_request", field="attributes")
 
 
 def work_out(machine: Machine, entry: Entry, scope: Scope, held: Attributes, id_: str,

@@ -22,6 +22,24 @@ from shrink import shrink
 from stage import Line, Stage
 
 SCENE_COMMANDS = 150
+# Random orders are small. In this scene, reminders take a full order over the limit of its size.
+FULL_ORDER = Scene(["""
+machine: full
+version: 1
+initial: A
+attributes: {text: {type: string}, at: {type: timestamp}}
+states: {A: {timeouts: [{after: 1s, event: remind}]}, B: {final: true}}
+events:
+  remind: {from: A, set: {at: now}}
+  edit:   {from: A, accepts: [text]}
+  stop:   {from: A, to: B}
+"""], [
+    {"do": "group", "operations": [{"id": "o", "machine": "full", "attributes": {"text": "x" * 16375}}]},
+    {"do": "group", "operations": [{"id": "o", "event": "remind"}]},
+    {"do": "wait", "us": 10**6},
+    *({"do": "group", "operations": [{"id": "o", "event": "edit", "attributes": {"text": "y" * size}}]}
+      for size in (16375, 16374, 16375)),
+    {"do": "group", "operations": [{"id": "o", "event": "stop"}]}])
 
 
 class Run:
@@ -118,6 +136,9 @@ def main() -> int:
     commands = 1_000_000 if options.full else options.commands
     run = Run(Stage(options.stage))
     seed = first
+    if (found := difference(run.stage, FULL_ORDER)) is not None:
+        show(seed, FULL_ORDER, found)
+        return 1
     while seed - first < options.scenes if options.scenes else run.commands() < commands:
         scene = run.scene(seed)
         found = difference(run.stage, scene)

@@ -179,6 +179,18 @@ groups:
           summary: "Timeouts of orders are late by {{ $value | humanizeDuration }} or more"
           description: "More timeouts expire than the cluster can execute alongside its other work."
 
+      # Fires for one day. A series begins with the first lost effect, which increase() does not count,
+      # so the first term selects new series.
+      - alert: QuorderEffectsLost
+        expr: >-
+          count by (job, machine, event, result) (
+          (quorder_lost_effects_total unless quorder_lost_effects_total offset 1d)
+          or increase(quorder_lost_effects_total[1d]) > 0)
+        labels: {severity: ticket}
+        annotations:
+          summary: "The event {{ $labels.event }} of the machine {{ $labels.machine }} has happened without one of its effects ({{ $labels.result }})"
+          description: "The cluster does not repeat the effect. `quorderctl order refusals --machine {{ $labels.machine }}` lists the orders and the reasons. Correct the definitions, then send the missing commands."
+
       - alert: QuorderFeedBehind
         expr: quorder_feed_lag_events > 100000
         for: 10m

@@ -274,6 +274,7 @@ entry_begin_execution(struct apply *apply, struct arena *results)
     apply->erased = 0;
     apply->results = results;
     apply->effects = NULL;
+    apply->lost_effects = NULL;
     apply->first_seq = apply->next_seq = apply->applied.seq + 1;
 }
 
@@ -327,6 +328,7 @@ apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes e
     }
     trail_end(apply);
     results_out->effects = apply->effects;
+    results_out->lost_effects = apply->lost_effects;
     if (apply->members_changed) {
         struct store_members *members = arena_alloc(arena, sizeof *members);
         *members = apply->members;

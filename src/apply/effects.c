@@ -112,6 +112,8 @@ undo_changes(struct apply *apply, struct changes *changes, const struct mark *ma
 
 /* -- Effects ------------------------------------------------------------------------------- */
 
+enum { EFFECTS_ON_ONE_ORDER_MAX = 1 };
+
 /* The orders that one operation changes, including all effects. */
 struct reach {
     const struct cause *root;
@@ -142,7 +144,7 @@ reach_order(struct reach *reach, const struct changes *changes, struct bytes ord
     }
     for (uint32_t i = 0; i < reach->count; i++) {
         if (bytes_equal(reach->orders[i], order)) {
-            return refuse_effect(outcome, 1);
+            return refuse_effect(outcome, EFFECTS_ON_ONE_ORDER_MAX);
         }
     }
     reach->orders[reach->count++] = order;
@@ -224,20 +226,6 @@ run_effect(struct apply *apply, struct changes *changes, struct reach *reach,
     return run_effects(apply, changes, reach, change, outcome);
 }
 
-static void
-note_refused_effect(struct apply *apply, struct changes *changes, struct change *parent,
-                    const struct machine_effect *effect, enum qo_error error)
-{
-    changes->some_not_done = true;
-    if (parent->not_done_count == QO_EFFECTS_OF_OPERATION_MAX) {
-        return; /* The event's list of refused effects is full. */
-    }
-    struct refused_effect *refused = arena_alloc(&apply->scratch, sizeof *refused);
-    *refused = (struct refused_effect){parent->not_done, effect->order, effect->event, error};
-    parent->not_done = refused;
-    parent->not_done_count++;
-}
-
 /* Returns the id of a refused effect's order, for the outcome. The id comes from an attribute, so
  * it may be longer than the 255 bytes that a stored refusal can hold (refusals.c). A dry run stores
  * no refusal, and older releases return the whole id for it. */
@@ -246,6 +234,50 @@ refused_id(struct apply *apply, const struct cause *root, struct bytes id)
 {
     bool whole = root->dry_run && apply->applied.level < LEVEL_5;
     return arena_copy(apply->results, whole ? id : wire_cut_text(id, UINT8_MAX));
+}
+
+/* Reports whether the refusal of an optional effect is a loss, which operators must see. The
+ * effects of a timeout are optional only because the language demands it, so all their refusals
+ * are. Other effects are optional because the author expects that the other order may be absent, in
+ * another state, or short of resources. Their refusal is a loss only if the machines do not fit
+ * together, or if a limit is reached. */
+static bool
+is_loss(const struct cause *root, const struct outcome *outcome)
+{
+    enum qo_error error = outcome->error;
+    bool is_unknown_event = error == QO_INVALID_TRANSITION && outcome->of_event == RECORD_NONE &&
+                            outcome->of_state != RECORD_NONE;
+    bool is_unknown_machine = error == QO_NOT_FOUND && strcmp(outcome->what, "machine") == 0;
+    bool is_at_limit = error == QO_BAD_REQUEST && outcome->limit != EFFECTS_ON_ONE_ORDER_MAX;
+    return root->timer || error == QO_INVALID_ATTRIBUTE || is_unknown_event || is_unknown_machine ||
+           is_at_limit;
+}
+
+static void
+note_refused_effect(struct apply *apply, const struct cause *root, struct change *parent,
+                    const struct machine_effect *effect, const struct outcome *outcome)
+{
+    if (parent->not_done_count == QO_EFFECTS_OF_OPERATION_MAX) {
+        return; /* The event's list of refused effects is full. */
+    }
+    struct refused_effect *refused = arena_alloc(&apply->scratch, sizeof *refused);
+    *refused = (struct refused_effect){parent->not_done, effect->order, effect->event,
+                                       outcome->error, NULL};
+    parent->not_done = refused;
+    parent->not_done_count++;
+    if (is_loss(root, outcome)) {
+        struct effect_loss *loss = arena_alloc(&apply->scratch, sizeof *loss);
+        *loss =
+            (struct effect_loss){.event = parent->is_effect ? parent->event : root->event,
+                                 .actor = root->actor,
+                                 .request_id = parent->is_effect ? BYTES_NONE : root->request_id,
+                                 .outcome = *outcome};
+        if (outcome->order.data == NULL) {
+            loss->outcome.order = wire_cut_text(effect->order, UINT8_MAX);
+        }
+        loss->outcome.origin = parent->definition;
+        refused->loss = loss;
+    }
 }
 
 static bool
@@ -262,7 +294,8 @@ run_effects(struct apply *apply, struct changes *changes, struct reach *reach,
         QO_ASSERT(own.error != QO_OK);
         if (effect->optional) {
             undo_changes(apply, changes, &mark);
-            note_refused_effect(apply, changes, change, effect, own.error);
+            changes->some_not_done = true;
+            note_refused_effect(apply, reach->root, change, effect, &own);
             continue;
         }
         if (own.order.data == NULL) { /* If set, it names the order of a nested effect. */
@@ -290,27 +323,36 @@ effects_decide(struct apply *apply, struct changes *changes, struct change *chan
 
 /* -- Events with refused effects ----------------------------------------------------------- */
 
-/* Encodes the refused effects as the event records them: `[{order, event, code}]`, in the order in
- * which they were refused. */
+/* Fills `refused` with the refused effects of the change, in the order in which they were refused.
+ * Returns their number. */
+static uint32_t
+list_not_done(const struct change *change, const struct refused_effect **refused)
+{
+    uint32_t left = change->not_done_count;
+    for (const struct refused_effect *one = change->not_done; one != NULL; one = one->next) {
+        QO_ASSERT(left > 0);
+        refused[--left] = one;
+    }
+    QO_POST(left == 0);
+    return change->not_done_count;
+}
+
+/* Encodes the refused effects as the event records them: `[{order, event, code}]`. */
 static struct bytes
-encode_not_done(struct apply *apply, const struct refused_effect *last)
+encode_not_done(struct apply *apply, const struct change *change)
 {
     const struct refused_effect *refused[QO_EFFECTS_OF_OPERATION_MAX];
-    uint32_t count = 0;
-    for (; last != NULL; last = last->next) {
-        QO_ASSERT(count < QO_EFFECTS_OF_OPERATION_MAX);
-        refused[count++] = last;
-    }
+    uint32_t count = list_not_done(change, refused);
     struct buf list = {0};
     wire_put_array(&list, count);
-    while (count-- > 0) {
+    for (uint32_t i = 0; i < count; i++) {
         wire_put_map(&list, 3);
         wire_put_key(&list, "code");
-        wire_put_text(&list, bytes_text(error_code(refused[count]->error)));
+        wire_put_text(&list, bytes_text(error_code(refused[i]->error)));
         wire_put_key(&list, "event");
-        wire_put_text(&list, refused[count]->event);
+        wire_put_text(&list, refused[i]->event);
         wire_put_key(&list, "order");
-        wire_put_text(&list, refused[count]->order);
+        wire_put_text(&list, refused[i]->order);
     }
     struct bytes copy = arena_copy(&apply->scratch, buf_bytes(&list));
     buf_free(&list);
@@ -348,7 +390,7 @@ rewrite_event(struct apply *apply, const struct changes *changes, struct change 
                    order_record_decode(change->record, &apply->record);
     QO_ASSERT(decoded);
     if (change->not_done != NULL) {
-        event.not_done = encode_not_done(apply, change->not_done);
+        event.not_done = encode_not_done(apply, change);
     }
     place->at = apply->events.size;
     change->chain = event_record_append(&event, chain_before(changes, change), &apply->events);
@@ -372,12 +414,30 @@ list_effect(struct apply *apply, const struct change *change)
     apply->effects = effect;
 }
 
+/* Stores the refusals of the change's lost effects, and lists them for the metrics. */
+static void
+report_losses(struct apply *apply, const struct change *change)
+{
+    const struct refused_effect *refused[QO_EFFECTS_OF_OPERATION_MAX];
+    uint32_t count = list_not_done(change, refused);
+    for (uint32_t i = 0; i < count; i++) {
+        if (refused[i]->loss != NULL) {
+            struct lost_effect *lost = arena_alloc(apply->results, sizeof *lost);
+            *lost = (struct lost_effect){apply->lost_effects, change->definition,
+                                         refused[i]->loss->event, refused[i]->error};
+            apply->lost_effects = lost;
+            refusal_keep_effect(apply, change->id, refused[i]);
+        }
+    }
+}
+
 void
 changes_write(struct apply *apply, struct changes *changes)
 {
     if (changes->some_not_done) {
         for (struct change *change = changes->first; change != NULL; change = change->next) {
             rewrite_event(apply, changes, change);
+            report_losses(apply, change);
         }
     }
     for (const struct change *change = changes->first; change != NULL; change = change->next) {

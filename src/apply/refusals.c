@@ -3,7 +3,8 @@
  * decoding: any. In the format below, bytes8 and bytes16 are strings preceded by their length in 8
  * or 16 bits.
  *
- *   refusal  at:le64 id:bytes8 event:bytes8 actor:bytes16 request_id:bytes8 outcome origin:le16?
+ *   refusal  at:le64 id:bytes8 event:bytes8 actor:bytes16 request_id:bytes8 outcome
+ *            (origin:le16 effect:bytes8?)?
  *   outcome  error:le32 definition:le16 state:le16 event:le16 why:u8 version:le64 seq:le64
  *            available:le64 limit:le64 at:le64
  *            what:bytes8 state:bytes8 event:bytes8 attribute:bytes16 when:bytes16 held_by:bytes8
@@ -15,7 +16,8 @@
  * the request id.
  *
  * If another order has refused an effect, the outcome describes that order. From LEVEL_5 on,
- * `origin` then has the number of the definition of the order `id`.
+ * `origin` then has the number of the definition of the order `id`. From LEVEL_7 on, there are
+ * also records of optional effects. Only they have `effect`, the event of the effect.
  */
 #include "apply/refusals.h"
 
@@ -61,6 +63,26 @@ encode_outcome(struct buf *out, const struct outcome *outcome)
     }
 }
 
+static void
+put_refusal(struct apply *apply, const struct refusal *refusal)
+{
+    struct buf *out = &apply->encoded;
+    buf_clear(out);
+    buf_put_le64(out, (uint64_t)apply->applied.time);
+    buf_put_bytes8(out, refusal->id);
+    buf_put_bytes8(out, refusal->event);
+    buf_put_bytes16(out, refusal->actor);
+    buf_put_bytes8(out, refusal->request_id);
+    encode_outcome(out, &refusal->outcome);
+    if (refusal->outcome.origin != NULL && apply->applied.level >= LEVEL_5) {
+        buf_put_le16(out, refusal->outcome.origin->number);
+    }
+    if (refusal->effect.data != NULL) {
+        buf_put_bytes8(out, refusal->effect);
+    }
+    store_put_refusal(apply->store, ++apply->refusals, buf_bytes(out));
+}
+
 void
 refusal_keep(struct apply *apply, const struct operation *operation, struct bytes request_id,
              const struct outcome *outcome)
@@ -68,20 +90,33 @@ refusal_keep(struct apply *apply, const struct operation *operation, struct byte
     if (apply->applied.level < LEVEL_4) {
         return;
     }
-    struct buf *out = &apply->encoded;
-    buf_clear(out);
-    buf_put_le64(out, (uint64_t)apply->applied.time);
-    buf_put_bytes8(out, operation->id);
-    buf_put_bytes8(out, operation->kind == OPERATION_CREATE  ? bytes_text("create")
-                        : operation->kind == OPERATION_AMEND ? bytes_text("@amend")
-                                                             : operation->event);
-    buf_put_bytes16(out, operation->actor);
-    buf_put_bytes8(out, request_id);
-    encode_outcome(out, outcome);
-    if (outcome->origin != NULL && apply->applied.level >= LEVEL_5) {
-        buf_put_le16(out, outcome->origin->number);
+    struct bytes event = operation->kind == OPERATION_CREATE  ? bytes_text("create")
+                         : operation->kind == OPERATION_AMEND ? bytes_text("@amend")
+                                                              : operation->event;
+    const struct refusal refusal = {.id = operation->id,
+                                    .event = event,
+                                    .actor = operation->actor,
+                                    .request_id = request_id,
+                                    .outcome = *outcome};
+    put_refusal(apply, &refusal);
+}
+
+void
+refusal_keep_effect(struct apply *apply, struct bytes id, const struct refused_effect *refused)
+{
+    const struct effect_loss *loss = refused->loss;
+    QO_PRE(loss != NULL && loss->outcome.origin != NULL);
+    if (apply->applied.level < LEVEL_7) {
+        return;
     }
-    store_put_refusal(apply->store, ++apply->refusals, buf_bytes(out));
+    const struct refusal refusal = {.id = id,
+                                    .event =
+                                        definition_event_name(loss->outcome.origin, loss->event),
+                                    .effect = refused->event,
+                                    .actor = loss->actor,
+                                    .request_id = loss->request_id,
+                                    .outcome = loss->outcome};
+    put_refusal(apply, &refusal);
 }
 
 /* -- Reading ------------------------------------------------------------------------------- */
@@ -168,6 +203,9 @@ refusal_decode(struct bytes encoded, const struct registry *registry, struct are
     if (!cursor.failed && cursor.at < cursor.end) {
         outcome->origin = registry_get(registry, REGISTRY_PUBLISHED, cursor_le16(&cursor));
     }
+    if (!cursor.failed && cursor.at < cursor.end) {
+        refusal->effect = cursor_bytes8(&cursor);
+    }
     bool by_effect = outcome->origin != NULL || outcome->order.data != NULL;
     refusal->definition = by_effect ? outcome->origin : outcome->of;
     return cursor_done(&cursor);
@@ -178,7 +216,8 @@ refusal_is_of_removed(struct store_view *view, const struct refusal *refusal)
 {
     const struct store_keep *keep = store_view_keep(view);
     bool by_effect = refusal->outcome.order.data != NULL;
-    bool existed = !bytes_equal(refusal->event, bytes_text("create")) ||
+    bool existed = refusal->effect.data != NULL ||
+                   !bytes_equal(refusal->event, bytes_text("create")) ||
                    (refusal->outcome.error == QO_ALREADY_EXISTS && !by_effect);
     /* If the record of a refused effect has no `origin`, the order may be of any machine. */
     bool may_be_removed = refusal->definition != NULL

@@ -81,6 +81,15 @@ struct refused_effect {
     const struct refused_effect *next;
     struct bytes order, event;
     enum qo_error error;
+    const struct effect_loss *loss; /* NULL if the refusal is ordinary: see effects.c. */
+};
+
+/* The data for the stored refusal of an optional effect. */
+struct effect_loss {
+    /* The number of the event that caused the effect, and the fields that this event records. */
+    uint16_t event;
+    struct bytes actor, request_id;
+    struct outcome outcome; /* `order` and `origin` are set. */
 };
 
 /* Versions of an order whose request ids share a fingerprint, in ascending order. */
@@ -185,7 +194,8 @@ struct apply {
     struct arena scratch;
     struct arena *results;
     const struct applied_effect *effects; /* See struct apply_results. */
-    uint64_t first_seq;                   /* The seq of the entry's first event. */
+    const struct lost_effect *lost_effects;
+    uint64_t first_seq; /* The seq of the entry's first event. */
     /* The seq of the next event. It advances while a command is decided, whereas applied.seq
      * advances only when the command's changes are written. */
     uint64_t next_seq;
@@ -468,6 +478,10 @@ bool transition_execute(struct apply *apply, struct changes *changes,
  * method order.refusals. Does nothing below LEVEL_4. */
 void refusal_keep(struct apply *apply, const struct operation *operation, struct bytes request_id,
                   const struct outcome *outcome);
+/* Stores the refusal of an optional effect of the order `id`. `refused->loss` must be set. Does
+ * nothing below LEVEL_7. */
+void refusal_keep_effect(struct apply *apply, struct bytes id,
+                         const struct refused_effect *refused);
 
 /* -- access.c ------------------------------------------------------------------------------ */
 

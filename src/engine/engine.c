@@ -522,6 +522,7 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
     engine->keeping = keeping_open();
     engine->forward = forward_open(engine);
     engine->decided = tally_new();
+    engine->lost_effects = tally_new();
     engine->orders = tally_new();
     engine->stays = mem_zalloc(sizeof *engine->stays);
 }

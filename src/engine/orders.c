@@ -1,4 +1,5 @@
-/* Metrics of orders: engine_decided(), engine_orders() and engine_stays(). Thread: loop. */
+/* Metrics of orders: engine_decided(), engine_lost_effects(), engine_orders() and engine_stays().
+ * Thread: loop. */
 #include "common/assert.h"
 #include "machine/machine.h"
 #include "parts.h"
@@ -44,6 +45,16 @@ orders_decided(struct engine *engine, const struct apply_results *results)
                   definition_event_name(effect->definition, effect->event), error_code(QO_OK), 1);
         stays_add(engine->stays, effect->left, effect->from, effect->stayed_us);
     }
+    for (const struct lost_effect *lost = results->lost_effects; lost != NULL; lost = lost->next) {
+        tally_add(engine->lost_effects, lost->definition,
+                  definition_event_name(lost->definition, lost->event), error_code(lost->error), 1);
+    }
+}
+
+const struct tally *
+engine_lost_effects(const struct engine *engine)
+{
+    return engine->lost_effects;
 }
 
 const struct tally *

@@ -29,8 +29,9 @@ struct engine {
     struct forgets *forgets;
     struct keeping *keeping;
     struct forward *forward;
-    struct tally *decided; /* The result of engine_decided(). */
-    struct tally *orders;  /* The last result of engine_orders() or engine_stays(). */
+    struct tally *lost_effects; /* The result of engine_lost_effects(). */
+    struct tally *decided;      /* The result of engine_decided(). */
+    struct tally *orders;       /* The last result of engine_orders() or engine_stays(). */
     struct stays *stays;
     struct engine_counts counts;
     /* A linked list of all requests between engine_begin() and engine_end(). */

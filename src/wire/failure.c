@@ -44,9 +44,10 @@ static const struct field unavailable[] = {
     OPTIONAL("retry_after_ms", FIELD_NATURAL_32, retry_after_ms, has_retry_after_ms)};
 static const struct field overloaded[] = {F("retry_after_ms", FIELD_NATURAL_32, retry_after_ms),
                                           REASON};
-/* The keys that identify the part of a command that failed: an order, or an operation of a batch.
+/* The keys that identify the part of a command that failed: an effect, or an operation of a batch.
  * Any error may have these keys. */
 static const struct field place[] = {FIELD_OR_NONE(wire_failure, "order", FIELD_TEXT, order),
+                                     FIELD_OR_NONE(wire_failure, "effect", FIELD_TEXT, effect),
                                      OPTIONAL("index", FIELD_NATURAL_32, index, has_index)};
 
 /* The keys of each error, as docs/reference/errors.md lists them. Other errors have none. */

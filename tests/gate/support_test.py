@@ -38,6 +38,16 @@ states: {ASKED: {}, GIVEN: {final: true}}
 events: {give: {from: ASKED, to: GIVEN}}
 """
 LETTER = MONEY.replace("money", "letter").replace("indexed", "personal")
+VOUCHER = """
+machine: voucher
+version: 1
+initial: NEW
+attributes: {money: {type: string}}
+states: {NEW: {}, USED: {final: true}}
+events:
+  create: {then: [{create: money, id: money, with: {cents: 5}, optional: true}]}
+  use:    {from: NEW, to: USED}
+"""
 DINNER = """
 machine: dinner
 version: 1
@@ -223,6 +233,13 @@ class Support(page.PageTest):
         self.select("#refusals select", "order")
         eventually(lambda: "stock/mug" not in self.text("#refusals"))
         self.see("send: not possible in NEW", "#refusals")
+
+    def test_shows_lost_effects(self):
+        self.assertEqual(self.gate.ask("PUT", "/machines", VOUCHER).status, 200)
+        self.assertEqual(self.gate.ask("POST", "/orders", {"id": "v", "machine": "voucher"}).status, 201)
+        self.browser.look_at(f"{self.url}#voucher//v?show=refusals")
+        self.see("create happened, but not its effect create: cents is unknown (order v.money.1)",
+                 "#refusals")
 
     def test_shows_resources_with_their_holders(self):
         self.assertEqual(self.gate.ask("PUT", "/resources/stock/kettle", {"capacity": 3}).status, 200)

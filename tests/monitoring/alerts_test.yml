@@ -307,6 +307,23 @@ tests:
         eval_time: 25h
         exp_samples: []
 
+  - name: the first lost effect and a later one each raise the alert for a day
+    interval: 5m
+    input_series:
+      - {series: 'quorder_lost_effects_total{job="quorder", instance="a", machine="sale", event="cancel", result="invalid_attribute"}', values: '_x3 1x306 2x10'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing", machine="sale"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorderEffectsLost"}', value: 1}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing", machine="sale"})'
+        eval_time: 25h
+        exp_samples: []
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing", machine="sale"})'
+        eval_time: 26h10m
+        exp_samples:
+          - {labels: '{alertname="QuorderEffectsLost"}', value: 1}
+
   - name: the certificate of a gateway expires in ten days
     interval: 30s
     input_series:

@@ -84,7 +84,7 @@ append_refusal(struct reading *reading, struct refusal *refusal)
 {
     const struct command_result result = {
         .failed = true, .outcomes_count = 1, .outcomes = &refusal->outcome};
-    const struct wire_refused refused = {
+    struct wire_refused refused = {
         .at = refusal->at,
         .id = refusal->id,
         .event = refusal->event,
@@ -92,6 +92,7 @@ append_refusal(struct reading *reading, struct refusal *refusal)
         .actor = refusal->actor,
         .request_id = refusal->request_id,
     };
+    refused.failure.effect = refusal->effect;
     size_t before = reading->out->size;
     wire_put_refused(reading->out, &refused);
     return reading_fits(reading, before);

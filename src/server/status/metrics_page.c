@@ -310,6 +310,10 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Decided creations, events, taken orders, timeouts and effects, by machine, event and "      \
       "result. Leader only.",                                                                      \
       sample_tally(r, engine_decided(n->engine), "event"))                                         \
+    X("lost_effects_total", "counter",                                                             \
+      "Refused optional effects that need attention, such as those of timeouts, by the machine "   \
+      "and event that caused them, and result. Leader only.",                                      \
+      sample_tally(r, engine_lost_effects(n->engine), "event"))                                    \
     X("orders", "gauge", "Orders by machine and state, including final states.",                   \
       sample_tally(r, engine_orders(n->engine), "state"))                                          \
     X("state_duration_seconds", "summary",                                                         \

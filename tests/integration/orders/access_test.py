@@ -74,6 +74,26 @@ events:
   build: {from: OUT, requires: [vault, code], then: [{create: vault, id: vault, with: {code: code}}]}
   return: {from: OUT, to: BACK}
 """
+ALARM = """
+machine: alarm
+version: 1
+attributes: {old: {type: string}, new: {type: string}}
+states: {SET: {timeout: {after: 1ms, event: ring}}, RUNG: {final: true}}
+initial: SET
+events:
+  ring:
+    from: SET
+    to: RUNG
+    then: [{order: old, event: stop, optional: true}, {create: siren, id: new, optional: true}]
+"""
+SIREN = """
+machine: siren
+version: 1
+attributes: {volume: {type: integer}}
+states: {READY: {}, LOUD: {}, QUIET: {final: true}}
+initial: READY
+events: {start: {from: READY, to: LOUD}, stop: {from: LOUD, to: QUIET}}
+"""
 QUORDERCTL = quorder.BUILD / "tools" / "ctl" / "quorderctl"
 QUORDERD = quorder.BUILD / "src" / "server" / "quorderd"
 EVERYTHING = ["read", "write", "amend", "operate", "admin"]
@@ -389,6 +409,44 @@ class Access(quorder.Test):
             self.assertEqual(own["from"], "OUT")
         with self.root() as root:  # An operator still sees why the effect has failed.
             self.assertIn("OPENED", repr(root.call("order.refusals", id="c-1")))
+
+    def test_warnings_about_roles_end_with_access_control(self):
+        def warnings():
+            with self.root() as root:
+                return [repr(root.call("machine.put", source=source)).count("only while access control")
+                        for source in (TICKET, EXPENSE)]
+
+        self.assertEqual(warnings(), [1, 1])
+        self.turn_on()
+        self.assertEqual(warnings(), [0, 0])
+
+    def test_lost_effects_follow_the_order_that_caused_them(self):
+        tokens = {name: self.put(f"of-{name}", may=["read"], machines=[name]) for name in ("alarm", "siren")}
+        with self.root() as root:
+            root.call("machine.put", source=SIREN)
+            root.call("machine.put", source=ALARM)
+            stricter = SIREN.replace("version: 1", "version: 2").replace("integer", "integer, required: true")
+            [warning] = root.call("machine.put", source=stricter)["warnings"]
+            self.assertRegex(warning["why"], "requires `volume`, so it refuses .* machine `alarm`")
+            root.call("order.create", id="busy", machine="siren", attributes={"volume": 1})
+            root.call("order.create", id="a-1", machine="alarm", attributes={"old": "busy"})
+            listed = quorder.eventually(lambda: root.call("order.refusals", machine="alarm")["refusals"])
+        self.assertEqual([(one["id"], one["event"], one["actor"], one["code"], one["details"]["effect"],
+                           one["details"]["order"]) for one in listed],
+                         [("a-1", "ring", "timer", "invalid_attribute", "create", "a-1.new.2"),
+                          ("a-1", "ring", "timer", "invalid_transition", "stop", "busy")])
+        lost = 'quorder_lost_effects_total{machine="alarm",event="ring",result="invalid_attribute"}'
+        self.assertEqual(sum(self.cluster.metric(n, lost) or 0 for n in self.cluster.all()), 1)
+        self.turn_on()
+        with self.shown(tokens["siren"]) as client:
+            self.assertEqual(client.call("order.refusals")["refusals"], [])
+        with self.shown(tokens["alarm"]) as client:
+            self.assertEqual(client.call("order.refusals")["refusals"][1]["details"],
+                             {"code": "forbidden", "applied": False, "needs": "machine", "order": "busy",
+                              "effect": "stop"})
+        with self.root() as root:
+            root.call("order.forget", id="a-1", reason="r")
+            self.assertEqual(root.call("order.refusals", machine="alarm")["refusals"], [])
 
     def test_a_dry_run_needs_the_right_to_read(self):
         blind, seeing = self.put("blind", may=["amend"]), self.put("seeing", may=["amend", "read"])

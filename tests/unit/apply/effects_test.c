@@ -624,6 +624,149 @@ an_id_with_a_control_character_is_not_a_page(void **state)
     world_close(&world);
 }
 
+/* -- Lost effects ---------------------------------------------------------------------------- */
+
+static const char *const sale_source =
+    "machine: sale\n"
+    "version: 1\n"
+    "initial: OPEN\n"
+    "attributes: {other: {type: string}, text: {type: string}, at: {type: timestamp}}\n"
+    "states: {OPEN: {timeouts: [{after: 1s, event: remind}]}, OVER: {final: true}}\n"
+    "events:\n"
+    "  remind: {from: OPEN, set: {at: now}, then: [{order: other, event: pay, optional: true}]}\n"
+    "  pay: {from: OPEN, then: [{order: other, event: pay, optional: true}]}\n"
+    "  misspell: {from: OPEN, then: [{order: other, event: pya, optional: true}]}\n"
+    "  tip: {from: OPEN, then: [{order: other, event: pay, with: {tip: 1}, optional: true}]}\n"
+    "  build: {from: OPEN, then: [{create: absent, id: text, optional: true}]}\n"
+    "  fail: {from: OPEN, then: [{order: other, event: pya, optional: true}, {order: other, event: "
+    "pay}]}\n"
+    "  edit: {from: OPEN, accepts: [text]}\n"
+    "  end: {from: OPEN, to: OVER}\n";
+
+static struct world
+world_with_sales_at(uint8_t level)
+{
+    struct world world = world_with_parcels_at(level);
+    assert_true(world_define(&world, sale_source)->changed);
+    assert_applied(world_create(&world, "paid", "payment", "", NULL));
+    assert_applied(world_send(&world, "paid", "pay", "", NULL));
+    return world;
+}
+
+static struct apply_results
+fire_timeout(struct world *world, const char *id)
+{
+    struct order_record record = world_numbers(world, id);
+    const struct command timer = timer_of(id, record.entered_version, record.deadline);
+    world->time = record.deadline > world->time ? record.deadline : world->time;
+    struct apply_results results = world_submit(world, &timer, 1);
+    assert_int_equal(results.commands[0].outcomes_count, 1);
+    return results;
+}
+
+static void
+assert_lost(struct world *world, const char *id, const char *event, const char *effect,
+            const char *order, enum qo_error error)
+{
+    struct refusal refusal = last_refusal(world);
+    assert_true(bytes_equal(refusal.id, bytes_text(id)));
+    assert_true(bytes_equal(refusal.event, bytes_text(event)));
+    assert_true(bytes_equal(refusal.effect, bytes_text(effect)));
+    assert_true(bytes_equal(refusal.outcome.order, bytes_text(order)));
+    assert_true(bytes_equal(machine_name(refusal.definition->machine), bytes_text("sale")));
+    assert_int_equal(refusal.outcome.error, error);
+}
+
+static void
+a_refused_effect_of_a_timeout_is_stored_from_level_7_on(void **state)
+{
+    (void)state;
+    for (uint8_t level = LEVEL_6; level <= LEVEL_7; level++) {
+        struct world world = world_with_sales_at(level);
+        assert_applied(world_create(&world, "s", "sale", "other=paid", NULL));
+        const struct lost_effect *lost = fire_timeout(&world, "s").lost_effects;
+        assert_true(lost != NULL && lost->next == NULL && lost->error == QO_INVALID_TRANSITION);
+        assert_true(bytes_equal(definition_event_name(lost->definition, lost->event),
+                                bytes_text("remind")));
+        assert_int_equal(store_last_refusal(world.store), level == LEVEL_7);
+        /* The refusal of a nested effect belongs to the order that sends it. */
+        assert_applied(world_create(&world, "t", "sale", "other=s", NULL));
+        assert_non_null(fire_timeout(&world, "t").lost_effects);
+        world_reopen(&world);
+        assert_int_equal(store_last_refusal(world.store), level == LEVEL_7 ? 2 : 0);
+        if (level == LEVEL_7) {
+            assert_lost(&world, "s", "pay", "pay", "paid", QO_INVALID_TRANSITION);
+            assert_true(bytes_equal(last_refusal(&world).actor, bytes_text("timer")));
+        }
+        world_close(&world);
+    }
+}
+
+static void
+a_refused_effect_of_a_command_is_stored_only_if_the_machines_do_not_fit(void **state)
+{
+    struct world world = world_with_sales_at(LEVEL_7);
+    (void)state;
+    assert_applied(world_create(&world, "open", "payment", "", NULL));
+    assert_applied(world_create(&world, "s", "sale", "other=open", NULL));
+    assert_applied(world_create(&world, "late", "sale", "other=paid", NULL));
+    assert_applied(world_create(&world, "alone", "sale", "other=nobody", NULL));
+    assert_applied(world_create(&world, "self", "sale", "other=self", NULL));
+    assert_applied(world_send(&world, "late", "pay", "", NULL));
+    assert_applied(world_send(&world, "alone", "pay", "", NULL));
+    assert_applied(world_send(&world, "self", "pay", "", NULL));
+    assert_int_equal(store_last_refusal(world.store), 0);
+
+    assert_applied(world_send(&world, "s", "misspell", "", "r1"));
+    assert_lost(&world, "s", "misspell", "pya", "open", QO_INVALID_TRANSITION);
+    assert_true(bytes_equal(last_refusal(&world).request_id, bytes_text("r1")));
+    assert_true(world_send(&world, "s", "misspell", "", "r1")->receipt.replayed);
+    assert_applied(world_send(&world, "s", "tip", "", NULL));
+    assert_lost(&world, "s", "tip", "pay", "open", QO_INVALID_ATTRIBUTE);
+    assert_applied(world_send(&world, "s", "build", "", NULL));
+    assert_lost(&world, "s", "build", "create", "s.text.4", QO_NOT_FOUND);
+    assert_int_equal(store_last_refusal(world.store), 3);
+
+    /* If the event itself does not happen, no effect is lost. */
+    assert_int_equal(world_send(&world, "s", "fail", "", NULL)->error, QO_BAD_REQUEST);
+    assert_int_equal(store_last_refusal(world.store), 4);
+    assert_null(last_refusal(&world).effect.data);
+    world_close(&world);
+}
+
+/* Sends `text` with `size` bytes to the sale `s`, with its creation or with the event `edit`. */
+static enum qo_error
+send_text(struct world *world, bool creates, size_t size)
+{
+    struct arena arena = {0};
+    struct buf value = {0};
+    wire_put_text(&value, bytes_make(memset(arena_alloc(&arena, size), 'x', size), size));
+    struct bytes attributes = one_attribute(&arena, "text", VALUE_TEXT, &value);
+    struct operation operation =
+        creates ? create_of("s", "sale", attributes) : transition_of("s", "edit", attributes);
+    enum qo_error error = submit_group(world, &operation, 1, NULL).outcomes->error;
+    arena_free(&arena);
+    return error;
+}
+
+static void
+an_order_above_the_size_limit_must_only_not_grow_from_level_7_on(void **state)
+{
+    enum { FULL = QO_ATTRIBUTES_MAX - 9 }; /* The map, the name and the string's header. */
+    (void)state;
+    for (uint8_t level = LEVEL_6; level <= LEVEL_7; level++) {
+        struct world world = world_with_sales_at(level);
+        enum qo_error expected = level == LEVEL_7 ? QO_OK : QO_BAD_REQUEST;
+        assert_int_equal(send_text(&world, true, FULL), QO_OK);
+        assert_null(fire_timeout(&world, "s").lost_effects);
+        assert_int_equal(send_text(&world, false, FULL - 1), expected);
+        assert_int_equal(send_text(&world, false, FULL - 1), expected);
+        assert_int_equal(send_text(&world, false, FULL), QO_BAD_REQUEST);
+        assert_int_equal(world_send(&world, "s", "end", "", NULL)->error, expected);
+        world_close(&world);
+    }
+}
+
 int
 main(void)
 {
@@ -644,6 +787,9 @@ main(void)
         cmocka_unit_test(refused_commands_keep_little_memory),
         cmocka_unit_test(a_failed_sum_is_not_sent),
         cmocka_unit_test(an_id_with_a_control_character_is_not_a_page),
+        cmocka_unit_test(a_refused_effect_of_a_timeout_is_stored_from_level_7_on),
+        cmocka_unit_test(a_refused_effect_of_a_command_is_stored_only_if_the_machines_do_not_fit),
+        cmocka_unit_test(an_order_above_the_size_limit_must_only_not_grow_from_level_7_on),
     };
     return cmocka_run_group_tests_name("apply/effects", tests, NULL, NULL);
 }

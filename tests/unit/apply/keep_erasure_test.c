@@ -5,6 +5,7 @@
  */
 #include "support/test.h"
 
+#include "apply/refusals.h"
 #include "keep_support.h"
 #include "store/forget.h"
 #include "unit/consumers/worker.h"
@@ -299,6 +300,46 @@ finds_the_last_event_of_a_machine(void **state)
     world_close(&world);
 }
 
+static bool
+is_last_refusal_removed(struct world *world)
+{
+    struct buf buf = {0};
+    struct refusal refusal;
+    uint64_t number;
+    struct store_view *view = store_view_begin(world->store);
+    assert_true(store_view_get_refusal(view, UINT64_MAX, &number, &buf));
+    assert_true(
+        refusal_decode(buf_bytes(&buf), store_registry(world->store), &world->arena, &refusal));
+    bool is_removed = refusal_is_of_removed(view, &refusal);
+    store_view_end(view);
+    buf_free(&buf);
+    return is_removed;
+}
+
+/* A refused creation has no order, but a creation that has lost an effect has one. */
+static void
+a_lost_effect_of_a_creation_is_removed_with_its_order(void **state)
+{
+    static const char *const source =
+        "machine: brief\nversion: 1\nkeep: 1s\ninitial: A\nattributes: {next: {type: string}}\n"
+        "states: {A: {}, B: {final: true}}\n"
+        "events:\n  create: {then: [{create: absent, id: next, optional: true}]}\n"
+        "  end: {from: A, to: B}\n";
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = LEVEL_7};
+    struct world world;
+    (void)state;
+    world_open(&world, 0);
+    assert_true(world_outcome(&world, &raise)->changed);
+    assert_true(world_define(&world, source)->changed);
+    assert_applied(world_create(&world, "b", "brief", "", NULL));
+    assert_applied(world_send(&world, "b", "end", "", NULL));
+    assert_false(is_last_refusal_removed(&world));
+    world.time += 11 * SECOND;
+    assert_true(remove_old(&world, "brief"));
+    assert_true(is_last_refusal_removed(&world));
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -311,6 +352,7 @@ main(void)
         cmocka_unit_test(an_error_that_arrives_after_the_erasure_is_not_stored),
         cmocka_unit_test(an_idle_consumer_survives_a_removal_after_a_quiet_time),
         cmocka_unit_test(finds_the_last_event_of_a_machine),
+        cmocka_unit_test(a_lost_effect_of_a_creation_is_removed_with_its_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -149,6 +149,15 @@ struct applied_effect {
     int64_t stayed_us;
 };
 
+/* An optional effect whose refusal probably needs an operator: see is_loss() in effects.c. */
+struct lost_effect {
+    const struct lost_effect *next;
+    /* The order and the event that caused the effect. `event` is RECORD_NONE for a creation. */
+    const struct definition *definition;
+    uint16_t event;
+    enum qo_error error;
+};
+
 struct apply_results {
     struct entry_header header;
     bool skipped; /* The entry had already been executed, so there are no results. */
@@ -157,6 +166,7 @@ struct apply_results {
     uint32_t commands_count;
     struct command_result *commands;
     const struct applied_effect *effects; /* The effects of all commands, newest first. */
+    const struct lost_effect *lost_effects;
     /* The members after this entry, or NULL if they have not changed. */
     const struct store_members *members;
 };

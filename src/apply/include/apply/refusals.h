@@ -1,5 +1,6 @@
 /*
- * refusals: the latest refused operations, so that operators can look up why they were refused.
+ * refusals: the latest refused operations and lost effects, so that operators can look up why they
+ * were refused.
  *
  * The store keeps the last QO_REFUSALS_MAX refusals, which are the same on every member
  * (store_view_get_refusal()). If a client repeats a successful request and gets the first answer
@@ -17,6 +18,9 @@ struct refusal {
     int64_t at;
     /* `event` is `create` for a creation, `@amend` for an amendment. */
     struct bytes id, event;
+    /* If set, `event` has happened, and only one of its optional effects was refused. This is the
+     * event of that effect, or `create`. */
+    struct bytes effect;
     struct bytes actor, request_id; /* `data` is NULL if the value is unknown. */
     /* The definition of the order `id`. NULL if the order or the machine does not exist, or if
      * another order has refused an effect below LEVEL_5. */

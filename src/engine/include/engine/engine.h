@@ -199,6 +199,9 @@ const struct engine_counts *engine_counts(const struct engine *engine);
  * on other orders). Every event has a row with the result `ok`, even if its count is 0. Valid until
  * the next call. */
 const struct tally *engine_decided(struct engine *engine);
+/* Returns how many effects were lost (struct lost_effect) in the entries that this node has
+ * proposed, by the machine and the event that caused them, and by error. */
+const struct tally *engine_lost_effects(const struct engine *engine);
 /* Iterates over the machines that have a retention period (`keep`). Set `*machine` to 0 before the
  * first call. Returns the latest definition of the next such machine, or NULL at the end.
  * `overdue_us_out` gets how long the removal of the machine's oldest data was overdue at the last

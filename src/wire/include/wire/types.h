@@ -218,6 +218,9 @@ struct wire_failure {
     /* The order that rejected an effect. An effect is an event that one order's transition sends to
      * another order. If BYTES_NONE, the key is omitted. */
     struct bytes order;
+    /* Only in order.refusals: the event of a refused optional effect. If BYTES_NONE, the key is
+     * omitted. */
+    struct bytes effect;
     bool has_index; /* In an atomic batch. */
     uint32_t index; /* The operation that failed. */
 };

@@ -1,4 +1,4 @@
-// Lists the operations that the cluster has refused, with the reasons.
+// Lists the operations and effects that the cluster has refused, with the reasons.
 
 const WHY = { missing: 'is missing', type: 'has the wrong type', enum: 'is not one of the allowed values', immutable: 'cannot be changed',
   not_accepted: 'is not accepted by this event', undeclared: 'is unknown', has: 'is needed by the next state', min: 'is too low', max: 'is too high' };
@@ -23,7 +23,8 @@ function describeRefusal({ code, details }) {
 function refusalItem(one) {
   return element('li', {},
     element('div', { className: 'pair' }, linkTo(one.id), element('span', { className: 'soft small' }, timeElement(one.at))),
-    element('div', { className: 'small whole' }, element('b', {}, one.event), `: ${describeRefusal(one)}`,
+    element('div', { className: 'small whole' }, element('b', {}, one.event),
+      one.details.effect && ` happened, but not its effect ${one.details.effect}`, `: ${describeRefusal(one)}`,
       one.details.order && ' (order ', one.details.order && linkTo(one.details.order), one.details.order && ')'),
     one.actor && element('div', { className: 'soft small whole' }, `by ${one.actor}`));
 }

@@ -85,9 +85,12 @@ static void
 expire_call(struct call *call)
 {
     const struct cluster *cluster = call->calls->cluster;
+    char other[CLUSTER_ID_MESSAGE_SIZE];
     if (call->result == NULL && cluster_is_reached(cluster)) {
         call->result = result_of_failure(&call->request, NULL, QO_CODE_TIMEOUT,
                                          "The call's time ran out before a node answered.");
+    } else if (call->result == NULL && cluster_id_describe_other(cluster, other)) {
+        call->result = result_of_failure(&call->request, NULL, QO_CODE_UNREACHABLE, other);
     } else if (call->result == NULL) {
         enum qo_code code = cluster->trouble_code;
         bool is_denied = code == QO_CODE_FORBIDDEN || code == QO_CODE_UNAUTHORIZED;
@@ -383,6 +386,7 @@ send_copy(struct call *call, struct node *node)
 void
 call_dispatch(struct calls *calls)
 {
+    char message[CLUSTER_ID_MESSAGE_SIZE];
     struct link *after;
     for (struct link *link = calls->queue.after; link != &calls->queue; link = after) {
         struct call *call = LIST_ITEM(link, struct call, place);
@@ -393,6 +397,11 @@ call_dispatch(struct calls *calls)
         if (node != NULL && node_has_room(node)) {
             list_remove(link);
             send_copy(call, node);
+        } else if (node == NULL &&
+                   cluster_id_rejects(calls->cluster, call->request.node_address, message)) {
+            keep_result(call,
+                        result_of_failure(&call->request, NULL, QO_CODE_WRONG_CLUSTER, message));
+            end_call(call, outcome_without_answer(call));
         }
     }
 }

@@ -43,7 +43,9 @@ static int
 sleep_ms(const struct qo_client *client)
 {
     int64_t due_us = client->calls.due_us, feeds_us = feed_timer_us(&client->feeds);
+    int64_t id_us = cluster_id_timer_us(&client->cluster);
     due_us = feeds_us < due_us ? feeds_us : due_us;
+    due_us = id_us < due_us ? id_us : due_us;
     for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
         int64_t node_us = node_timer_us(&client->cluster.nodes[i]);
         due_us = node_us < due_us ? node_us : due_us;
@@ -128,6 +130,7 @@ copy_options(struct qo_client *client, const struct qo_options *options)
            defaults->deadline_ms <= QO_CLIENT_DEADLINE_MS_MAX &&
            client->cluster.connect_timeout_ms <= QO_TIMEOUT_MS_MAX &&
            options->calls_max <= QO_CLIENT_CALLS_MAX &&
+           cluster_id_expect(&client->cluster.id, options->cluster) &&
            credential_choose(options, &client->cluster.token) &&
            secure_choose(options, &client->cluster.secure);
 }

@@ -174,7 +174,8 @@ take_events(struct worker *worker, int64_t end_us, enum qo_code *code_out)
         bool pauses = qo_result_value(result, "stopped", &stopped) && stopped.type != QO_TYPE_NIL;
         qo_result_free(result);
         int64_t now_us = clock_monotonic_us();
-        if (outcome == QO_OUTCOME_REFUSED || code == QO_CODE_CLOSED || now_us >= end_us) {
+        if (outcome == QO_OUTCOME_REFUSED || code == QO_CODE_CLOSED ||
+            code == QO_CODE_WRONG_CLUSTER || now_us >= end_us) {
             *code_out = code;
             return NULL;
         }
@@ -302,7 +303,8 @@ run_worker(struct worker *worker, uint32_t wait_ms)
         /* QO_CODE_BAD_REQUEST needs its own check: if the library rejects a request without sending
          * it, the outcome is not QO_OUTCOME_REFUSED. */
         if (outcome == QO_OUTCOME_REFUSED || code == QO_CODE_BAD_REQUEST ||
-            code == QO_CODE_CLOSED || clock_monotonic_us() >= end_us) {
+            code == QO_CODE_CLOSED || code == QO_CODE_WRONG_CLUSTER ||
+            clock_monotonic_us() >= end_us) {
             return code;
         }
     }

@@ -392,8 +392,12 @@ check_feed(struct qo_feed *feed)
     struct cluster *cluster = feed->feeds->cluster;
     if (feed->state == FEED_WAITING && feed->not_before_us <= cluster->now_us) {
         struct node *node = cluster_choose(cluster, feed->node_address, feed->wants_leader);
+        char message[CLUSTER_ID_MESSAGE_SIZE];
         if (node != NULL) {
             subscribe(feed, node);
+        } else if (cluster_id_rejects(cluster, feed->node_address, message)) {
+            const struct qo_failure failure = {.code = QO_CODE_WRONG_CLUSTER, .message = message};
+            end_feed_because(feed, &failure);
         }
     } else if (feed->state == FEED_FOLLOWING &&
                cluster->now_us - feed->heard_us > (int64_t)QO_CLIENT_FEED_SILENCE_MS * 1000) {

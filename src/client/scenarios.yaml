@@ -5,14 +5,20 @@
 # `copy_ms` (default 5,000) for one copy, or transmission, of a request, and `call_ms` (default 30,000) for a
 # whole call. All scenarios share one cluster, whose nodes are reached through a network that can delay
 # messages. `$` in a string is the number of the run, so that a scenario can be repeated. The value `$seq` is
-# the last `seq` in any answer. The steps:
+# the last `seq` in any answer.
+#
+# `endpoints` selects the client's addresses: `own` (the default), `second` (a node of a second cluster) and
+# `hanging` (that node, which does not answer until `leader: mend`). `cluster` is the value of
+# QUORDER_CLUSTER. `$second` is the address of that node, and `$own_id` and `$second_id` are the ids of the
+# clusters. A scenario with `tries: N` must pass with one of N new clients. The steps:
 #
 #   ask: {do: …}      sends a question to the client and waits for the answer
 #   start: {do: …}    with `as: NAME`: sends a question to the client without waiting
 #   end: NAME         waits for the answer to that question
 #   other: {do: …}    sends a question as another client, which bypasses the delayed network
 #   gives: {…}        next to `ask`, `end` and `other`: the expected answer. The actual answer may have extra
-#                     keys in maps, but no extra elements in lists. By default the outcome must be `ok`
+#                     keys in maps, but no extra elements in lists. By default the outcome must be `ok`.
+#                     `{contains: […]}` matches a string that contains all these strings
 #   network: hold     delays everything that the client sends on its present connections. New connections
 #                     are not affected
 #   network: lose     closes the client's side of these connections. Their delayed messages can still be
@@ -21,6 +27,7 @@
 #   held: TEXT        waits until a delayed message contains this string
 #   told: TEXT        waits until a node has sent an answer with this string since the client's last
 #                     question
+#   unsent: TEXT      the second cluster has received no message with this string
 #   leader: kill      kills the leader, and waits for a new one. In place of `kill`, `halt` suspends its
 #                     process, `cut` disconnects it from nodes and clients, and `part` disconnects it only
 #                     from the other nodes
@@ -421,6 +428,48 @@ scenarios:
       - other: {do: send, id: some-a-$, event: go}
       - end: some
         gives: {outcome: ok, events: [{id: some-a-$, version: 1}, {id: some-c-$}, {id: some-a-$, version: 2}]}
+
+  # -- Two clusters --------------------------------------------------------------------------------
+
+  - name: endpoints of two clusters get no requests
+    endpoints: [own, second]
+    tries: 10 # On a busy host, a node can answer so late that the client takes it for hanging.
+    steps:
+      - ask: {do: create, id: two-$, machine: switch}
+        gives: {outcome: failed, code: wrong_cluster, message: {contains: [$own_id, $second_id, $second]}}
+      - ask: {do: feed, from_seq: 1, count: 1}
+        gives: {outcome: failed, code: wrong_cluster}
+      - unsent: two-$
+      - other: {do: create, id: two-$, machine: switch}
+
+  - name: the expected id selects one of two clusters
+    endpoints: [second, own]
+    cluster: $own_id
+    steps:
+      - ask: {do: create, id: expected-$, machine: switch}
+      - ask: {do: get, id: expected-$, consistency: local, min_seq: $seq}
+      - unsent: expected-$
+
+  - name: the wrong one of two clusters gets no requests
+    endpoints: [second]
+    cluster: $own_id
+    steps:
+      - ask: {do: create, id: wrong-$, machine: switch}
+        gives: {outcome: failed, code: wrong_cluster, message: {contains: [$own_id, $second_id, $second]}}
+      - ask: {do: feed, from_seq: 1, count: 1}
+        gives: {outcome: failed, code: wrong_cluster}
+      - ask: {do: consume, name: wrong-$, wait_ms: 600000, file: /dev/null}
+        gives: {outcome: failed, code: wrong_cluster}
+      - unsent: wrong-$
+
+  - name: a hanging endpoint is skipped, also when it reveals two clusters later
+    endpoints: [hanging, own]
+    steps:
+      - ask: {do: create, id: hanging-$, machine: switch}
+      - leader: mend
+      - told: $second_id
+      - ask: {do: send, id: hanging-$, event: go}
+      - unsent: hanging-$
 
   # -- Ends ----------------------------------------------------------------------------------------
 

@@ -106,6 +106,13 @@ class Blocking(unittest.TestCase):
                 self.assertRaisesRegex(ValueError, "empty", quorder.Client, [])
                 self.assertRaisesRegex(ValueError, "'nowhere' is not host:port", quorder.Client)
 
+    def test_the_option_cluster_overrides_the_environment(self):
+        with mock.patch.dict(os.environ, QUORDER_CLUSTER="Orders EU"):
+            self.assertRaisesRegex(ValueError, "id of a cluster, not 'Orders EU'", quorder.AsyncClient)
+            self.assertRaisesRegex(ValueError, "not 'EU'", quorder.AsyncClient, cluster="EU")
+            for valid in "", "orders-eu\r":
+                quorder.AsyncClient(cluster=valid)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -13,6 +13,7 @@ from bed import integration
 
 # Where a member writes its id in the first bytes of a connection (src/consensus/links/link_hello.h).
 MEMBER_ID = slice(20, 24)
+OTHER = 99  # The number of a node of another cluster.
 SEEN_MAX = 1 << 20  # Bytes of each direction that wait_held() and wait_told() can search.
 
 
@@ -103,6 +104,7 @@ class Network:
         self.told = b""  # The bytes that nodes have sent to clients since forget_told().
         self.closed = False
         self.listeners = []
+        self.other = None
         for n in cluster.all():
             cluster.kill(n)
             listener = socket.create_server(("127.0.0.1", cluster.base + n), backlog=128)
@@ -112,7 +114,22 @@ class Network:
             cluster.restart(n, "--listen", f"{host}:{port}", *flags)
         cluster.leader()
 
+    def add_other(self, address):
+        """Opens a gate to a node of another cluster, which gets the number OTHER. Returns its address."""
+        host, port = address.rsplit(":", 1)
+        self.other = host, int(port)
+        listener = socket.create_server(("127.0.0.1", 0), backlog=128)
+        self.listeners.append(listener)
+        threading.Thread(target=self.accept, args=(listener, OTHER), daemon=True).start()
+        return f"127.0.0.1:{listener.getsockname()[1]}"
+
+    def sent_to(self, n):
+        with self.changed:
+            return b"".join(stream.sent for stream in self.streams if stream.target == n)
+
     def real(self, n):
+        if n == OTHER:
+            return self.other
         return "127.0.0.1", self.cluster.base + 10 + n
 
     def real_addresses(self):

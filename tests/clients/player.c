@@ -512,7 +512,8 @@ take_events(const struct qo_feed_batch *batch, void *context)
     }
     json_t *answer = json_object();
     bool closed = !full && batch->failure->code == QO_CODE_CLOSED;
-    put_text(answer, "outcome", full ? "ok" : closed ? "failed" : "refused");
+    bool failed = !full && batch->failure->code >= QO_CODE_NOT_LEADER;
+    put_text(answer, "outcome", full ? "ok" : failed ? "failed" : "refused");
     if (full) {
         put(answer, "events", json_incref(question->found));
     } else {

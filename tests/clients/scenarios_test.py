@@ -19,11 +19,12 @@ import re
 import subprocess
 import sys
 import threading
+from unittest import mock
 
 import yaml
 
 from bed import ROOT, integration
-from network import Network
+from network import OTHER, Network
 
 FILE = ROOT / "src" / "client" / "scenarios.yaml"
 ORDERS = 20  # The number of orders that the class Load sends events to.
@@ -165,6 +166,8 @@ class Load(threading.Thread):
 
 
 def matches(told, want):
+    if isinstance(want, dict) and list(want) == ["contains"]:
+        return isinstance(told, str) and all(one in told for one in want["contains"])
     if isinstance(want, dict):
         return isinstance(told, dict) and all(k in told and matches(told[k], want[k]) for k in want)
     if isinstance(want, list):
@@ -189,15 +192,39 @@ class Scenarios(integration.Test):
         cls.addClassCleanup(cls.other.close)
         for source in yaml.safe_load(FILE.read_text())["machines"]:
             cls.other.call("machine.put", source=source)
+        second = integration.TemporaryNode(f"{cls.__name__}-second")
+        cls.addClassCleanup(second.end)
+        cls.names = {"$own_id": cls.other.call("hello")["cluster_id"],
+                     "$second_id": re.search("dev-[0-9a-f]+", second.logs())[0],
+                     "$second": cls.network.add_other(second.address(1))}
+
+    def start_player(self, scenario):
+        own, second = self.cluster.addresses(), [self.names["$second"]]
+        kinds = scenario.get("endpoints", ["own"])
+        if "hanging" in kinds:
+            self.network.cut_off(OTHER)
+        endpoints = [address for kind in kinds for address in (own if kind == "own" else second)]
+        with mock.patch.dict(os.environ, QUORDER_CLUSTER=self.filled(scenario.get("cluster", ""))):
+            return Player(self.player_line, endpoints, scenario.get("copy_ms", 5000),
+                          scenario.get("call_ms", 30000))
 
     def play(self, scenario):
+        for _ in range(scenario.get("tries", 1) - 1):
+            try:
+                self.play_once(scenario)
+                return
+            except AssertionError as fault:
+                print(f"trying again after: {fault}", flush=True)
+                self.player.close()
+        self.play_once(scenario)
+
+    def play_once(self, scenario):
         Scenarios.runs += 1
         self.last_seq = 0
         self.started = {}
         self.load = None
         self.killed = self.halted = None
-        self.player = Player(self.player_line, self.cluster.addresses(),
-                             scenario.get("copy_ms", 5000), scenario.get("call_ms", 30000))
+        self.player = self.start_player(scenario)
         self.addCleanup(self.player.process.kill)
         self.addCleanup(self.mend)
         for step in scenario["steps"]:
@@ -216,6 +243,8 @@ class Scenarios(integration.Test):
             return [self.filled(one) for one in value]
         if value == "$seq":
             return self.last_seq
+        if value in self.names:
+            return self.names[value]
         return value.replace("$", str(self.runs)) if isinstance(value, str) else value
 
     def check(self, answer, step):
@@ -249,6 +278,9 @@ class Scenarios(integration.Test):
 
     def do_told(self, text, _):
         self.network.wait_told(text)
+
+    def do_unsent(self, text, _):
+        self.assertNotIn(text.encode(), self.network.sent_to(OTHER))
 
     def do_leader(self, verb, _):
         if verb == "mend":

@@ -15,6 +15,7 @@ import ssl
 import sys
 import threading
 import time
+from unittest import mock
 
 from bed import integration
 import network
@@ -110,6 +111,12 @@ class Secure(scenarios_test.Scenarios):
         os.environ.update({
             "QUORDER_TOKEN": TOKEN, "QUORDER_CA_FILE": str(files.cert("ca")),
             "QUORDER_CERT_FILE": str(files.cert("player")), "QUORDER_KEY_FILE": str(files.key("player"))})
+
+    def start_player(self, scenario):
+        # The second cluster answers an unknown token so late that the client takes it for hanging.
+        compares_ids = "second" in scenario.get("endpoints", ()) and "cluster" not in scenario
+        with mock.patch.dict(os.environ, QUORDER_TOKEN="" if compares_ids else TOKEN):
+            return super().start_player(scenario)
 
     def check(self, answer, step):
         # With access control, the principal is the default actor. The scenarios expect no actor.

@@ -90,8 +90,8 @@ connection_open(struct load *load, struct connection *connection)
     QO_PRE(connection->state == CONNECTION_CLOSED);
     struct endpoints all;
     (void)snprintf(connection->endpoint, sizeof connection->endpoint, "%s", load->leader);
-    if (load->options->spread) {
-        watch_endpoints(load->watch, &all);
+    watch_members(load->watch, &all);
+    if (load->options->spread && all.count > 0) {
         memcpy(connection->endpoint, all.items[connection->index % all.count], ENDPOINT_SIZE);
     }
     connection->fd = start_connecting(connection->endpoint);

@@ -40,6 +40,7 @@ enum {
     KEY_PIDS,
     KEY_DATA,
     KEY_SEED,
+    KEY_CLUSTER,
     KEY_TOKEN_FILE,
     KEY_TLS,
     KEY_TLS_LAST = KEY_TLS + OPTIONS_TLS_COUNT - 1,
@@ -89,6 +90,7 @@ static const struct option_spec specs[] = {
     {KEY_PIDS, 0, "pids", "LIST", "process ids of the nodes, to report their CPU time"},
     {KEY_DATA, 0, "data", "DIR", "find the process ids in this directory of cluster/local"},
     {KEY_SEED, 0, "seed", "N", "seed of the random choices (default: random; see the report)"},
+    OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_TOKEN_FILE, 0, "token-file", "FILE",
      "file with the token that shows who you are (default:\nQUORDER_TOKEN_FILE)"},
     OPTIONS_TLS(KEY_TLS),
@@ -254,6 +256,9 @@ set_option(struct settings *settings, int key, const char *value)
         exit(EXIT_OK);
     case KEY_ENDPOINTS:
         return endpoints_parse(value, &settings->endpoints);
+    case KEY_CLUSTER:
+        options_use_cluster(value);
+        return true;
     case KEY_TOKEN_FILE:
         options_use_token_file(value);
         return true;
@@ -363,7 +368,8 @@ read_bench_options(struct settings *settings, int argc, char **argv)
         return EXIT_USAGE;
     }
     bool has_endpoints = settings->endpoints.count > 0;
-    return has_endpoints || endpoints_parse(NULL, &settings->endpoints) ? EXIT_OK : EXIT_USAGE;
+    has_endpoints = has_endpoints || endpoints_parse(NULL, &settings->endpoints);
+    return has_endpoints && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
 }
 
 static void

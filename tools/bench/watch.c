@@ -23,7 +23,7 @@ struct watch {
     pthread_mutex_t mutex; /* Protects the fields below. */
     pthread_cond_t answered;
     uint32_t outstanding; /* Requests without an answer. */
-    struct endpoints endpoints;
+    struct endpoints endpoints, members;
     char leader[ENDPOINT_SIZE];
     uint64_t generation;
     uint64_t term;               /* The highest term of an answer that names a leader. */
@@ -37,6 +37,7 @@ update_leader(struct watch *watch, const struct qo_status *status)
 {
     for (size_t i = 0; i < status->members_count; i++) {
         endpoints_add(&watch->endpoints, bytes_text(status->members[i].address));
+        endpoints_add(&watch->members, bytes_text(status->members[i].address));
     }
     if (status->term >= watch->term && status->leader != NULL) {
         watch->term = status->term;
@@ -178,9 +179,9 @@ watch_leader(struct watch *watch, char endpoint_out[ENDPOINT_SIZE])
 }
 
 void
-watch_endpoints(struct watch *watch, struct endpoints *endpoints_out)
+watch_members(struct watch *watch, struct endpoints *endpoints_out)
 {
     pthread_mutex_lock(&watch->mutex);
-    *endpoints_out = watch->endpoints;
+    *endpoints_out = watch->members;
     pthread_mutex_unlock(&watch->mutex);
 }

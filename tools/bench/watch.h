@@ -47,8 +47,9 @@ uint64_t watch_leader(struct watch *watch, char endpoint_out[ENDPOINT_SIZE]);
 void watch_tick(struct watch *watch);
 /* Makes the next status requests due 10 ms after the previous ones, instead of 250 ms. */
 void watch_hurry(struct watch *watch);
-/* Copies the known addresses: those given to watch_open() and those of the members. */
-void watch_endpoints(struct watch *watch, struct endpoints *endpoints_out);
+/* Copies the addresses of the members. Omits other addresses that were given to watch_open(),
+ * because they may belong to another cluster. */
+void watch_members(struct watch *watch, struct endpoints *endpoints_out);
 
 /* Requests the counters of all nodes. The answers are added to `sample_out`, which must stay valid
  * until watch_settle() returns. */

@@ -197,6 +197,31 @@ options_read_token(void)
 }
 
 void
+options_use_cluster(const char *id)
+{
+    int failed = setenv("QUORDER_CLUSTER", id, 1);
+    QO_ASSERT(failed == 0);
+}
+
+bool
+options_check_cluster(void)
+{
+    static const char blanks[] = " \t\r\n";
+    const char *id = getenv("QUORDER_CLUSTER");
+    id = id == NULL ? "" : id + strspn(id, blanks);
+    size_t size = strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    if (size <= QO_CLUSTER_ID_MAX && id[size + strspn(id + size, blanks)] == '\0') {
+        return true;
+    }
+    fprintf(
+        stderr,
+        "--cluster or QUORDER_CLUSTER must be the id of a cluster, not '%s'. An id has up to %u "
+        "characters of a-z, 0-9 and -; quorderctl --cluster '' cluster status prints it.\n",
+        id, QO_CLUSTER_ID_MAX);
+    return false;
+}
+
+void
 options_use_tls(int place, const char *value)
 {
     static const char *const variables[OPTIONS_TLS_COUNT] = {

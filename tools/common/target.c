@@ -9,7 +9,7 @@
 #include "tools/input.h"
 #include "tools/options.h"
 
-enum { PUT_TIMEOUT_MS = 15000, PROBE_TIMEOUT_MS = 500 };
+enum { PUT_TIMEOUT_MS = 15000, PROBE_TIMEOUT_MS = 500, IDENTIFY_MS = 1000 };
 
 bool
 target_source(const char *path, struct bytes builtin, struct buf *out)
@@ -34,6 +34,29 @@ target_source(const char *path, struct bytes builtin, struct buf *out)
     return is_read;
 }
 
+bool
+target_identify(const char *program, const struct endpoints *endpoints)
+{
+    char listed[ENDPOINTS_MAX * ENDPOINT_SIZE];
+    endpoints_text(endpoints, ",", listed, sizeof listed);
+    const struct qo_options options = {
+        .endpoints = listed, .name = program, .token = "", .deadline_ms = IDENTIFY_MS};
+    struct qo_client *client = qo_client_open(&options);
+    if (client == NULL) {
+        return true; /* The service reports the reason when it opens its own client. */
+    }
+    struct qo_result *result = qo_call(client, &(struct qo_request){.method = QO_METHOD_HELLO});
+    qo_client_close(client);
+    bool is_wrong = qo_result_code(result) == QO_CODE_WRONG_CLUSTER;
+    if (is_wrong) {
+        fprintf(stderr, "%s: wrong_cluster: %s\n", program, qo_result_failure(result)->message);
+    } else if (qo_result_hello(result) != NULL) {
+        options_use_cluster(qo_result_hello(result)->cluster_id);
+    }
+    qo_result_free(result);
+    return !is_wrong;
+}
+
 static int
 put_machine(const char *program, struct qo_client *client, struct bytes source)
 {
@@ -44,7 +67,8 @@ put_machine(const char *program, struct qo_client *client, struct bytes source)
     struct qo_result *result = qo_call(client, &request);
     enum qo_code code = qo_result_code(result);
     if (qo_result_outcome(result) != QO_OUTCOME_OK) {
-        fprintf(stderr, "%s: the cluster rejected the machine: %s: %s\n", program,
+        fprintf(stderr, "%s: %s%s: %s\n", program,
+                code == QO_CODE_WRONG_CLUSTER ? "" : "the cluster rejected the machine: ",
                 qo_code_name(code), qo_result_failure(result)->message);
     }
     bool has_no_leader = code == QO_CODE_UNAVAILABLE || code == QO_CODE_NOT_LEADER;

@@ -158,6 +158,9 @@ read_global_option(struct ctl *ctl, int key, const char *value)
         is_valid = parse_duration_ms("--timeout", value, TIMEOUT_MS_MAX, &ms);
         ctl->timeout_ms = (uint32_t)ms;
         return is_valid;
+    case KEY_CLUSTER:
+        options_use_cluster(value);
+        return true;
     case KEY_TOKEN_FILE:
         options_use_token_file(value);
         return true;
@@ -345,7 +348,7 @@ arguments_read(struct ctl *ctl, int argc, char **argv, bool *help_out, bool *ver
     } else if (!has_endpoints && !*help_out && !endpoints_parse(NULL, &ctl->endpoints)) {
         return EXIT_USAGE;
     }
-    return EXIT_OK;
+    return *help_out || options_check_cluster() ? EXIT_OK : EXIT_USAGE;
 }
 
 /* -- The command ----------------------------------------------------------------------------- */

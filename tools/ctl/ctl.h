@@ -30,6 +30,7 @@ enum ctl_key {
     KEY_OUTPUT,
     KEY_TIMEOUT,
     KEY_NODE,
+    KEY_CLUSTER,
     KEY_TOKEN_FILE,
     KEY_SECRET_FILE,
     KEY_TLS,

@@ -16,6 +16,7 @@ const struct option_spec option_specs[] = {
      "time limit, such as 500ms or 1m (default 5s). For feed tail: until\nthe first connection; "
      "for member changes: without a leader"},
     {KEY_NODE, 0, "node", "HOST:PORT", "send requests only to this node, even if it does not lead"},
+    OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_TOKEN_FILE, 0, "token-file", "FILE",
      "file with the token that shows who you are (default:\nQUORDER_TOKEN_FILE; QUORDER_TOKEN is a "
      "token itself)"},

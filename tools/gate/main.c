@@ -27,6 +27,7 @@
 #include "tls/context.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
+#include "tools/target.h"
 #include "waiting.h"
 #include "webhooks/webhooks.h"
 
@@ -35,6 +36,7 @@
 enum {
     KEY_LISTEN = 1,
     KEY_ENDPOINTS,
+    KEY_CLUSTER,
     KEY_ALLOW_ORIGIN,
     KEY_RATE,
     KEY_STREAMS,
@@ -71,6 +73,7 @@ static const struct option_spec specs[] = {
      "address to serve HTTP on (default " LISTEN_DEFAULT ")"},
     {KEY_ENDPOINTS, 'e', "endpoints", "HOST:PORT,...",
      "some or all nodes (default: QUORDER_ENDPOINTS,\nelse " ENDPOINTS_DEFAULT ")"},
+    OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_ALLOW_ORIGIN, 0, "allow-origin", "ORIGIN",
      "allow requests from pages of this origin, such as\nhttps://shop.example; repeatable"},
     {KEY_RATE, 0, "requests-per-second", "N",
@@ -260,6 +263,9 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
     case KEY_KEY_FILE:
         gate->key_file = value;
         break;
+    case KEY_CLUSTER:
+        options_use_cluster(value);
+        break;
     case KEY_CA_FILE:
         options_use_tls(0, value);
         break;
@@ -322,7 +328,8 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
         return EXIT_USAGE;
     }
     bool given = line->endpoints.count > 0;
-    return given || endpoints_parse(NULL, &line->endpoints) ? EXIT_OK : EXIT_USAGE;
+    given = given || endpoints_parse(NULL, &line->endpoints);
+    return given && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
 }
 
 /* By default, half of the processors are left for nodes and clients on the same host. */
@@ -466,7 +473,8 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->schemas = openapi_load_schemas();
     gate->openapi = openapi_make(routes, gate->schemas);
     gate->page_policy = page_make_policy();
-    if (!open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
+    if (!target_identify("quorder-gate", &line->endpoints) ||
+        !open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
         !open_oidc(gate, &line->oidc)) {
         return EXIT_ERROR;
     }

@@ -13,6 +13,7 @@
 #include "leases.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
+#include "tools/target.h"
 #include "wire/reader.h"
 
 enum {
@@ -25,6 +26,7 @@ enum {
     KEY_FILE_SECONDS,
     KEY_WITHOUT_PERSONAL,
     KEY_ENDPOINTS,
+    KEY_CLUSTER,
     KEY_V,
     KEY_HELP,
     KEY_TLS
@@ -51,6 +53,7 @@ static const struct option_spec specs[] = {
      "omit from files the values that order.forget would erase"},
     {KEY_ENDPOINTS, 'e', "endpoints", "HOST:PORT,...",
      "some or all nodes (default: QUORDER_ENDPOINTS,\nelse " ENDPOINTS_DEFAULT ")"},
+    OPTION_CLUSTER(KEY_CLUSTER),
     OPTIONS_TLS(KEY_TLS),
     {KEY_V, 'V', "version", NULL, "print the version"},
     {KEY_HELP, 'h', "help", NULL, "print this help"},
@@ -109,6 +112,8 @@ read_relay_option(struct program *program, int key, const char *value)
         relay->without_personal = true;
     } else if (key == KEY_ENDPOINTS) {
         is_valid = endpoints_parse(value, &program->endpoints);
+    } else if (key == KEY_CLUSTER) {
+        options_use_cluster(value);
     } else if (key >= KEY_TLS) {
         options_use_tls(key - KEY_TLS, value);
     } else if (key >= KEY_TO) {
@@ -200,7 +205,8 @@ read_command_line(struct program *program, int argc, char **argv)
         }
     }
     bool is_valid = read_arguments(program, argv + options.rest, argc - options.rest) &&
-                    (program->endpoints.count > 0 || endpoints_parse(NULL, &program->endpoints));
+                    (program->endpoints.count > 0 || endpoints_parse(NULL, &program->endpoints)) &&
+                    options_check_cluster();
     if (program->relay.file_seconds == 0) {
         program->relay.file_seconds = RELAY_FILE_SECONDS;
     }
@@ -253,6 +259,9 @@ static bool
 open_client(struct program *program)
 {
     char listed[ENDPOINTS_MAX * ENDPOINT_SIZE];
+    if (!target_identify("quorder-relay", &program->endpoints)) {
+        return false;
+    }
     endpoints_text(&program->endpoints, ",", listed, sizeof listed);
     const struct qo_options options = {
         .endpoints = listed, .name = "quorder-relay", .deadline_ms = RELAY_CALL_MS};

@@ -32,6 +32,7 @@ enum {
     KEY_ACKNOWLEDGED,
     KEY_ENCODING,
     KEY_TIMEOUT,
+    KEY_CLUSTER,
     KEY_TOKEN_FILE,
     KEY_TLS,
     KEY_TLS_LAST = KEY_TLS + OPTIONS_TLS_COUNT - 1,
@@ -64,6 +65,7 @@ static const struct option_spec specs[] = {
     {KEY_ENCODING, 0, "encoding", "NAME",
      "encoding of FILE, such as windows-1252 (default: detected)"},
     {KEY_TIMEOUT, 't', "timeout", "TIME", "time limit of each request, with retries (default 60s)"},
+    OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_TOKEN_FILE, 0, "token-file", "FILE",
      "file with the token that shows who you are (default:\nQUORDER_TOKEN_FILE)"},
     OPTIONS_TLS(KEY_TLS),
@@ -147,6 +149,9 @@ set_option(struct settings *settings, int key, const char *value)
     case KEY_ENCODING:
         settings->encoding = value;
         return true;
+    case KEY_CLUSTER:
+        options_use_cluster(value);
+        return true;
     case KEY_TOKEN_FILE:
         options_use_token_file(value);
         return true;
@@ -190,7 +195,8 @@ read_replay_options(struct settings *settings, int argc, char **argv)
         return EXIT_USAGE;
     }
     bool given = settings->endpoints.count > 0;
-    return given || endpoints_parse(NULL, &settings->endpoints) ? EXIT_OK : EXIT_USAGE;
+    given = given || endpoints_parse(NULL, &settings->endpoints);
+    return given && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
 }
 
 /* Reads or generates the rows of the input, one for each order. Writes their origin, such as the

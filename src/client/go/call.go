@@ -94,7 +94,10 @@ func (c *Client) do(ctx context.Context, k *call) error {
 
 func (k *call) run(ctx context.Context) error {
 	for {
-		n, c := k.acquire(ctx)
+		n, c, rejection := k.acquire(ctx)
+		if rejection != nil {
+			return k.giveUp(rejection)
+		}
 		if c == nil {
 			return k.interrupted(ctx)
 		}
@@ -114,8 +117,9 @@ func (k *call) run(ctx context.Context) error {
 	}
 }
 
-// acquire waits for a connection with room for the call. It returns nil if the call must end.
-func (k *call) acquire(ctx context.Context) (*node, *conn) {
+// acquire waits for a connection with room for the call. It returns none if the call must end,
+// and an error if the reason is the id of the cluster.
+func (k *call) acquire(ctx context.Context) (*node, *conn, *Error) {
 	cl := k.client.cluster
 	for ctx.Err() == nil && !k.client.closed.Load() {
 		left := time.Until(k.deadline)
@@ -124,19 +128,22 @@ func (k *call) acquire(ctx context.Context) (*node, *conn) {
 		}
 		n, c, changed := cl.choose(k.to)
 		if c == nil {
+			if rejection := cl.rejection(k.to); rejection != nil {
+				return nil, nil, rejection
+			}
 			k.await(ctx, changed, nil, left)
 			continue
 		}
 		select {
 		case c.room <- struct{}{}:
-			return n, c
+			return n, c, nil
 		default:
 		}
 		if k.await(ctx, c.closed, c.room, left) {
-			return n, c // If c is closed, the copy fails without being sent.
+			return n, c, nil // If c is closed, the copy fails without being sent.
 		}
 	}
-	return nil, nil
+	return nil, nil, nil
 }
 
 // await waits until event is closed, it has acquired a unit of room, or the duration has passed. It

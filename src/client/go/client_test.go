@@ -24,6 +24,18 @@ func start(t *testing.T) (*quordertest.Node, *quorder.Client) {
 	return node, node.Client
 }
 
+func TestExpectedCluster(t *testing.T) {
+	node, _ := start(t)
+	if _, err := quorder.New(quorder.Config{Cluster: "Orders EU"}); err == nil {
+		t.Error("an invalid id was accepted")
+	}
+	q := must(quorder.New(quorder.Config{Endpoints: []string{node.Address}, Cluster: "orders-eu", IgnoreEnvironment: true}))
+	defer q.Close()
+	if _, err := q.Get(ctx, "p"); !errors.Is(err, quorder.ErrWrongCluster) || !errors.Is(err, quorder.ErrFailed) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)

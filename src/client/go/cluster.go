@@ -42,7 +42,7 @@ type cluster struct {
 	changed chan struct{} // Closed and replaced when a waiting call may be able to continue.
 	nodes   []*node
 	leader  *node
-	id      string
+	id      clusterID
 	epoch   int64  // The highest one in any hello.
 	trouble *Error // The reason for the last lost connection.
 
@@ -52,6 +52,7 @@ type cluster struct {
 
 func newCluster(config Config) *cluster {
 	cl := &cluster{config: config, changed: make(chan struct{})}
+	cl.id = clusterID{value: config.Cluster, settled: config.Cluster != ""}
 	cl.ctx, cl.stop = context.WithCancel(context.Background())
 	cl.trouble = failure(ErrUnreachable, nil, "The time ran out before a node was reached.")
 	cl.mu.Lock()
@@ -128,7 +129,7 @@ func (cl *cluster) choose(to route) (n *node, c *conn, changed <-chan struct{}) 
 	default:
 		n = cl.anyNode()
 	}
-	if n == nil || n.conn == nil {
+	if n == nil || n.conn == nil || !cl.id.settle() {
 		return nil, nil, cl.changed
 	}
 	return n, n.conn, nil
@@ -149,19 +150,19 @@ func (cl *cluster) anyNode() (found *node) {
 }
 
 // greeted records the answer to hello. It returns an error if the node must not be used.
-func (cl *cluster) greeted(n *node, c *conn, h hello) error {
+func (cl *cluster) greeted(n *node, c *conn, h hello) *Error {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	switch {
-	case h.Protocol != 1:
-		return errors.New("it does not support version 1 of the protocol")
-	case cl.id != "" && h.ClusterID != cl.id:
-		// Another cluster does not know the request ids, so a repeat would have a second effect.
-		return errors.New("it belongs to another cluster")
-	case h.Epoch < cl.epoch:
-		return errors.New("it has the data from before the cluster was restored or recovered")
+	if h.Protocol != 1 {
+		return notANode(n.address, errors.New("it does not support version 1 of the protocol"))
 	}
-	cl.id, cl.epoch, n.epoch = h.ClusterID, h.Epoch, h.Epoch
+	if n.otherCluster = cl.checkID(n, h); n.otherCluster != nil {
+		return n.otherCluster
+	}
+	if h.Epoch < cl.epoch {
+		return notANode(n.address, errors.New("it has the data from before the cluster was restored or recovered"))
+	}
+	cl.epoch, n.epoch = h.Epoch, h.Epoch
 	n.conn, n.failures, n.unreachable, n.knowsLeader = c, 0, false, h.Leader != ""
 	for _, other := range cl.nodes {
 		if other.conn != nil && other.epoch < cl.epoch {
@@ -239,6 +240,9 @@ func (cl *cluster) lose(n *node, why *Error) int {
 	n.unreachable, n.conn = n.conn == nil, nil
 	n.failures++
 	cl.trouble = why
+	if why != n.otherCluster {
+		n.otherCluster = nil
+	}
 	if cl.leader == n {
 		cl.leader = nil
 	}
@@ -271,7 +275,7 @@ func (cl *cluster) pace(n *node) (interval, patience time.Duration) {
 func (cl *cluster) knowsEpoch() bool {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	untried := func(n *node) bool { return n.configured && n.conn == nil && n.failures == 0 }
+	untried := func(n *node) bool { return n.configured && n.isUntried() }
 	return !slices.ContainsFunc(cl.nodes, untried) && cl.leader != nil && cl.leader.conn != nil
 }
 
@@ -281,6 +285,11 @@ func (cl *cluster) whyNoAnswer() *Error {
 	defer cl.mu.Unlock()
 	if cl.anyNode() != nil {
 		return errNoAnswer
+	}
+	for _, n := range cl.nodes {
+		if n.otherCluster != nil {
+			return n.otherCluster
+		}
 	}
 	return cl.trouble
 }

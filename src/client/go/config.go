@@ -56,6 +56,11 @@ type Config struct {
 
 	// IgnoreEnvironment disables the defaults from environment variables.
 	IgnoreEnvironment bool
+
+	// Cluster is the id of the expected cluster. The default is QUORDER_CLUSTER. Nodes of other
+	// clusters get no requests. If there are no others, calls return [ErrWrongCluster]. Without an
+	// id, they return it if the endpoints report two clusters before the first request.
+	Cluster string
 }
 
 // resolve sets the defaults and checks the result.
@@ -69,6 +74,7 @@ func (c *Config) resolve() error {
 	if len(c.Endpoints) == 0 {
 		c.Endpoints = []string{"127.0.0.1:7401"}
 	}
+	c.Cluster = strings.TrimSpace(c.Cluster)
 	c.Timeout = cmp.Or(c.Timeout, 30*time.Second)
 	c.AttemptTimeout = cmp.Or(c.AttemptTimeout, 5*time.Second)
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 2*time.Second)
@@ -80,6 +86,9 @@ func (c *Config) resolve() error {
 		}
 	}
 	switch {
+	case len(c.Cluster) > 63 || strings.Trim(c.Cluster, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
+		return fmt.Errorf("the Cluster or QUORDER_CLUSTER %q is not the id of a cluster: up to 63 characters "+
+			"of a-z, 0-9 and -, as `quorderctl cluster status` prints it", c.Cluster)
 	case c.Timeout < 0 || c.ConnectTimeout < 0:
 		return errors.New("a timeout is negative")
 	case c.AttemptTimeout < time.Millisecond || c.AttemptTimeout > time.Minute:
@@ -95,6 +104,7 @@ func (c *Config) resolve() error {
 }
 
 func (c *Config) readEnvironment() {
+	c.Cluster = cmp.Or(c.Cluster, os.Getenv("QUORDER_CLUSTER"))
 	if len(c.Endpoints) == 0 {
 		c.Endpoints = splitEndpoints(os.Getenv("QUORDER_ENDPOINTS"))
 	}

@@ -58,6 +58,7 @@ const (
 	ErrCanceled        Code = "canceled"         // The context was canceled.
 	ErrLocalOverloaded Code = "local_overloaded" // This client has too many calls in progress.
 	ErrProtocol        Code = "protocol"         // The peer is not a node of this cluster.
+	ErrWrongCluster    Code = "wrong_cluster"    // See [Config.Cluster].
 )
 
 const codeUnknownOutcome Code = "unknown_outcome"

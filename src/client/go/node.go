@@ -27,12 +27,18 @@ type node struct {
 	configured bool // The program has passed this address, so it is never dropped.
 	stop       context.CancelFunc
 
-	conn         *conn // Not nil once the node has answered hello.
-	failures     int   // Lost connections and failed attempts since the last hello.
-	unreachable  bool  // The last attempt to connect has failed.
+	conn         *conn  // Not nil once the node has answered hello.
+	failures     int    // Lost connections and failed attempts since the last hello.
+	unreachable  bool   // The last attempt to connect has failed.
+	otherCluster *Error // Not nil if the last connection has reached another cluster.
 	knowsLeader  bool
 	epoch        int64
 	suspectUntil time.Time
+}
+
+// isUntried reports whether the first attempt to connect is still in progress.
+func (n *node) isUntried() bool {
+	return n.conn == nil && n.failures == 0
 }
 
 // hello is the result of the method of that name.
@@ -155,12 +161,11 @@ func (w *watcher) answered(hadToken bool) *Error {
 		return nil
 	}
 	var h hello
-	err := codec.Unmarshal(x.answer, &h)
-	if err == nil {
-		err = w.cluster.greeted(w.node, w.conn, h)
-	}
-	if err != nil {
+	if err := codec.Unmarshal(x.answer, &h); err != nil {
 		return notANode(address, err)
+	}
+	if why := w.cluster.greeted(w.node, w.conn, h); why != nil {
+		return why
 	}
 	w.ready = true
 	return nil

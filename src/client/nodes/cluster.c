@@ -79,8 +79,8 @@ cluster_find(struct cluster *cluster, struct bytes address, bool learned)
 
 /* -- Where requests go ------------------------------------------------------------------------- */
 
-struct node *
-cluster_choose(struct cluster *cluster, const char *address, bool wants_leader)
+static struct node *
+choose_node(struct cluster *cluster, const char *address, bool wants_leader)
 {
     if (address[0] != '\0') {
         struct node *node = cluster_find(cluster, bytes_text(address), true);
@@ -107,6 +107,13 @@ cluster_choose(struct cluster *cluster, const char *address, bool wants_leader)
         suspect = node;
     }
     return suspect;
+}
+
+struct node *
+cluster_choose(struct cluster *cluster, const char *address, bool wants_leader)
+{
+    struct node *node = choose_node(cluster, address, wants_leader);
+    return node != NULL && cluster_id_settle(cluster) ? node : NULL;
 }
 
 bool
@@ -256,17 +263,11 @@ cluster_greeted(struct node *node, const struct wire_hello *hello)
 {
     struct cluster *cluster = node->cluster;
     QO_PRE(node->state == NODE_GREETING || node->state == NODE_READY);
-    if (hello->protocol != 1 || hello->cluster_id.size >= sizeof cluster->id) {
+    if (hello->protocol != 1 || hello->cluster_id.size > QO_CLUSTER_ID_MAX) {
         return "the node does not support version 1 of the protocol";
     }
-    if (cluster->id[0] == '\0' && hello->cluster_id.size > 0) {
-        memcpy(cluster->id, hello->cluster_id.data, hello->cluster_id.size);
-        cluster->id[hello->cluster_id.size] = '\0';
-    }
-    if (!bytes_equal(hello->cluster_id, bytes_text(cluster->id))) {
-        /* Another cluster does not know the request ids, so it would execute a repeated request a
-         * second time. */
-        return "the node belongs to another cluster";
+    if (!cluster_id_accept(node, hello)) {
+        return cluster_id_differs;
     }
     node->epoch = hello->epoch;
     if (cluster_is_outdated(node)) {

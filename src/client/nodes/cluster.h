@@ -9,9 +9,9 @@
  * of a new leader and to detect a node that no longer answers. So if the leader's host loses power,
  * calls are delayed by about 2 s.
  *
- * The client rejects nodes of another cluster, because they would not recognise a repeated request
- * by its id. It also rejects nodes with a lower epoch than the highest one seen: the epoch
- * increases when a cluster is restored or recovered, so such nodes have outdated data.
+ * The client rejects nodes of another cluster (cluster_id.h). It also rejects nodes with a lower
+ * epoch than the highest one seen: the epoch increases when a cluster is restored or recovered, so
+ * such nodes have outdated data.
  *
  * Thread: I/O.
  */
@@ -27,6 +27,7 @@
 #include "common/limits.h"
 #include "inbox.h"
 #include "list.h"
+#include "nodes/cluster_id.h"
 #include "nodes/credential.h"
 #include "nodes/secure.h"
 #include "quorder.h"
@@ -101,6 +102,10 @@ struct node {
      * leader. */
     int64_t alone_since_us;
     uint64_t epoch; /* From the node's last answer to hello. */
+    /* If the last connection was closed because the node belongs to another cluster, the id of that
+     * cluster. Otherwise "". */
+    char other_cluster[QO_CLUSTER_ID_MAX + 1];
+    bool is_awaited; /* The first request waits for this endpoint's cluster id. */
 
     struct sockaddr_storage sockets[NODE_SOCKETS_MAX];
     uint32_t sockets_count, sockets_next;
@@ -145,8 +150,7 @@ struct cluster {
     struct node *leader; /* NULL if the leader is unknown. */
     uint32_t first_node; /* cluster_choose() looks for a ready node from this index on. It is
                             random, so that clients use different nodes. */
-    /* The cluster id from the first node that answered, or "" until then. */
-    char id[QO_ID_MAX + 1];
+    struct cluster_id id;
     uint64_t epoch;       /* The highest epoch in any answer to hello. */
     uint32_t calls_count; /* Calls in progress (call.c). */
     /* Why the last connection failed, or "" if none has failed. */

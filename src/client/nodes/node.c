@@ -139,6 +139,9 @@ node_lose(struct node *node, const char *why, enum qo_code code)
     QO_PRE(node->state != NODE_IDLE && written <= node->queued);
     (void)snprintf(cluster->trouble, sizeof cluster->trouble, "%.100s: %.90s.", node->address, why);
     cluster->trouble_code = code;
+    if (why != cluster_id_differs) {
+        node->other_cluster[0] = '\0';
+    }
     drop_socket(node);
     node->unreachable = node->state != NODE_READY;
     node->state = NODE_IDLE;

@@ -25,6 +25,8 @@ qo_code_name(enum qo_code code)
         return "closed";
     case QO_CODE_LOCAL_OVERLOADED:
         return "local_overloaded";
+    case QO_CODE_WRONG_CLUSTER:
+        return "wrong_cluster";
     case QO_CODE_PROTOCOL:
         return "protocol";
     }

@@ -218,7 +218,7 @@ join_finds_cluster(const char *from, const char *cluster_id, char *other_out)
     struct consensus_identity found = {0};
     char why[CONSENSUS_TEXT_MAX];
     const struct qo_options options = {
-        .endpoints = from, .name = CLIENT_NAME, .deadline_ms = CHECK_MS};
+        .endpoints = from, .name = CLIENT_NAME, .deadline_ms = CHECK_MS, .cluster = ""};
     struct qo_client *client = qo_client_open(&options);
     bool other = client != NULL && read_cluster(client, from, 0, &found, why) &&
                  strcmp(found.cluster_id, cluster_id) != 0;
@@ -231,8 +231,10 @@ bool
 join_cluster(const struct join_options *options, char *why_out)
 {
     struct consensus_identity identity = {0};
-    const struct qo_options client_options = {
-        .endpoints = options->from, .name = CLIENT_NAME, .deadline_ms = JOIN_DEADLINE_MS};
+    const struct qo_options client_options = {.endpoints = options->from,
+                                              .name = CLIENT_NAME,
+                                              .deadline_ms = JOIN_DEADLINE_MS,
+                                              .cluster = ""};
     if (!consensus_directory_is_free(options->directory)) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX,
                        "%.300s is not empty: a new member needs a new or empty directory",

@@ -12,8 +12,10 @@ static void
 ask_node(uv_work_t *work)
 {
     struct occupant *occupant = work->data;
-    const struct qo_options options = {
-        .endpoints = occupant->address, .name = "quorderd", .deadline_ms = QO_OCCUPANT_MS};
+    const struct qo_options options = {.endpoints = occupant->address,
+                                       .name = "quorderd",
+                                       .deadline_ms = QO_OCCUPANT_MS,
+                                       .cluster = ""};
     struct qo_client *client = qo_client_open(&options);
     if (client == NULL) {
         /* No thread or file descriptor is available. `node_id` stays 0, as if no node listened at

@@ -208,6 +208,21 @@ never_sends_to_a_node_of_another_cluster(void **state)
     assert_int_equal(world.taken, world.arrived);
 }
 
+static void
+the_option_cluster_overrides_the_environment(void **state)
+{
+    (void)state;
+    assert_int_equal(setenv("QUORDER_CLUSTER", "Orders EU", 1), 0);
+    errno = 0;
+    assert_null(qo_client_open(NULL));
+    assert_int_equal(errno, EINVAL);
+    world_open(2, (struct qo_options){.cluster = "c2"});
+    assert_int_equal(unsetenv("QUORDER_CLUSTER"), 0);
+    const struct qo_result *result = assert_ends(start_call(&pay), QO_OUTCOME_FAILED);
+    assert_int_equal(qo_result_code(result), QO_CODE_WRONG_CLUSTER);
+    assert_int_equal(world.arrived, 0);
+}
+
 /* -- Exactly once ------------------------------------------------------------------------------ */
 
 static void
@@ -725,6 +740,7 @@ main(void)
         cmocka_unit_test(reconnects_to_a_restarted_node),
         cmocka_unit_test(resolves_host_names),
         cmocka_unit_test(never_sends_to_a_node_of_another_cluster),
+        cmocka_unit_test(the_option_cluster_overrides_the_environment),
         cmocka_unit_test(repeats_with_the_same_request_id_when_the_connection_is_lost),
         cmocka_unit_test(refusal_is_final_at_once_if_no_copy_is_in_doubt),
         cmocka_unit_test(judges_unknown_errors_by_their_range),

@@ -43,6 +43,7 @@ status_of(enum qo_code code)
     case QO_CODE_NOT_LEADER:
     case QO_CODE_UNAVAILABLE:
     case QO_CODE_UNREACHABLE:
+    case QO_CODE_WRONG_CLUSTER:
     case QO_CODE_CLOSED:
     case QO_CODE_LOCAL_OVERLOADED:
         return MHD_HTTP_SERVICE_UNAVAILABLE;

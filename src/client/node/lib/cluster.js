@@ -1,7 +1,8 @@
 // The nodes of one cluster, its leader, and the calls that wait for a node. A copy is one transmission of a
 // call's request.
 
-import { Closed, LocalOverloaded } from './errors.js';
+import { ClusterId } from './cluster-id.js';
+import { Closed, LocalOverloaded, WrongCluster } from './errors.js';
 import { LateCopies } from './late.js';
 import { LEADERLESS, NODES, SUSPECT, TICK } from './limits.js';
 import { Node, parseAddress } from './node.js';
@@ -21,8 +22,7 @@ export class Cluster {
   #bytes = 0; // The total size of the messages of #calls.
   /** @type {Map<string, Set<Call>>} Calls to be sent, by node address; '' means any node. */
   #queues = new Map();
-  /** @type {unknown} */
-  #id; // The cluster's id, from the first node that answered.
+  #id;
   #hasOutage = false; // No node responds, and this has been logged.
   #leaderlessSince = Infinity; // Since this time, calls have been waiting and no node has named a leader.
   #lacksLeader = false; // The missing leader was logged.
@@ -37,6 +37,7 @@ export class Cluster {
    */
   constructor(endpoints, options) {
     this.options = options;
+    this.#id = new ClusterId(options);
     // Random, so that clients are spread over the nodes.
     const first = Math.floor(Math.random() * endpoints.length);
     for (const address of [...endpoints.slice(first), ...endpoints.slice(0, first)]) {
@@ -93,9 +94,8 @@ export class Cluster {
    * @returns {string | undefined} why the node must not be used
    */
   greeted(node, hello) {
-    this.#id ??= hello.cluster_id;
-    // Another cluster does not know the request ids, so it would execute a repeated request a second time.
-    if (hello.cluster_id !== this.#id) return 'the node belongs to another cluster';
+    node.otherCluster = this.#id.check(node, hello, [...this.#nodes.values()]);
+    if (node.otherCluster) return node.otherCluster;
     node.epoch = Number(hello.epoch);
     if (node.epoch < this.epoch) {
       return 'the node has the data from before the cluster was restored or recovered';
@@ -163,8 +163,11 @@ export class Cluster {
    * @param {string} why
    */
   lost(node, why) {
-    this.trouble = why;
+    const other = [...this.#nodes.values()].find((one) => one.otherCluster);
+    this.trouble = other ? `${other.address}: ${other.otherCluster}.` : why;
     if (this.leader === node) this.leader = null;
+    // The first request may be waiting for this node. The caller has yet to notify the node's own calls.
+    if (node.isUnreachable) queueMicrotask(() => this.dispatch());
     const isOutage = [...this.#nodes.values()].every((one) => one.isUnreachable);
     if (!isOutage || this.#hasOutage || this.isClosed) return;
     this.#hasOutage = true;
@@ -219,7 +222,13 @@ export class Cluster {
     for (const [address, queue] of this.#queues) {
       for (const call of queue) {
         const node = this.#choose(address, call.frame.wantsLeader);
-        if (!node?.hasRoom()) break;
+        if (!node || !this.#id.settle()) {
+          const why = this.#id.rejection(this.#nodes, address);
+          if (!why) break;
+          call.interrupt(() => new WrongCluster(why));
+          continue;
+        }
+        if (!node.hasRoom()) break;
         queue.delete(call);
         node.sendCopy(call);
       }

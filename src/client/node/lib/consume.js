@@ -9,7 +9,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { BadRequest, Closed } from './errors.js';
+import { BadRequest, Closed, WrongCluster } from './errors.js';
 import { CONSUMER_WAIT, ERROR_BYTES, LEASE_EVENTS, RETRY, STOPPED_PAUSE } from './limits.js';
 import { Schedule } from './schedule.js';
 import { toParams } from './values.js';
@@ -144,7 +144,7 @@ export class Worker {
       const params = { name: this.#name, limit, wait_ms: wait, request_id: requestId, actor };
       const kind = { isWrite: true, ids: [requestId], waitMs: wait, accept: this.#releaseIfAborted };
       const taken = await this.#ask('consumer.take', params, { ...kind, signal }).catch((error) => {
-        const isOutage = !isRejected(error) && !(error instanceof Closed);
+        const isOutage = !isRejected(error) && !(error instanceof Closed || error instanceof WrongCluster);
         if (!signal?.aborted && (!isOutage || left() === 0)) throw error;
       });
       if (signal?.aborted && !taken?.lease) return undefined;

@@ -63,6 +63,7 @@ export const Internal = kind('Internal', 500, 'internal');
 export const Unreachable = kind('Unreachable', 600, 'unreachable');
 export const Closed = kind('Closed', 601, 'closed');
 export const LocalOverloaded = kind('LocalOverloaded', 602, 'local_overloaded');
+export const WrongCluster = kind('WrongCluster', 605, 'wrong_cluster');
 
 /** The signal of a call or a feed was aborted. `cause` is the signal's reason. */
 export class AbortError extends QuorderError {

@@ -26,4 +26,5 @@ export {
   UnknownOutcome,
   Unreachable,
   VersionConflict,
+  WrongCluster,
 } from './errors.js';

@@ -35,6 +35,7 @@ export const DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows th
 export const ALONE = 3_000;
 // After a node has failed to act as the leader, the client does not accept it as the leader for this time.
 export const SUSPECT = 1_000;
+export const CLUSTER_ID_WAIT = 250; // An endpoint that hangs delays the first request by this time.
 export const LEADERLESS = 2_000; // A missing leader is logged after this time. Most elections take less.
 // A feed that has received no message for this time has failed. Nodes send one at least every 10 seconds.
 export const FEED_SILENCE = 30_000;

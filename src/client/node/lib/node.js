@@ -39,6 +39,7 @@ export class Node {
   subscriptions = new Map();
   failures = 0; // Lost connections since the last answer to hello: the exponent of the back-off.
   isUnreachable = false; // The last attempt to connect has failed.
+  otherCluster = ''; // If the last connection has reached another cluster, the reason why it was closed.
   epoch = 0; // The cluster's epoch (see PROTOCOL.md), from the node's last answer to hello.
   /** @type {import('node:net').Socket | null} With TLS, the TLS socket on top of `#transport`. */
   #socket = null;
@@ -367,6 +368,7 @@ export class Node {
     if (!socket || !transport) return;
     this.#socket = this.#transport = null;
     this.isUnreachable = !this.ready;
+    if (why !== this.otherCluster) this.otherCluster = '';
     this.ready = false;
     // Node.js crashes if the TCP connection under a TLS socket is reset, so such a socket is closed normally.
     // The node may then still read pending requests. That is safe, because the client treats their effect as

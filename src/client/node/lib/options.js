@@ -9,7 +9,10 @@ import { Security } from './security.js';
 /** @typedef {Required<Omit<ClientOptions, keyof import('./security.js').SecurityOptions>>} OwnSettings */
 /** @typedef {OwnSettings & { security: Security }} Settings */
 
-/** @type {Record<Exclude<keyof OwnSettings, 'name' | 'log'>, [number, number]>} Default and maximum. */
+/**
+ * The default and the maximum of each number.
+ * @type {Record<Exclude<keyof OwnSettings, 'name' | 'log' | 'cluster'>, [number, number]>}
+ */
 const SETTINGS = {
   connectTimeoutMs: [2_000, limits.TIMEOUT],
   timeoutMs: [5_000, limits.TIMEOUT],
@@ -111,13 +114,13 @@ export function checkNode(node) {
  * @param {import('../index.js').ClientOptions} given
  * @returns {Settings}
  */
-export function settingsOf({ name = 'quorder for Node.js', log = warn, ...options }) {
+export function settingsOf({ name = 'quorder for Node.js', log = warn, cluster, ...options }) {
   const { token, tokenFile, caFile, certFile, keyFile, serverName, ...given } = options;
   const texts = { token, tokenFile, caFile, certFile, keyFile, serverName };
   for (const [key, value] of Object.entries(given)) {
     const [, max] = SETTINGS[/** @type {keyof typeof SETTINGS} */ (key)] ?? [];
     if (!max) {
-      const known = ['name', 'log', ...Object.keys(SETTINGS), ...Object.keys(texts)].join(', ');
+      const known = ['name', 'log', 'cluster', ...Object.keys(SETTINGS), ...Object.keys(texts)].join(', ');
       throw new TypeError(`Unknown option '${key}'; the client has: ${known}.`);
     }
     if (value !== undefined) checkRange(key, value, max);
@@ -126,7 +129,18 @@ export function settingsOf({ name = 'quorder for Node.js', log = warn, ...option
     key,
     given[/** @type {keyof typeof given} */ (key)] ?? otherwise,
   ]);
-  return { name, log, security: new Security(texts), ...Object.fromEntries(numbers) };
+  const security = new Security(texts);
+  return { name, log, cluster: clusterOf(cluster), security, ...Object.fromEntries(numbers) };
+}
+
+/** Returns the id of the expected cluster, or ''. @param {string | undefined} given */
+function clusterOf(given) {
+  const id = given ?? process.env.QUORDER_CLUSTER ?? '';
+  if (/^[a-z0-9-]{0,63}$/.test(id.trim())) return id.trim();
+  throw new TypeError(
+    `cluster or QUORDER_CLUSTER must be the id of a cluster, not '${id}': up to 63 characters of a-z, 0-9 ` +
+      'and -, as `quorderctl cluster status` prints it.',
+  );
 }
 
 /**

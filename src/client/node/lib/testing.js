@@ -9,7 +9,7 @@ import { Client } from './client.js';
 
 const WAIT_MS_MAX = 60_000; // For the start, and for one advance.
 const LOG_CHARACTERS_MAX = 4096;
-const PLAIN = { token: '', caFile: '', certFile: '', keyFile: '', serverName: '' };
+const PLAIN = { cluster: '', token: '', caFile: '', certFile: '', keyFile: '', serverName: '' };
 
 /**
  * Resolves with the address that the node prints once it is ready.

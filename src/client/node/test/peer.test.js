@@ -149,6 +149,12 @@ test('endpoints may have blanks, and come from the environment by default', (t) 
   assert.throws(() => addressesOf(undefined), /not 'nowhere'/);
 });
 
+test('the option cluster names the expected cluster', async (t) => {
+  assert.throws(() => new Client('a:1', { cluster: 'Orders EU' }), /id of a cluster, not 'Orders EU'/);
+  const { client } = await start(t, consumerWith(), { cluster: 'orders-eu' });
+  await assert.rejects(client.get('o'), { name: 'WrongCluster', message: /'c', not to 'orders-eu'/ });
+});
+
 test('consume() throws if its last report is refused', async (t) => {
   const leases = [{ lease: 'l-1', events: [{ seq: 1, id: 'o-1', kind: 'order' }] }];
   const { client } = await start(t, (_, { method }) => {

@@ -18,7 +18,7 @@ from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insuf
                      InvalidAttribute, InvalidMachine, InvalidTransition, LocalOverloaded, NotFound,
                      NotLeader, NotUnique, Overloaded, PositionLost, ProtocolError, QuorderError, Refused,
                      RequestIdReused, ResourceTaken, Timeout, Unauthorized, Unavailable, UnknownMethod,
-                     UnknownOutcome, Unreachable, VersionConflict)
+                     UnknownOutcome, Unreachable, VersionConflict, WrongCluster)
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, Retention, Status)
 
@@ -29,5 +29,5 @@ __all__ = [
     "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError", "QuorderError", "Receipt",
     "Record", "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceTaken", "Retention",
     "Status", "Timeout", "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome",
-    "Unreachable", "VersionConflict",
+    "Unreachable", "VersionConflict", "WrongCluster",
 ]

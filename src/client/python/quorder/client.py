@@ -60,6 +60,15 @@ def _addresses_of(endpoints: Endpoints) -> List[str]:
     return list(dict.fromkeys(addresses))
 
 
+def _cluster_of(cluster: Optional[str]) -> str:
+    """Returns the id of the expected cluster, or "". Raises ValueError for an invalid id."""
+    cluster = (os.environ.get("QUORDER_CLUSTER", "") if cluster is None else cluster).strip()
+    if not re.fullmatch("[a-z0-9-]{0,63}", cluster):
+        raise ValueError(f"cluster or QUORDER_CLUSTER must be the id of a cluster, not '{cluster}': up to 63 "
+                         "characters of a-z, 0-9 and -, as `quorderctl cluster status` prints it")
+    return cluster
+
+
 def _complete_future(future: "Future[Any]", result: Any, error: Optional[QuorderError]) -> None:
     if future.done():
         return  # Cancelled.
@@ -100,13 +109,16 @@ class AsyncClient:
                      because until then the earlier copy may still be executed
     connect_timeout  seconds for one attempt to connect
     name             identifies the program to the nodes
+    cluster          the id of the expected cluster; "" for none. Nodes of other clusters get no requests.
+                     If there are no others, calls raise WrongCluster. Without an id, they raise it if the
+                     endpoints report two clusters before the first request
     token            authenticates the program. Alternatively, token_file names a file with the token
     ca_file          certificates of the authorities that sign the nodes' certificates. If it is set, all
                      connections use TLS, with no fallback to plain TCP
     cert_file        the program's own certificate; key_file is its private key
     server_name      the name in the nodes' certificates, if it differs from the host in the address
 
-    `token` and the options after it default to environment variables such as QUORDER_CA_FILE. The files
+    `cluster` and the options after it default to environment variables such as QUORDER_CA_FILE. The files
     are read again for each new connection.
 
     A method that fails raises a QuorderError. Refused and Failed mean that the call had no effect, and
@@ -127,12 +139,12 @@ class AsyncClient:
                  name: str = "quorder-python", token: Optional[str] = None,
                  token_file: Optional[str] = None, ca_file: Optional[str] = None,
                  cert_file: Optional[str] = None, key_file: Optional[str] = None,
-                 server_name: Optional[str] = None) -> None:
+                 server_name: Optional[str] = None, cluster: Optional[str] = None) -> None:
         addresses = _addresses_of(endpoints)
         if not 0.001 <= copy_timeout <= COPY_TIMEOUT_MAX:
             raise ValueError(f"copy_timeout must be from 0.001 to {COPY_TIMEOUT_MAX} seconds")
         security = Security(token, token_file, ca_file, cert_file, key_file, server_name)
-        self._connect = partial(Connections, addresses, name, connect_timeout, security)
+        self._connect = partial(Connections, addresses, name, connect_timeout, security, _cluster_of(cluster))
         self._connections: Optional[Connections] = None
         self._process = 0  # The id of the process that opened the connections.
         self._is_closed = False

@@ -146,9 +146,9 @@ class Connections:
     """Runs a Core (core.py): calls its turn() after every socket event, and when a timer is due."""
 
     def __init__(self, addresses: Sequence[str], name: str, connect_timeout: float,
-                 security: Security) -> None:
+                 security: Security, cluster: str) -> None:
         self.security = security
-        self.core = Core(addresses, lambda node: Connection(self, node), name, connect_timeout)
+        self.core = Core(addresses, lambda node: Connection(self, node), name, connect_timeout, cluster)
         self.loop = asyncio.get_running_loop()
         self.timer: Optional[asyncio.TimerHandle] = None
         self.is_woken = False

@@ -11,11 +11,12 @@ import logging
 import random
 from collections import OrderedDict
 from copy import copy
-from typing import Any, Callable, Dict, List, Optional, Sequence
+from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence
 
 from . import judge
-from .errors import (Closed, LocalOverloaded, NotFound, NotLeader, PositionLost, ProtocolError,
-                     QuorderError, Timeout, Unavailable, UnknownOutcome, Unreachable, error_of, explain)
+from .cluster_id import ClusterId
+from .errors import (Closed, LocalOverloaded, NotFound, NotLeader, PositionLost, ProtocolError, QuorderError,
+                     Timeout, Unavailable, UnknownOutcome, Unreachable, WrongCluster, error_of, explain)
 from .judge import Verdict
 from .records import Receipt
 from .wire import Messages, Request
@@ -122,6 +123,7 @@ class Node:
         self.connect_at = 0.0
         self.suspect_until = 0.0
         self.epoch = 0  # From the node's last answer to hello.
+        self.other_cluster = ""  # A message, if the last connection has reached another cluster.
         self.disconnect()
 
     def disconnect(self) -> None:
@@ -166,7 +168,7 @@ class Core:
     """A client without its sockets. The caller must update `now` before calling any method."""
 
     def __init__(self, addresses: Sequence[str], connect: Callable[[Node], Link], name: str,
-                 connect_timeout: float) -> None:
+                 connect_timeout: float, cluster: str = "") -> None:
         self.now = 0.0
         self.connect = connect
         self.connect_timeout = connect_timeout
@@ -174,7 +176,7 @@ class Core:
         # In random order, so that requests for any node are spread over all nodes.
         self.nodes = [Node(one, given=True) for one in random.sample(addresses, len(addresses))]
         self.leader: Optional[Node] = None
-        self.cluster_id: Optional[str] = None
+        self.cluster_id = ClusterId(cluster)
         self.epoch = 0  # The highest one seen in a hello.
         self.trouble: QuorderError = Unreachable("The time ran out before a node was reached.")
         self.has_outage = False  # No node responds, and this has been logged.
@@ -286,9 +288,18 @@ class Core:
                 del self.queues[to]
             while queue:
                 node = self.choose_node(to)
-                if node is None or not node.has_room():
+                if node is None or not self.cluster_id.settle(self.now):
+                    self.reject_if_wrong_cluster(to, queue)
+                    break
+                if not node.has_room():
                     break
                 self.send(queue.popitem(last=False)[0], node)
+
+    def reject_if_wrong_cluster(self, to: str, queue: Iterable[Call]) -> None:
+        why = self.cluster_id.rejection([one for one in self.nodes if to in (LEADER, ANY, one.address)])
+        for call in list(queue) if why else ():
+            call.error = WrongCluster(why)
+            self.give_up(call)
 
     def send(self, call: Call, node: Node) -> None:
         assert call.node is None and node.ready, "one copy at a time, after the greeting"
@@ -462,11 +473,11 @@ class Core:
         """Handles the answer to hello. Raises ValueError if the node must not be used."""
         if not hello or hello["protocol"] != 1:
             raise ValueError("it does not support version 1 of the protocol")
-        if self.cluster_id is None:
-            self.cluster_id = hello["cluster_id"]
-        if hello["cluster_id"] != self.cluster_id:
-            # Another cluster does not know the request ids, so a repeated request would have a second effect.
-            raise ValueError("it belongs to another cluster")
+        other_cluster = self.cluster_id.check(node, hello, self.nodes, self.now)
+        if other_cluster:
+            self.lose(node, ProtocolError(other_cluster), other_cluster)
+            return
+        node.other_cluster = ""
         node.epoch = hello["epoch"]
         if node.epoch < self.epoch:
             raise ValueError("it has the data from before the cluster was restored or recovered")
@@ -506,14 +517,14 @@ class Core:
                     del node.slots[msgid]
                     if msgid == node.hello_msgid and error:
                         self.refused(node, error_of(error))
-                        if node.link is None:
-                            return
                     elif msgid == node.hello_msgid:
                         self.greeted(node, result)
+                    if node.link is None:
+                        return
         except (ValueError, KeyError, TypeError) as fault:
             self.lose(node, ProtocolError(f"{node.address} is not a node of this cluster: {fault}."))
 
-    def lose(self, node: Node, error: QuorderError) -> None:
+    def lose(self, node: Node, error: QuorderError, other_cluster: str = "") -> None:
         """Closes a connection, or records that it has ended. A copy that was not passed to the link
         completely had no effect; every other copy is in doubt."""
         link, slots, written = node.link, node.slots, node.written
@@ -522,7 +533,9 @@ class Core:
         node.disconnect()
         if link:
             link.abort()
-        self.trouble = error
+        node.other_cluster = other_cluster
+        self.trouble = next((ProtocolError(one.other_cluster) for one in self.nodes if one.other_cluster),
+                            error)
         if self.leader is node:
             self.leader = None
         node.connect_at = self.now + judge.backoff(node.failures, RECONNECT_LEAST, RECONNECT_MOST,
@@ -548,6 +561,8 @@ class Core:
         self.dispatch()
         for node in self.nodes:
             node.flush()
+        if not self.cluster_id.is_settled and self.now < self.cluster_id.wait_until:
+            due = min(due, self.cluster_id.wait_until)
         return max(min(due, self.calls_due), self.now + TICK)
 
     def check_node(self, node: Node) -> float:

@@ -252,6 +252,12 @@ class ProtocolError(Failed):
     number, code = 603, "protocol"
 
 
+class WrongCluster(Failed):
+    """The nodes do not belong to the expected cluster, or the endpoints belong to two clusters."""
+
+    number, code = 605, "wrong_cluster"
+
+
 _FAMILIES: List[Type[QuorderError]] = [QuorderError, Refused, Failed]
 BY_NUMBER = {one.number: one for family in _FAMILIES for one in family.__subclasses__() if one.number}
 

@@ -86,7 +86,7 @@ class Node:
                 subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log))
             stack.callback(_end, process)
             self.address = _read_address(process.stdout, log)
-            plain = dict.fromkeys(("token", "ca_file", "cert_file", "key_file", "server_name"), "")
+            plain = dict.fromkeys(("cluster", "token", "ca_file", "cert_file", "key_file", "server_name"), "")
             self.client = stack.enter_context(Client(self.address, **plain))
             # A fault closes the connection of `client`, and the code under test may close `client` itself.
             self._control = stack.enter_context(

@@ -59,6 +59,19 @@ void options_use_token_file(const char *path);
 /* Returns the access token that libquorder uses; "" if there is none or its file cannot be read. */
 const char *options_read_token(void);
 
+/* Expands to the option --cluster, for use in a table of `struct option_spec`. */
+/* clang-format off */
+#define OPTION_CLUSTER(key)                                                                        \
+    {(key), 0, "cluster", "ID",                                                                    \
+     "use only nodes of the cluster with this id (default:\nQUORDER_CLUSTER)"}
+/* clang-format on */
+
+/* Makes libquorder expect a cluster, here and in programs that this process starts. */
+void options_use_cluster(const char *id);
+/* Call it after the last option. If --cluster or QUORDER_CLUSTER is not a valid id, prints a
+ * message and returns false. */
+bool options_check_cluster(void);
+
 /* Expands to the four TLS options, for use in a table of `struct option_spec`. Their keys are
  * `first` to `first + 3`. */
 enum { OPTIONS_TLS_COUNT = 4 };

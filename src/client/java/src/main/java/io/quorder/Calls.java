@@ -107,6 +107,10 @@ final class Calls {
 
   private void dispatch(String destination, Set<Call<?>> queue, long now) {
     Node node = queue.isEmpty() ? null : cluster.choose(destination, now);
+    String rejection = node != null || queue.isEmpty() ? null : cluster.rejection(destination);
+    if (rejection != null) {
+      List.copyOf(queue).forEach(call -> abandon(call, Fault.wrongCluster(rejection)));
+    }
     for (Iterator<Call<?>> next = queue.iterator();
         node != null && node.hasRoom() && next.hasNext(); ) {
       Call<?> call = next.next();

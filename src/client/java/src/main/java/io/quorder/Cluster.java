@@ -45,8 +45,8 @@ final class Cluster {
   private final EventLoop loop;
   private final Settings settings;
   private final List<Node> nodes = new ArrayList<>();
+  private final ClusterId id;
   private Node leader;
-  private String clusterId;
 
   /** The highest epoch of any node. */
   private long epoch;
@@ -59,6 +59,7 @@ final class Cluster {
   Cluster(EventLoop loop, Settings settings) {
     this.loop = loop;
     this.settings = settings;
+    id = new ClusterId(settings.cluster());
     calls = new Calls(loop, this, settings);
     settings.endpoints().forEach(address -> nodes.add(new Node(address, true)));
     Collections.shuffle(nodes); // Spreads the local reads of many clients over the nodes.
@@ -70,7 +71,7 @@ final class Cluster {
    */
   long run(long now) {
     calls.run(now);
-    long due = Clock.NEVER;
+    long due = id.due(now);
     for (Node node : List.copyOf(nodes)) {
       if (node.connection != null && flush(node, now)) {
         due = now;
@@ -87,6 +88,18 @@ final class Cluster {
 
   /** Returns the node for a destination, or null if its calls have to wait. */
   Node choose(String destination, long now) {
+    Node node = chooseNode(destination, now);
+    return node != null && id.settle(now) ? node : null;
+  }
+
+  /** Returns why the calls for a destination must fail at once, or null. */
+  String rejection(String destination) {
+    boolean isAny = destination.equals(LEADER) || destination.equals(ANY);
+    return id.rejection(
+        nodes.stream().filter(n -> isAny || n.address.equals(destination)).toList());
+  }
+
+  private Node chooseNode(String destination, long now) {
     if (destination.equals(LEADER)) {
       if (leader != null && (leader.isReady || leader.failures == 0)) {
         return leader.isReady ? leader : null;
@@ -109,7 +122,15 @@ final class Cluster {
 
   /** Returns why a call that has no error of its own got no answer. */
   Fault trouble() {
-    return nodes.stream().anyMatch(node -> node.isReady) ? Fault.timeout() : lastLoss;
+    if (nodes.stream().anyMatch(node -> node.isReady)) {
+      return Fault.timeout();
+    }
+    return nodes.stream()
+        .map(node -> node.otherCluster)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(Fault::protocol)
+        .orElse(lastLoss);
   }
 
   /**
@@ -293,9 +314,11 @@ final class Cluster {
 
   private void greeted(Node node, Fields hello, long now) {
     require(hello.integer("protocol") == 1, "it does not support version 1 of the protocol");
-    clusterId = clusterId == null ? hello.string("cluster_id") : clusterId;
-    // Another cluster does not know the request ids, so a repeat would have a second effect.
-    require(Objects.equals(clusterId, hello.string("cluster_id")), "it belongs to another cluster");
+    node.otherCluster = id.check(node, hello, nodes, now);
+    if (node.otherCluster != null) {
+      lose(node, Fault.protocol(node.otherCluster), now);
+      return;
+    }
     node.epoch = hello.integer("epoch");
     require(
         node.epoch >= epoch, "it has the data from before the cluster was restored or recovered");
@@ -347,6 +370,7 @@ final class Cluster {
     long written = node.connection.written();
     node.isUnreachable = !node.isReady;
     node.connectAt = now + Clock.backoff(node.failures++, MIN_RECONNECT_MS, MAX_RECONNECT_MS);
+    node.otherCluster = reason.message().equals(node.otherCluster) ? node.otherCluster : null;
     lastLoss = reason;
     leader = leader == node ? null : leader;
     for (Node.Copy copy : node.disconnect()) {

@@ -52,6 +52,10 @@ record Fault(int number, String code, String message, Map<String, Object> detail
     return new Fault(604, "cancelled", "The thread was interrupted.", Map.of());
   }
 
+  static Fault wrongCluster(String message) {
+    return new Fault(605, "wrong_cluster", message, Map.of());
+  }
+
   boolean is(String other) {
     return code.equals(other);
   }
@@ -147,6 +151,7 @@ record Fault(int number, String code, String message, Map<String, Object> detail
       case "local_overloaded" -> new LocalOverloadedException(this);
       case "protocol" -> new InvalidAnswerException(this);
       case "cancelled" -> new CancelledException(this);
+      case "wrong_cluster" -> new WrongClusterException(this);
       case "unknown_outcome" -> new UnknownOutcomeException(this, List.of());
       default -> number < FIRST_TEMPORARY ? new RefusedException(this) : new FailedException(this);
     };

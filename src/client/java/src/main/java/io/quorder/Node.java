@@ -48,6 +48,9 @@ final class Node {
   /** Whether the last attempt to connect has failed. */
   boolean isUnreachable;
 
+  /** A message if the last connection has reached another cluster, else null. */
+  String otherCluster;
+
   int failures;
   long epoch;
   long connectAt;

@@ -559,6 +559,7 @@ public final class QuorderClient implements AutoCloseable {
   public static final class Builder {
     private Map<String, String> environment = System.getenv();
     private List<String> endpoints;
+    private String cluster;
     private String name = "quorder-java";
     private Duration timeout = Duration.ofSeconds(30);
     private Duration copyTimeout = Duration.ofSeconds(5);
@@ -583,6 +584,17 @@ public final class QuorderClient implements AutoCloseable {
       if (endpoints.isEmpty()) {
         throw new IllegalArgumentException("the list of endpoints is empty");
       }
+      return this;
+    }
+
+    /**
+     * Sets the id of the expected cluster; "" for none. The default is QUORDER_CLUSTER. Nodes of
+     * other clusters get no requests. If there are no others, calls throw {@link
+     * WrongClusterException}. Without an id, they throw it if the endpoints report two clusters
+     * before the first request.
+     */
+    public Builder cluster(String id) {
+      cluster = Objects.requireNonNull(id);
       return this;
     }
 
@@ -687,6 +699,8 @@ public final class QuorderClient implements AutoCloseable {
       return new QuorderClient(
           new Settings(
               addresses.isEmpty() ? List.of("127.0.0.1:7401") : addresses,
+              Settings.parseCluster(
+                  cluster == null ? environment.getOrDefault("QUORDER_CLUSTER", "") : cluster),
               name,
               timeout,
               copyTimeout,

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 /** The validated settings of a client. */
 record Settings(
     List<String> endpoints,
+    String cluster,
     String name,
     Duration timeout,
     Duration copyTimeout,
@@ -41,6 +42,18 @@ record Settings(
         Stream.of(endpoints.split("[,\\s]+")).filter(one -> !one.isEmpty()).distinct().toList();
     addresses.forEach(Settings::parseAddress);
     return addresses;
+  }
+
+  /** Returns the id of a cluster without surrounding blanks. "" means no id. */
+  static String parseCluster(String id) {
+    if (!id.strip().matches("[a-z0-9-]{0,63}")) {
+      throw new IllegalArgumentException(
+          "cluster or QUORDER_CLUSTER must be the id of a cluster, not '"
+              + id
+              + "': up to 63 characters of a-z, 0-9 and -,"
+              + " as `quorderctl cluster status` prints it");
+    }
+    return id.strip();
   }
 
   static Duration positive(String name, Duration time) {

@@ -95,6 +95,16 @@ class ClientTest {
   }
 
   @Test
+  void theExpectedClusterOverridesTheEnvironment() {
+    QuorderClient.Builder builder =
+        QuorderClient.builder().environment(Map.of("QUORDER_CLUSTER", "Orders EU"));
+    assertThrows(IllegalArgumentException.class, builder::build);
+    try (QuorderClient other = builder.endpoints(node.address()).cluster("orders-eu").build()) {
+      assertThrows(WrongClusterException.class, () -> other.get("p"));
+    }
+  }
+
+  @Test
   void theClockOutlivesTheClient() {
     client.close();
     node.advance(Duration.ofHours(1));

@@ -390,6 +390,7 @@ const struct command commands[] = {
      "  quorderctl backup create orders.tar\n"
      "  quorderctl backup create /backups            a new file in a directory\n"
      "  quorderctl backup create - | ssh safe 'cat > orders.tar'\n\n"
+     "A new name without an extension is created as a directory, unless --force is given.\n"
      "The backup contains everything that was acknowledged before the command started. `quorderd\n"
      "restore` creates a cluster from it. --consistency local backs up the state of one node, "
      "even\n"

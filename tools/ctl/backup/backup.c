@@ -150,22 +150,28 @@ make_name(struct target *target, const struct manifest *manifest)
     return false;
 }
 
-/* Gives the complete file its final name. Makes its content and its name durable. */
+/* Makes the name of a file or a directory durable. */
 static bool
-finish_target(struct target *target, const struct manifest *manifest)
+sync_parent(const char *path)
 {
-    char parent[PATH_SIZE + 8];
-    bool has_name = !is_directory(target->path) || make_name(target, manifest);
-    if (!has_name || fsync(target->fd) != 0 || rename(target->part, target->path) != 0) {
-        return report_write_error(target->path);
-    }
-    (void)snprintf(parent, sizeof parent, "%s", target->path);
+    char parent[PATH_SIZE];
+    (void)snprintf(parent, sizeof parent, "%s", path);
     int directory = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     bool is_durable = directory >= 0 && fsync(directory) == 0;
     if (directory >= 0) {
         (void)close(directory);
     }
-    return is_durable || report_write_error(target->path);
+    return is_durable;
+}
+
+/* Gives the complete file its final name. Makes its content and its name durable. */
+static bool
+finish_target(struct target *target, const struct manifest *manifest)
+{
+    bool has_name = !is_directory(target->path) || make_name(target, manifest);
+    return (has_name && fsync(target->fd) == 0 && rename(target->part, target->path) == 0 &&
+            sync_parent(target->path)) ||
+           report_write_error(target->path);
 }
 
 /* Returns whether the file may be written: it must not exist, unless it is a regular file and
@@ -194,12 +200,30 @@ may_write(const struct ctl *ctl, const struct target *target)
     return false;
 }
 
+/* Creates `path` as a directory if it is missing and its name has no extension, as in /srv/quorder.
+ * A file with that name would make all later backups fail. --force always refers to a file. */
+static bool
+make_missing_directory(const struct ctl *ctl, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    bool names_directory =
+        strchr(slash == NULL ? path : slash, '.') == NULL && (ctl->given & OWN(KEY_FORCE)) == 0;
+    if (!names_directory || access(path, F_OK) == 0) {
+        return true;
+    }
+    if (mkdir(path, 0700) != 0 || !sync_parent(path)) {
+        return errno == EEXIST || report_write_error(path);
+    }
+    fprintf(stderr, "quorderctl: created the directory %s.\n", path);
+    return true;
+}
+
 static int
 create_file(struct ctl *ctl, const char *path)
 {
     struct target target;
     struct backup_fetch fetch;
-    if (!open_target(&target, path)) {
+    if (!make_missing_directory(ctl, path) || !open_target(&target, path)) {
         return EXIT_ERROR;
     }
     if (!may_write(ctl, &target)) {

@@ -191,12 +191,13 @@ run_recover(int count, char **values)
     QO_ASSERT(alone && identity.members_count == 1);
     (void)printf(
         "It is now a cluster of one with a new epoch. Data that only the lost members had is\n"
-        "gone. Consumers of the feed get `position_lost` and must read it from the start.\n"
+        "gone. Readers of the feed get `position_lost` and must read it from the start.\n"
+        "All consumers and webhooks are stopped until you run: quorderctl consumer start NAME\n"
         "\n"
         "NEVER START THE OTHER MEMBERS OF THE OLD CLUSTER AGAIN: delete their node directories.\n"
         "\n"
-        "Start this member with\n"
-        "  quorderd --data %s\n"
+        "Start this member with its usual settings, such as --config or --secret-file:\n"
+        "  quorderd --data %s ...\n"
         "and add new members with: quorderd join --from %s ...\n",
         directory, identity.members[0].address);
     return 0;

@@ -460,7 +460,10 @@ consumers_stop_all(struct apply *apply, const char *reason)
         struct consumer consumer;
         bool found = consumer_load(apply, row->key, &consumer);
         QO_ASSERT(found);
-        consumer_stop(&consumer, bytes_text(reason));
+        /* A stopped consumer keeps its reason, so that the operator does not start it with the
+         * others. */
+        bool keeps = consumer.record.stopped.data != NULL && apply->applied.level >= LEVEL_7;
+        consumer_stop(&consumer, keeps ? consumer.record.stopped : bytes_text(reason));
         consumer_save(&consumer);
     }
 }

@@ -1,5 +1,6 @@
 /* The commands `cluster status`, `cluster upgrade` and `ping`. Thread: main. */
 #include <stdio.h>
+#include <string.h>
 
 #include "calls.h"
 #include "cluster/health.h"
@@ -11,6 +12,7 @@
 #include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "tools/text.h"
 
 enum { PING_TIMEOUT_MS = 2000 };
 
@@ -20,6 +22,9 @@ struct status {
     json_t *first;   /* The answer of the node that was asked first: --node, if given. */
     json_t *newest;  /* The answer with the most recent view of the cluster. */
     json_t *members; /* Merged from all answers, unless --node is given. */
+    bool is_healthy;
+    struct buf health; /* A sentence without a full stop. */
+    bool has_warning;  /* The sentence names stopped consumers. */
 };
 
 static json_int_t
@@ -28,14 +33,55 @@ status_integer(json_t *object, const char *key)
     return json_integer_value(json_object_get(object, key));
 }
 
-static json_t *
-describe_health(const struct status *status)
+/* Appends the names of the consumers that a restore has stopped, and returns their number. Errors
+ * are ignored, because `cluster status` needs no right to read consumers. */
+static size_t
+put_restored_consumers(struct ctl *ctl, struct buf *names)
 {
-    struct buf text = {0};
-    (void)health_describe(status->members, view_leader(status->newest), &text);
-    json_t *health = json_bytes(buf_bytes(&text));
-    buf_free(&text);
-    return health;
+    size_t count = 0, index = 0;
+    json_t *cursor = NULL, *consumer = NULL;
+    do {
+        struct qo_request *request = qo_request_new("consumer.list", QO_EFFECT_NONE);
+        request->deadline_ms = PROBE_TIMEOUT_MS;
+        if (cursor != NULL) {
+            (void)qo_request_set_text(request, "cursor", json_string_value(cursor));
+        }
+        struct qo_result *result = ctl_look_up(ctl, request);
+        json_t *page = result != NULL ? json_of_key(result, "consumers") : NULL;
+        json_array_foreach(page, index, consumer)
+        {
+            const char *stopped = json_string_value(json_object_get(consumer, "stopped"));
+            if (stopped != NULL && strcmp(stopped, "restored") == 0) {
+                text_format(names, "%s%s", count++ == 0 ? "" : ", ",
+                            json_string_value(json_object_get(consumer, "name")));
+            }
+        }
+        json_decref(page);
+        json_decref(cursor);
+        cursor = result != NULL ? json_of_key(result, "cursor") : NULL;
+        qo_result_free(result);
+        qo_request_free(request);
+    } while (json_is_string(cursor));
+    json_decref(cursor);
+    return count;
+}
+
+/* Stopped consumers do not make a cluster unhealthy, because a test restore must not start them. */
+static void
+describe_health(struct ctl *ctl, struct status *status)
+{
+    struct buf names = {0};
+    const char *leader = view_leader(status->newest);
+    bool is_shown = ctl->format == FORMAT_TABLE || (ctl->given & OWN(KEY_CHECK)) != 0;
+    status->is_healthy = health_describe(status->members, leader, &status->health);
+    status->has_warning = is_shown && leader != NULL && put_restored_consumers(ctl, &names) > 0;
+    if (status->has_warning) {
+        text_format(
+            &status->health,
+            "; but these consumers are stopped since a restore, until `consumer start`: %.*s",
+            BYTES_FORMAT(names));
+    }
+    buf_free(&names);
 }
 
 static json_t *
@@ -66,7 +112,7 @@ print_summary(const struct status *status)
         json_t *value = json_object_get(status->newest, of_cluster[i]);
         json_set(summary, of_cluster[i], value != NULL ? json_incref(value) : json_null());
     }
-    json_set(summary, "health", describe_health(status));
+    json_set(summary, "health", json_bytes(buf_bytes(&status->health)));
     json_set(summary, "up", json_integer(status_integer(summary, "uptime_s") * 1000000));
     json_set(summary, "disk",
              format_size(status_integer(store, "sst") + status_integer(store, "log")));
@@ -109,13 +155,10 @@ print_status(const struct ctl *ctl, const struct status *status)
 static int
 check_health(const struct ctl *ctl, const struct status *status)
 {
-    struct buf health = {0};
-    bool is_healthy = health_describe(status->members, view_leader(status->newest), &health);
-    if (!is_healthy && ctl->format != FORMAT_TABLE) {
-        fprintf(stderr, "quorderctl: %.*s.\n", BYTES_FORMAT(health));
+    if ((!status->is_healthy || status->has_warning) && ctl->format != FORMAT_TABLE) {
+        fprintf(stderr, "quorderctl: %.*s.\n", BYTES_FORMAT(status->health));
     }
-    buf_free(&health);
-    return is_healthy ? EXIT_OK : EXIT_ERROR;
+    return status->is_healthy ? EXIT_OK : EXIT_ERROR;
 }
 
 int
@@ -127,13 +170,17 @@ run_cluster_status(struct ctl *ctl)
     if (exit_status == EXIT_OK) {
         json_t *first = view_answer(result);
         json_t *answers = ctl->node == NULL ? view_ask_all(ctl, first) : json_pack("[O]", first);
-        struct status status = {first, view_newest(answers), json_object_get(first, "members")};
+        struct status status = {.first = first,
+                                .newest = view_newest(answers),
+                                .members = json_object_get(first, "members")};
         if (ctl->node == NULL) {
             status.members = view_merge(answers);
             json_set(first, "members_asked", status.members);
         }
+        describe_health(ctl, &status);
         print_status(ctl, &status);
         exit_status = (ctl->given & OWN(KEY_CHECK)) != 0 ? check_health(ctl, &status) : EXIT_OK;
+        buf_free(&status.health);
         json_decref(answers);
         json_decref(first);
     }

@@ -21,6 +21,7 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->store = store;
     apply->registry = store_registry(store);
     apply->shards = store_shards(store);
+    apply->last_seq = options == NULL || options->last_seq == 0 ? UINT64_MAX : options->last_seq;
     apply->cache = cache_open(cache_bytes == 0 ? CACHE_BYTES_DEFAULT : cache_bytes);
     apply->applied = *store_applied(store);
     apply->fronts = mem_zalloc(QUEUE_FRONTS * sizeof apply->fronts[0]);
@@ -285,6 +286,12 @@ is_store_current(const struct apply *apply)
     return apply->applied.index == store_applied(apply->store)->index;
 }
 
+static bool
+has_last_event(const struct apply *apply)
+{
+    return apply->applied.seq >= apply->last_seq;
+}
+
 static void
 move_applied(struct apply *apply, uint64_t index, uint64_t term)
 {
@@ -317,13 +324,13 @@ apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes e
     }
     apply->applied.entry_index = index;
     trail_begin(apply, index);
-    results_out->commands_count = header->count;
     results_out->commands = arena_alloc(arena, header->count * sizeof results_out->commands[0]);
-    for (uint32_t i = 0; i < header->count; i++) {
+    for (uint32_t i = 0; i < header->count && !has_last_event(apply); i++) {
         expect_next_orders(apply, prepared, i, header->count);
         command_execute(apply, i, &prepared[i], &results_out->commands[i]);
+        results_out->commands_count++;
     }
-    if (apply->removes) {
+    if (apply->removes && !has_last_event(apply)) {
         keep_remove(apply, prepared, header->count);
     }
     trail_end(apply);

@@ -63,8 +63,13 @@ digest_restart(struct apply *apply, uint32_t shard)
 }
 
 struct digest
+apply_digest_at(const struct applied_point *point, uint32_t shards)
+{
+    return hash_digest(point->digest, bytes_make(point->shards, shards * sizeof point->shards[0]));
+}
+
+struct digest
 apply_digest(const struct apply *apply)
 {
-    size_t size = apply->shards * sizeof apply->applied.shards[0];
-    return hash_digest(apply->applied.digest, bytes_make(apply->applied.shards, size));
+    return apply_digest_at(&apply->applied, apply->shards);
 }

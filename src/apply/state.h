@@ -171,6 +171,7 @@ struct apply {
     struct store *store;
     struct registry *registry;
     uint32_t shards;
+    uint64_t last_seq; /* See struct apply_options. UINT64_MAX if there is no such limit. */
     struct cache *cache;
     struct applied_point applied; /* Includes the executed commands of the current entry. */
     struct apply_counters counters;

@@ -335,6 +335,25 @@ series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, ch
     return true;
 }
 
+static uint64_t
+closer_epoch(uint64_t epoch, uint64_t next, uint64_t other)
+{
+    return other > epoch && (next == 0 || other < next) ? other : next;
+}
+
+uint64_t
+series_next_epoch(const struct series *series, uint64_t epoch)
+{
+    uint64_t next = 0;
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        next = closer_epoch(epoch, next, series->states[i].manifest.epoch);
+    }
+    for (uint32_t i = 0; i < series->segments_count; i++) {
+        next = closer_epoch(epoch, next, series->segments[i].epoch);
+    }
+    return next;
+}
+
 uint64_t
 series_log_size(const struct series *series)
 {

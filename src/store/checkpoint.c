@@ -25,6 +25,7 @@
 #define HALF_MADE "new.tmp"
 #define FLUSHED "flushed.tmp"
 #define STOPPED "stopped.tmp"
+#define COPY "copy"
 
 void
 checkpoint_path(char path[CHECKPOINT_PATH_MAX], const char *directory, const char *name)
@@ -199,4 +200,30 @@ store_checkpoint_for(struct store *store, enum store_receiver receiver,
     files_applied(path, store->shards, applied_out);
     QO_ASSERT(applied_out->index >= index_before);
     (void)snprintf(path_out, QO_PATH_MAX + 1, "%s", path);
+}
+
+struct store *
+store_open_copy(struct store *store, const char *cluster_id)
+{
+    char directory[CHECKPOINT_PATH_MAX], database[CHECKPOINT_PATH_MAX];
+    struct store_options options = {.directory = directory, .shards = store->shards};
+    (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", cluster_id);
+    checkpoint_path(directory, store->directory, COPY);
+    checkpoint_path(database, directory, STORE_DATABASE);
+    directory_make(directory);
+    rocks_checkpoint(store->rocks, database);
+    return store_open(&options);
+}
+
+void
+store_remove_copy(struct store *copy)
+{
+    char directory[CHECKPOINT_PATH_MAX], path[CHECKPOINT_PATH_MAX];
+    (void)snprintf(directory, sizeof directory, "%s", copy->directory);
+    store_close(copy);
+    checkpoint_path(path, directory, STORE_DATABASE);
+    directory_remove(path);
+    checkpoint_path(path, directory, CHECKPOINTS);
+    directory_remove(path);
+    directory_remove(directory);
 }

@@ -450,11 +450,14 @@ wire_put_transfer(struct buf *buf, struct bytes leader, uint64_t id)
 /* -- Backups -- */
 
 void
-wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq)
+wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq, uint32_t epoch,
+                      struct bytes digest)
 {
-    wire_put_map(buf, 2);
+    wire_put_map(buf, 4);
     put_natural(buf, "index", index);
     put_natural(buf, "seq", seq);
+    put_natural(buf, "epoch", epoch);
+    put_text(buf, "digest", digest);
 }
 
 void

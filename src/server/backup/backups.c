@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "apply/apply.h"
 #include "backup/journal.h"
 #include "common/assert.h"
 #include "common/log.h"
@@ -271,9 +272,13 @@ read_log(struct node *node, struct request *request, const struct wire_request *
 static void
 read_point(struct reading *reading)
 {
+    const struct applied_point *point = store_view_applied(reading->view);
+    const struct digest digest = apply_digest_at(point, store_shards(reading->store));
+    char hex[2 * sizeof digest + 1];
+    hash_hex(bytes_make(&digest, sizeof digest), hex);
     wire_put_result(reading->out, reading->wire->msgid);
-    wire_put_backup_point(reading->out, store_view_applied(reading->view)->entry_index,
-                          reading->applied_seq);
+    wire_put_backup_point(reading->out, point->entry_index, point->seq, point->epoch,
+                          bytes_text(hex));
 }
 
 HANDLER(WIRE_BACKUP_POINT) = {.read = read_point};

@@ -8,15 +8,11 @@
 #include <string.h>
 
 #include "apply/apply.h"
+#include "backup/digest_file.h"
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/moment.h"
-
-/* A restore with --until may have to stop in the middle of an entry, at the requested event. So
- * once that event is fewer than NEAR_EVENTS events ahead, entries are executed one command at a
- * time. Before that, they are executed as a whole. This cannot overshoot, because no entry produces
- * NEAR_EVENTS events. */
-enum { NEAR_EVENTS = 100000 };
+#include "store/files.h"
 
 /* In --until, a number below this one is the seq of an event. Any other number is a time in
  * microseconds since 1970; as a time, TIMES_BEGIN is in 1973. */
@@ -46,139 +42,185 @@ restore_until_read(const char *text, struct restore_until *until)
     return true;
 }
 
+/* Limits the work of look_ahead(). `backup follow` records a digest about every second, but has
+ * none for the time in which it was not running, or was of an earlier release. */
+enum { LOOK_AHEAD_ENTRIES_MAX = 100000 };
+
+enum fault { FAULT_NONE, FAULT_DAMAGED, FAULT_OTHER_DIGEST };
+
 struct execution {
-    struct apply *apply;
+    const struct series *series;
     struct restore_until until;
-    /* The index under which the last entry was executed. When an entry is split into single
-     * commands, each of them needs its own index, so this index may be higher than in the original
-     * log. That is allowed, since the restored cluster has a new log. */
-    uint64_t index;
-    struct arena results, commands;
-    struct buf one; /* An entry with one command. */
-    bool damaged;
+    struct store *store;
+    struct apply *apply;
+    struct arena results;
+    uint64_t epoch; /* That of the snapshot. */
+    uint64_t index; /* The last entry that was executed, or was one of Raft's own. */
+    /* The cluster's digests after the entries that follow `index`. */
+    const struct digest_record *digests;
+    size_t digests_count;
+    uint64_t confirmed_seq; /* The events up to this one are known to be the cluster's. */
+    bool has_looked_ahead;
+    enum fault fault;
 };
 
-static void
-execute_step(struct execution *execution, uint64_t index, uint64_t term, struct bytes entry)
+static bool execute_entry(void *context, const struct journal_entry *entry);
+
+static uint64_t
+last_seq(const struct execution *execution)
 {
-    struct apply_results results;
-    execution->index = index > execution->index ? index : execution->index + 1;
-    arena_reset(&execution->results);
-    apply_execute(execution->apply, execution->index, term, entry, &execution->results, &results);
-    apply_commit(execution->apply);
-    QO_POST(apply_applied(execution->apply)->index == execution->index);
+    return store_applied(execution->store)->seq;
 }
 
 static bool
 has_event(const struct execution *execution)
 {
-    return execution->until.seq > 0 && apply_applied(execution->apply)->seq >= execution->until.seq;
+    return execution->until.seq > 0 && last_seq(execution) >= execution->until.seq;
+}
+
+/* Executes the entries up to `until`. Returns false if the log is incomplete before that. */
+static bool
+execute_entries(struct execution *execution, char *why_out)
+{
+    const struct apply_options options = {.last_seq = execution->until.seq};
+    execution->apply = apply_open(execution->store, &options);
+    bool is_complete = has_event(execution) ||
+                       series_walk(execution->series, execution->epoch, execution->index + 1,
+                                   execute_entry, execution, why_out);
+    apply_close(execution->apply);
+    arena_free(&execution->results);
+    return is_complete;
 }
 
 static bool
-is_removal(const struct command *command)
+can_look_ahead(const struct execution *execution)
 {
-    return command->kind == COMMAND_KEEP && command->keep->action == KEEP_REMOVE;
+    return execution->fault == FAULT_NONE && !execution->has_looked_ahead &&
+           execution->digests_count > 0 &&
+           execution->digests->index - execution->index <= LOOK_AHEAD_ENTRIES_MAX;
 }
 
-/* Reports whether the commands have the same results when each is in an entry of its own.
- * Forgetting and removing both skip orders that the same entry has changed (apply/forget.c,
- * apply/keep.c). A removal affects only ended orders, so only an amendment matters to it. */
-static bool
-can_split(struct execution *execution, const struct entry_header *header, struct cursor commands)
-{
-    struct command command;
-    bool forgets = false, removes = false, amends = false;
-    arena_reset(&execution->commands);
-    for (uint32_t i = 0; i < header->count; i++) {
-        if (!entry_next(&commands, &execution->commands, &command)) {
-            return true; /* execute_commands() reports the damage. */
-        }
-        forgets = forgets || command.kind == COMMAND_FORGET ||
-                  (command.kind == COMMAND_KEEP && command.keep->action == KEEP_FORGET);
-        removes = removes || is_removal(&command);
-        for (uint32_t at = 0; at < command.operations_count; at++) {
-            amends = amends || command.operations[at].kind == OPERATION_AMEND;
-        }
-    }
-    return !forgets && !(removes && amends);
-}
-
-/* Executes commands of an entry one by one, until the requested event exists. If `removals` is set,
- * executes only the removals; otherwise only the other commands. */
+/* Compares the next digest although it is after the end of the restore, by executing the entries up
+ * to there on a copy of the store. If one of them is missing or damaged, the events stay
+ * unconfirmed. */
 static void
-execute_commands(struct execution *execution, const struct journal_entry *entry,
-                 const struct entry_header *header, struct cursor commands, bool removals)
+look_ahead(struct execution *execution)
 {
-    struct entry_header alone = *header;
-    struct command command;
-    alone.count = 1;
-    arena_reset(&execution->commands);
-    for (uint32_t i = 0; i < header->count && !has_event(execution); i++) {
-        if (!entry_next(&commands, &execution->commands, &command)) {
-            execution->damaged = true;
-            return;
-        }
-        if (is_removal(&command) == removals) {
-            entry_begin(&execution->one);
-            entry_add(&execution->one, &command);
-            entry_end(&execution->one, &alone);
-            execute_step(execution, entry->index, entry->term, buf_bytes(&execution->one));
-        }
+    char ignored[ARCHIVE_WHY_MAX];
+    struct execution ahead = {
+        .series = execution->series,
+        .until = {.index = execution->digests->index},
+        .store = store_open_copy(execution->store, execution->series->cluster_id),
+        .epoch = execution->epoch,
+        .index = execution->index,
+        .digests = execution->digests,
+        .digests_count = 1,
+        .confirmed_seq = execution->confirmed_seq,
+    };
+    (void)execute_entries(&ahead, ignored);
+    store_remove_copy(ahead.store);
+    execution->has_looked_ahead = true;
+    execution->confirmed_seq = ahead.confirmed_seq;
+    if (ahead.fault == FAULT_OTHER_DIGEST) {
+        execution->fault = FAULT_OTHER_DIGEST;
     }
+}
+
+/* Compares the state with the cluster's, if the backup has the digest after the last entry. */
+static void
+compare_digest(struct execution *execution)
+{
+    if (execution->digests_count == 0 || execution->digests->index != execution->index) {
+        return;
+    }
+    struct digest own = apply_digest(execution->apply);
+    if (memcmp(&own, &execution->digests->digest, sizeof own) != 0) {
+        execution->fault = FAULT_OTHER_DIGEST;
+        return;
+    }
+    execution->confirmed_seq = last_seq(execution);
+    execution->digests++;
+    execution->digests_count--;
+}
+
+static void
+execute_commands(struct execution *execution, const struct journal_entry *entry)
+{
+    struct apply_results results;
+    /* The entry with the requested event may be executed only in part, and then has another digest.
+     * So the look-ahead must begin before that entry. */
+    if (execution->until.seq > 0 && can_look_ahead(execution) &&
+        execution->digests->seq >= execution->until.seq) {
+        look_ahead(execution);
+    }
+    arena_reset(&execution->results);
+    apply_execute(execution->apply, entry->index, entry->term, entry->bytes, &execution->results,
+                  &results);
+    apply_commit(execution->apply);
 }
 
 static bool
 execute_entry(void *context, const struct journal_entry *entry)
 {
     struct execution *execution = context;
-    struct entry_header header;
+    const struct restore_until *until = &execution->until;
+    struct entry_header header = {0};
     struct cursor commands;
-    uint64_t seq = apply_applied(execution->apply)->seq;
-    if (entry->bytes.data == NULL) {
-        return true; /* One of Raft's own entries. */
-    }
-    if (!entry_open(entry->bytes, &header, &commands)) {
-        execution->damaged = true;
+    bool has_commands = entry->bytes.data != NULL; /* Raft's own entries have none. */
+    if (until->index > 0 && entry->index > until->index) {
         return false;
     }
-    if (execution->until.index > 0 && entry->index > execution->until.index) {
+    if (has_commands && !entry_open(entry->bytes, &header, &commands)) {
+        execution->fault = FAULT_DAMAGED;
         return false;
     }
-    if (execution->until.time > 0 && header.time > execution->until.time) {
+    if (until->time > 0 && header.time > until->time) {
         return false;
     }
-    if (execution->until.seq > 0 && seq + NEAR_EVENTS > execution->until.seq &&
-        can_split(execution, &header, commands)) {
-        /* A removal takes effect at the end of its entry, wherever it is listed (apply/keep.c). */
-        execute_commands(execution, entry, &header, commands, false);
-        execute_commands(execution, entry, &header, commands, true);
-    } else {
-        execute_step(execution, entry->index, entry->term, entry->bytes);
+    if (has_commands) {
+        execute_commands(execution, entry);
     }
-    return !execution->damaged && !has_event(execution);
+    execution->index = entry->index;
+    if (has_event(execution) || execution->fault != FAULT_NONE) {
+        return false;
+    }
+    compare_digest(execution);
+    return execution->fault == FAULT_NONE;
+}
+
+static bool
+check_fault(const struct execution *execution, char *why_out)
+{
+    const char *directory = execution->series->directory;
+    if (execution->fault == FAULT_DAMAGED) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "%.400s has an entry that cannot be executed",
+                       directory);
+    } else if (execution->fault == FAULT_OTHER_DIGEST) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "the log in %.400s does not give the results that the cluster had at entry "
+                       "%" PRIu64 ": restore with the release that the cluster ran",
+                       directory, execution->digests->index);
+    }
+    return execution->fault == FAULT_NONE;
 }
 
 /* Returns whether the log reaches the requested event, entry or time. */
 static bool
-check_reached(const struct execution *execution, const struct series *series, char *why_out)
+check_reached(const struct execution *execution, char *why_out)
 {
     char time[MOMENT_TEXT_SIZE];
-    const struct applied_point *point = apply_applied(execution->apply);
-    int64_t last = series->time > point->time ? series->time : point->time;
+    const struct applied_point *point = store_applied(execution->store);
+    int64_t last = execution->series->time > point->time ? execution->series->time : point->time;
     moment_to_text(last, time);
-    if (execution->damaged) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "%.400s has an entry that cannot be executed",
-                       series->directory);
-    } else if (point->seq < execution->until.seq) {
+    if (point->seq < execution->until.seq) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "the backup ends with event %" PRIu64 ": omit --until to restore all of it",
                        point->seq);
-    } else if (point->index < execution->until.index) {
+    } else if (execution->index < execution->until.index) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "the backup ends with log entry %" PRIu64
                        ", and the other members have more: use a newer copy of the backup",
-                       point->index);
+                       execution->index);
     } else if (execution->until.time > last) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "the backup ends at %s: omit --until to restore all of it", time);
@@ -189,12 +231,13 @@ check_reached(const struct execution *execution, const struct series *series, ch
 }
 
 /* Adds a hint to the error message: the value of --until that restores everything before the
- * damage, the gap in the log, or the next epoch. */
+ * fault, the gap in the log, or the next epoch. */
 static void
 append_last_event(const struct execution *execution, char *why_out)
 {
     size_t size = strlen(why_out);
-    uint64_t seq = apply_applied(execution->apply)->seq;
+    uint64_t seq =
+        execution->fault == FAULT_OTHER_DIGEST ? execution->confirmed_seq : last_seq(execution);
     if (seq > 0) {
         (void)snprintf(why_out + size, ARCHIVE_WHY_MAX - size,
                        ". `--until %" PRIu64 "` restores everything before that", seq);
@@ -203,24 +246,35 @@ append_last_event(const struct execution *execution, char *why_out)
 
 bool
 execute_log(struct store *store, const struct series *series, struct restore_until until,
-            char *why_out)
+            uint64_t *confirmed_seq_out, char *why_out)
 {
-    struct execution execution = {.until = until, .index = store_applied(store)->index};
-    execution.apply = apply_open(store, NULL);
-    uint64_t epoch = store_applied(store)->epoch;
-    bool right = has_event(&execution) || series_walk(series, epoch, execution.index + 1,
-                                                      execute_entry, &execution, why_out);
+    const struct applied_point *point = store_applied(store);
+    struct buf digests = {0};
+    digest_file_read(series, point->epoch, point->index + 1, &digests);
+    struct execution execution = {
+        .series = series,
+        .until = until,
+        .store = store,
+        .epoch = point->epoch,
+        .index = point->index,
+        .digests = (const struct digest_record *)(const void *)digests.data,
+        .digests_count = digests.size / sizeof(struct digest_record),
+        .confirmed_seq = point->seq,
+    };
+    bool right = execute_entries(&execution, why_out);
+    if (right && last_seq(&execution) > execution.confirmed_seq && can_look_ahead(&execution)) {
+        look_ahead(&execution);
+    }
+    right = right && check_fault(&execution, why_out);
     if (right && until.seq == 0 && until.index == 0) {
         /* An event or an entry is a position in this epoch. A time, or the end, may be later. */
-        right = series_check_epoch(series, epoch, until.time, why_out);
+        right = series_check_epoch(series, execution.epoch, until.time, why_out);
     }
     if (!right) {
         append_last_event(&execution, why_out);
     }
-    right = right && check_reached(&execution, series, why_out);
-    apply_close(execution.apply);
-    arena_free(&execution.results);
-    arena_free(&execution.commands);
-    buf_free(&execution.one);
+    right = right && check_reached(&execution, why_out);
+    *confirmed_seq_out = execution.confirmed_seq;
+    buf_free(&digests);
     return right;
 }

@@ -2,11 +2,13 @@
  * execute: during a restore, executes the log entries that follow the backup's snapshot. It can
  * stop at a requested event, log entry or time.
  *
- * Normally an entry is executed as a whole, as in the original cluster. But shortly before the
- * requested event, each command of an entry is executed on its own, so that the restored state can
- * end between two commands. This is correct because each command succeeds or fails as a whole,
- * independently of the others in its entry. The exceptions are commands that forget or remove
- * orders: if their results can depend on the rest of the entry, it is not split. Thread: main.
+ * A restore must give a prefix of the cluster's events. Results can depend on the boundaries and
+ * indexes of entries, so each entry is executed exactly as it is in the log, and the last one only
+ * ends early (`last_seq` in struct apply_options). The results are also compared with the digests
+ * that the cluster reported (backup/digest_file.h), up to the first one that covers all restored
+ * events.
+ *
+ * Thread: main.
  */
 #ifndef SERVER_BACKUP_EXECUTE_H
 #define SERVER_BACKUP_EXECUTE_H
@@ -26,8 +28,10 @@ struct restore_until {
 bool restore_until_read(const char *text, struct restore_until *until_out);
 
 /* Executes the entries of the backup directory (backup/series.h) that follow the state of `store`.
- * On failure returns false and writes the reason to `why_out` (ARCHIVE_WHY_MAX bytes). */
+ * `confirmed_seq_out` gets the last event that the snapshot or a digest confirms, which may be
+ * after the restored ones. On failure returns false and writes the reason to `why_out`
+ * (ARCHIVE_WHY_MAX bytes). */
 bool execute_log(struct store *store, const struct series *series, struct restore_until until,
-                 char *why_out);
+                 uint64_t *confirmed_seq_out, char *why_out);
 
 #endif

@@ -10,6 +10,7 @@
 #include "backup/archive.h"
 #include "common/assert.h"
 #include "common/moment.h"
+#include "next_steps.h"
 #include "store/files.h"
 #include "store/principals.h"
 #include "store/store.h"
@@ -34,6 +35,8 @@ struct restore {
     char name[STORE_FILE_NAME_MAX + 1]; /* The file that is being written. */
     uint64_t offset;
     struct applied_point point; /* The restored state. */
+    uint64_t confirmed_seq;     /* See execute_log(). */
+    struct next_steps next_steps;
     char *why;
 };
 
@@ -121,9 +124,11 @@ restore_state(struct restore *restore)
     const struct applied_point *point = store_applied(store);
     bool right = point->index == manifest->index && point->seq == manifest->seq &&
                  memcmp(&point->digest, &manifest->digest, sizeof point->digest) == 0;
-    right = right ? execute_log(store, &restore->series, restore->until, restore->why)
+    right = right ? execute_log(store, &restore->series, restore->until, &restore->confirmed_seq,
+                                restore->why)
                   : fail_restore(restore, "the state in the backup does not match its manifest");
     restore->point = *point;
+    next_steps_read(store, &restore->next_steps);
     if (restore->options->drop_tokens) {
         store_drop_tokens(store); /* store_adopt() writes this to the disk. */
     }
@@ -244,16 +249,31 @@ print_summary(const struct restore *restore)
     const struct consensus_identity *identity = &restore->identity;
     moment_to_text(restore->point.time, time);
     (void)printf("%s is member %" PRIu32 " of cluster %s, with everything up to event %" PRIu64
-                 " of %s.\n%sStart it with\n"
-                 "  quorderd --data %s\n"
-                 "The cluster has a new epoch: consumers with a position of the old one get "
-                 "`position_lost`.\n",
+                 " of %s.\n",
                  restore->options->directory, identity->node_id, identity->cluster_id,
-                 restore->point.seq, time,
-                 identity->members_count > 1
-                     ? "Restore the other members from the same backup, each on its host. "
-                     : "",
-                 restore->options->directory);
+                 restore->point.seq, time);
+    if (restore->confirmed_seq < restore->point.seq) {
+        (void)printf("The events after %" PRIu64 " were computed from the log, and the backup has "
+                     "no digest of the cluster to compare them with.\n",
+                     restore->confirmed_seq);
+    }
+}
+
+/* After a restore or a recovery, a cluster uses seqs and indexes again for other events and
+ * entries. Prints which history --until has selected, if the directory also has a later one. */
+static void
+print_later_epoch(const struct restore *restore)
+{
+    char time[MOMENT_TEXT_SIZE];
+    uint64_t later = series_next_epoch(&restore->series, restore->point.epoch);
+    if (later == 0 || restore->until.time > 0) {
+        return;
+    }
+    moment_to_text((int64_t)later * 1000000, time);
+    (void)printf("These are the events from before %s, when the cluster was restored or recovered. "
+                 "Since then, the same numbers can belong to other events: select those with a "
+                 "time.\n",
+                 time);
 }
 
 /* Explains why events after --until were restored: one command can have several events, which are
@@ -348,8 +368,11 @@ restore_member(const struct restore_options *options, char *why_out)
     if (restored) {
         print_summary(&restore);
         print_later_events(&restore);
+        print_later_epoch(&restore);
         record_end(&restore);
+        next_steps_print(&restore.next_steps, options->directory, options->identity.members_count);
     }
+    next_steps_free(&restore.next_steps);
     series_close(&restore.series);
     return restored;
 }

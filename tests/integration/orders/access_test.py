@@ -569,9 +569,10 @@ class Access(quorder.Test):
         for number, (words, error) in enumerate((((), None), (("--drop-tokens",), 102)), 11):
             address = f"127.0.0.1:{self.cluster.base + number}"
             data = self.cluster.directory / f"restored-{number}"
-            subprocess.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1", "--cluster",
-                            "again", f"--member=1={address}", *words], check=True, capture_output=True,
-                           timeout=quorder.HANG)
+            done = subprocess.run([QUORDERD, "restore", "--from", backup, "--data", data, "--id", "1",
+                                   "--cluster", "again", f"--member=1={address}", *words], check=True,
+                                  capture_output=True, text=True, timeout=quorder.HANG)
+            self.assertIn(f"quorderd --data {data} --secret-file FILE\n", done.stdout)
             refused = subprocess.run([QUORDERD, "--data", data], capture_output=True, timeout=quorder.HANG,
                                      check=False)
             self.assertEqual(refused.returncode, 10, "access control needs a secret")

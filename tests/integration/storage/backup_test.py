@@ -214,6 +214,34 @@ class Backups(WithBackups):
         os.truncate(result["file"], 9999)
         self.assertNotIn("intact", self.ctl("backup", "verify", str(directory), status=1).stdout)
 
+    def test_missing_directory_is_created(self):
+        for name in "nightly", "with.dot/":
+            path = f"{self.cluster.directory}/{name}"
+            self.assertIn("created the directory", self.ctl("backup", "create", path).stderr)
+            self.ctl("backup", "create", path)
+            self.assertEqual(len(list(pathlib.Path(path).glob("*.tar"))), 2)
+        self.ctl("backup", "create", f"{self.cluster.directory}/not/mounted", status=1)
+        self.ctl("backup", "create", "--force", f"{self.cluster.directory}/plain")
+        self.assertTrue((self.cluster.directory / "plain").is_file())
+
+    def test_stopped_consumers_are_reported(self):
+        path = self.cluster.directory / "consumers.tar"
+        for name in "erp", "mail", "old":
+            self.ctl("consumer", "put", name)
+            self.addCleanup(self.ctl, "consumer", "remove", name)
+        self.ctl("consumer", "stop", "old")
+        self.ctl("backup", "create", str(path))
+        restored = NewCluster(self.cluster, path, 1)
+        with restored as client:
+            self.assertEqual(re.findall(r"quorderctl consumer start (.*)", restored.outputs[0]), ["erp", "mail"])
+            self.assertNotIn("--secret-file", restored.outputs[0])
+            check = ("-e", client.addresses[0], "cluster", "status", "--check")
+            quorder.eventually(lambda: re.search(r"stopped since a restore.*: erp, mail\n", self.ctl(*check).stdout))
+            client.call("consumer.start", name="erp")
+            quorder.eventually(lambda: self.ctl(*check, "-o", "json").stderr.endswith(": mail.\n"))
+            client.call("consumer.start", name="mail")
+            self.assertNotIn("stopped", self.ctl(*check).stdout)
+
     def test_unreadable_directory_is_an_error(self):
         directory = self.cluster.directory / "closed"
         directory.mkdir(mode=0)
@@ -501,14 +529,17 @@ class Follows(WithBackups):
         self.addCleanup(follower.kill)
         return follower
 
-    def restored_seq(self, *words, directory=None):
-        """Restores the directory and returns the number of the last event, or 0 if that failed."""
+    def restore(self, *words, directory=None):
         data = self.cluster.directory / "tried"
         result = subprocess.run([QUORDERD, "restore", "--from", directory or self.directory, "--data",
                                  data, "--id", "1", "--member=1=127.0.0.1:7999", *words],
                                 capture_output=True, text=True, timeout=quorder.HANG, check=False)
         shutil.rmtree(data, ignore_errors=True)
-        found = re.search(r"up to event (\d+) of", result.stdout)
+        return result
+
+    def restored_seq(self, *words, directory=None):
+        """Restores the directory and returns the number of the last event, or 0 if that failed."""
+        found = re.search(r"up to event (\d+) of", self.restore(*words, directory=directory).stdout)
         return int(found.group(1)) if found else 0
 
     @staticmethod
@@ -618,6 +649,25 @@ class Follows(WithBackups):
         self.assertEqual(self.restored_seq(), 0)
         self.assertEqual(self.restored_seq("--until", self.followed_until(self.directory)), 0)
         self.assertEqual(self.restored_seq("--until", str(last["seq"])), last["seq"])
+        self.assertIn("when the cluster was restored", self.restore("--until", str(last["seq"])).stdout)
+
+    def test_digests_of_the_cluster_confirm_the_events(self):
+        follower = self.follow()
+        quorder.eventually(lambda: list(self.directory.glob("*.tar")), what="the first backup file")
+        with self.cluster.client() as client:
+            results = client.call("order.batch", atomic=False, operations=[
+                {"op": "create", "id": f"confirmed-{n}", "machine": "toggle"} for n in range(3)])["results"]
+        until = ("--until", str(results[1]["receipt"]["seq"]))
+
+        def is_confirmed():
+            output = self.restore(*until).stdout
+            return f"up to event {until[1]} of" in output and "no digest" not in output
+        quorder.eventually(is_confirmed, what="a digest after the events")
+        follower.kill()
+        follower.wait()
+        (digests,) = self.directory.glob("*.digests")
+        digests.write_bytes(bytes(byte ^ 1 for byte in digests.read_bytes()))
+        self.assertIn("no digest", self.restore(*until).stdout)
 
     def restore_one_of_two(self, n):
         """Restores member n of a cluster with two members. Returns the last event and the output."""

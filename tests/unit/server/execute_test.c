@@ -1,6 +1,6 @@
 /*
- * Goal: a restore with `--until SEQ` produces the same events as the original cluster, although the
- *     restore splits log entries into single commands.
+ * Goal: a restore with `--until SEQ` produces the same events as the original cluster, also if it
+ *     ends in the middle of a log entry.
  * Method: entries whose commands depend on each other are executed on a real store.
  */
 #include "support/test.h"
@@ -39,6 +39,7 @@ restore_entry(struct world *world, struct operation operation, const struct comm
     struct series series;
     struct buf log = {0};
     char why[ARCHIVE_WHY_MAX];
+    uint64_t confirmed_seq;
     world_open(world, 0);
     assert_true(world_outcome(world, &raise)->changed);
     assert_true(world_define(world, job)->changed);
@@ -62,7 +63,8 @@ restore_entry(struct world *world, struct operation operation, const struct comm
     apply_close(world->apply);
     /* The result is ignored. If `until` is beyond the last event, execute_log() reports an error,
      * but has still executed the whole log. */
-    (void)execute_log(world->store, &series, (struct restore_until){.seq = until}, why);
+    (void)execute_log(world->store, &series, (struct restore_until){.seq = until}, &confirmed_seq,
+                      why);
     world->apply = apply_open(world->store, &(struct apply_options){.cache_bytes = 1024 * 1024});
     series_close(&series);
 }

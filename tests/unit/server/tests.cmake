@@ -18,6 +18,7 @@ target_include_directories(server_own_address_test PRIVATE "${PROJECT_SOURCE_DIR
 qo_unit_test(server/readers LINKS ${node})
 qo_unit_test(server/reads LINKS ${node})
 qo_unit_test(server/resource_sums LINKS ${node})
+qo_unit_test(server/restore_history LINKS qo_backup qo_consumers ${node})
 qo_unit_test(server/sessions LINKS ${node})
 
 # The test replaces connections.

@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/digest_file.h"
 #include "backup/keep.h"
 #include "backup/series.h"
 #include "calls.h"
@@ -55,6 +56,8 @@ struct follow {
      * hold that --hold names. A hold keeps the cluster from removing the events after its
      * position. */
     uint64_t point_seq, held_seq;
+    /* The cluster's digest at `point`. Its index is 0 if it is unknown, or has been written. */
+    struct digest_record digest;
     /* Everything acknowledged before `complete_us` is in the backup. Everything acknowledged before
      * `durable_us` is also durable there. Both are wall-clock times, like `point_us`. */
     int64_t complete_us, durable_us;
@@ -118,6 +121,21 @@ request_log(struct follow *follow, bool *is_deleted_out)
     return result;
 }
 
+/* Returns the digest in a result of backup.point. Returns zeros if the result is from another
+ * epoch, or from a release before 0.3.0, which sends neither epoch nor digest. */
+static struct digest_record
+read_digest(const struct qo_result *result, uint64_t epoch)
+{
+    struct digest_record record = {.index = (uint64_t)integer_of_key(result, "index"),
+                                   .seq = (uint64_t)integer_of_key(result, "seq")};
+    json_t *hex = json_of_key(result, "digest");
+    bool is_valid = (uint64_t)integer_of_key(result, "epoch") == epoch && json_is_string(hex) &&
+                    hash_from_hex(bytes_text(json_string_value(hex)), record.digest.bytes,
+                                  sizeof record.digest.bytes);
+    json_decref(hex);
+    return is_valid ? record : (struct digest_record){0};
+}
+
 /* Asks the leader for the last acknowledged entry, because other nodes may not know it yet. */
 static void
 update_point(struct follow *follow)
@@ -128,7 +146,11 @@ update_point(struct follow *follow)
     struct qo_result *result = qo_call(follow->ctl->client, request);
     qo_request_free(request);
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {
-        follow->point = (uint64_t)integer_of_key(result, "index");
+        uint64_t point = (uint64_t)integer_of_key(result, "index");
+        if (point != follow->point) {
+            follow->digest = read_digest(result, follow->segment.epoch);
+        }
+        follow->point = point;
         follow->point_seq = (uint64_t)integer_of_key(result, "seq");
         follow->point_us = now_us;
     }
@@ -204,6 +226,7 @@ start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
     follow->updated_us = 0;
     follow->point = 0;
     follow->point_us = 0;
+    follow->digest.index = 0;
     return true;
 }
 
@@ -254,6 +277,12 @@ mark_segment(struct follow *follow)
         return false;
     }
     follow->durable_us = follow->complete_us;
+    if (has_point && follow->digest.index != 0) {
+        if (!digest_file_append(segment, &follow->digest)) {
+            return false;
+        }
+        follow->digest.index = 0;
+    }
     if (segment->size >= SEGMENT_BYTES && !segment_end(segment)) {
         return false;
     }

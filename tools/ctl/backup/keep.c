@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "backup/digest_file.h"
 #include "common/assert.h"
 #include "common/clock.h"
 
@@ -201,6 +202,7 @@ remove_obsolete(const struct keep *keep, const struct series *series)
         if (segment->last != 0 &&
             (segment->epoch < oldest->epoch ||
              (segment->epoch == oldest->epoch && segment->last <= oldest->index))) {
+            digest_file_remove(series, segment);
             remove_file(series, segment->name);
         }
     }

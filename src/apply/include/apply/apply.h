@@ -30,6 +30,9 @@ struct apply;
 
 struct apply_options {
     uint64_t cache_bytes; /* Size limit of the cache of orders. 0 selects 256 MiB. */
+    /* For a restore. If it is not 0, the entry that creates this event ends after the command that
+     * creates it. Commands cannot see later ones, so the results up to there are the usual ones. */
+    uint64_t last_seq;
 };
 
 /* Describes an accepted operation. The client receives it as the result. */
@@ -246,6 +249,8 @@ const struct applied_point *apply_applied(const struct apply *apply);
 /* Returns a hash over the outcomes of all commands and over all events. Members compare it to
  * detect that their states differ. Thread: state. */
 struct digest apply_digest(const struct apply *apply);
+/* Returns the same hash for an applied point of a store. Thread: any. */
+struct digest apply_digest_at(const struct applied_point *point, uint32_t shards);
 
 struct apply_counters {
     uint64_t entries, commands, operations, events, refusals, repeats, timers_fired, timers_void;

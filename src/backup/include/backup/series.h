@@ -5,6 +5,7 @@
  *   *.tar                              saved states of the store (archive.h)
  *   CLUSTER.EPOCH.FIRST-LAST.log       entries of the log, by first and last index (journal.h)
  *   CLUSTER.EPOCH.FIRST.log            the growing segment, to which new entries are appended
+ *   CLUSTER.EPOCH.FIRST.digests        the cluster's digests after some entries (digest_file.h)
  *   CLUSTER.followed                   the mark, which names the last durable entry:
  *                                      `EPOCH INDEX TIME CHECKSUM`
  *
@@ -67,6 +68,8 @@ bool series_walk(const struct series *series, uint64_t epoch, uint64_t index, se
 /* Returns false if the directory has a segment of an epoch after `epoch` that had begun at `time`,
  * or at any time if that is 0. A restore that starts from a state of `epoch` cannot reach it. */
 bool series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, char *why_out);
+/* Returns the first epoch after `epoch` of which the directory has a state or a segment, or 0. */
+uint64_t series_next_epoch(const struct series *series, uint64_t epoch);
 /* Returns the size of all segments in bytes. */
 uint64_t series_log_size(const struct series *series);
 /* Reads all entries, and checks that none is missing after the last state, and that no later epoch

@@ -35,6 +35,12 @@ enum store_receiver { STORE_FOR_MEMBER, STORE_FOR_BACKUP };
 void store_checkpoint_for(struct store *store, enum store_receiver receiver,
                           struct applied_point *applied_out, char *path_out);
 
+/* Opens a second store with the committed state of the first one, in a directory below it. The two
+ * share their old files, so the copy is fast and needs little space. A store has at most one copy.
+ * store_remove_copy() closes the copy and removes its files. */
+struct store *store_open_copy(struct store *store, const char *cluster_id);
+void store_remove_copy(struct store *copy);
+
 /* Lists the files in a directory. Returns their number, or UINT32_MAX if it cannot be read. The
  * caller frees the list. */
 uint32_t files_list(const char *directory, struct store_file **files_out);

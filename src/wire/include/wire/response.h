@@ -50,7 +50,8 @@ void wire_put_warning(struct buf *buf, uint32_t line, uint32_t column, struct by
 void wire_put_machine_put(struct buf *buf, const struct wire_machine *put);
 void wire_put_member_change(struct buf *buf, uint64_t id, bool changed);
 void wire_put_capacity(struct buf *buf, int64_t capacity, int64_t held);
-void wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq);
+void wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq, uint32_t epoch,
+                           struct bytes digest);
 void wire_put_backup(struct buf *buf, const struct wire_backup *backup);
 /* The result of backup.read without the content of the file, which the caller appends. */
 void wire_put_piece_head(struct buf *buf, const struct wire_piece *piece);

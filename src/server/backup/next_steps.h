@@ -1,0 +1,21 @@
+/*
+ * next_steps: tells the operator how to start a restored member, and what a restore leaves undone.
+ *
+ * Thread: main.
+ */
+#ifndef SERVER_BACKUP_NEXT_STEPS_H
+#define SERVER_BACKUP_NEXT_STEPS_H
+
+#include "store/store.h"
+
+struct next_steps {
+    bool needs_secret;    /* Access control is on. */
+    struct buf consumers; /* A command line for each consumer that was running. */
+};
+
+/* Reads the restored store. The caller frees `steps_out`. */
+void next_steps_read(struct store *store, struct next_steps *steps_out);
+void next_steps_print(const struct next_steps *steps, const char *directory, uint32_t members);
+void next_steps_free(struct next_steps *steps);
+
+#endif

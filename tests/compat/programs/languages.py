@@ -27,7 +27,10 @@ class Broken(Exception):
 
 
 def run(*words, error=Broken, **more):
-    done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE, check=False, **more)
+    try:
+        done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE, check=False, **more)
+    except subprocess.TimeoutExpired as expired:  # An unreachable registry may not answer at all.
+        raise error(str(expired)) from None
     if done.returncode != 0:
         raise error(f"{pathlib.Path(words[0]).name}: status {done.returncode}: {(done.stdout + done.stderr)[-1500:]}")
     return done.stdout

@@ -53,6 +53,8 @@ store_cookie(void *context, enum MHD_ValueKind kind, const char *header, const c
     return MHD_YES;
 }
 
+/* libmicrohttpd dictates the parameters.
+ * NOLINTBEGIN(readability-function-size, readability-non-const-parameter) */
 static enum MHD_Result
 handle(void *context, struct MHD_Connection *connection, const char *path, const char *method,
        const char *version, const char *data, size_t *size, void **request_out)
@@ -78,6 +80,7 @@ handle(void *context, struct MHD_Connection *connection, const char *path, const
     buf_free(&exchange.session);
     return MHD_NO;
 }
+/* NOLINTEND(readability-function-size, readability-non-const-parameter) */
 
 static size_t
 leave_encoded(void *context, struct MHD_Connection *connection, char *text)

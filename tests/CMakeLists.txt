@@ -80,7 +80,8 @@ function(qo_unit_finds path mistake)
     qo_mutant(${original}_${name} ${original} ${mistake} ${ARGN})
     # Unlike WILL_FAIL, this accepts a failed assertion, and rejects a missing program.
     add_test(NAME ${path}/${name}
-        COMMAND sh -c "test -x \"$0\" && ! QO_SEED=1 \"$0\"" $<TARGET_FILE:${original}_${name}>)
+        COMMAND sh -c "test -x \"$0\" && ! QO_SEED=1 CMOCKA_TEST_ABORT=1 \"$0\""
+            $<TARGET_FILE:${original}_${name}>)
     set_tests_properties(${path}/${name} PROPERTIES LABELS "mutant;QO_MUTANT_${mistake}")
 endfunction()
 

@@ -82,7 +82,7 @@ endforeach()
 
 # The longest tests start first, so that none of them runs alone at the end. For comparison, the tests in
 # tests/clients have a COST of 50.
-foreach(name bytes storage flips crash played tools backup timers)
+foreach(name bytes storage flips crash played tools backup timers files exports stock)
     if(TEST integration/${name})
         set_tests_properties(integration/${name} PROPERTIES COST 100)
     endif()

@@ -188,13 +188,15 @@ class Tour:
         self.fail("not_found", "keep.release", name="archive")
         self.call("machine.put", source=(MACHINES / "visit.yaml").read_text())
         self.call("consumer.put", name="late", machines=["visit"])
-        seq = self.call("order.create", id="v-1", machine="visit")["seq"]
+        seq = self.call("order.create", id="v-1", machine="visit", attributes={"guest": "Anna-Lena"})["seq"]
+        self.call("order.forget", machine="visit", match={"guest": "Annalena"}, reason="a test", dry_run=True)
         quorder.eventually(lambda: self.call("consumer.list")["consumers"][0]["stopped"],
                            what="the removal of an event")
         self.fail("position_lost", "keep.hold", name="archive", seq=seq - 1)
         self.fail("position_lost", "consumer.put", name="later", machines=["visit"], from_seq=seq)
         self.fail("position_lost", "consumer.start", name="late")
         self.fail("position_lost", "consumer.reset", name="late", from_seq=seq)
+        self.call("consumer.reset", name="late", from_seq=1)
 
     def backups(self) -> None:
         index = self.show("backup.point")["index"]

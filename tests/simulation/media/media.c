@@ -716,6 +716,23 @@ stand_from(struct rocks_walk *walk, uint32_t at)
     return walk->row != NULL;
 }
 
+static bool
+stand_before(struct rocks_walk *walk, uint32_t before)
+{
+    walk->row = NULL;
+    while (before > 0 && !stand_at(walk, before - 1)) {
+        before--;
+    }
+    return walk->row != NULL;
+}
+
+static uint32_t
+position_of(const struct rocks_walk *walk)
+{
+    QO_PRE(walk->row != NULL);
+    return walk->moves == walk->rows->moves ? walk->at : lower_bound(walk->rows, walk->row->key);
+}
+
 bool
 rocks_seek(struct rocks_walk *walk, const struct key *key)
 {
@@ -735,20 +752,19 @@ rocks_seek_back(struct rocks_walk *walk, const struct key *key)
     if (walk->has_end && bytes_compare(end, wanted) <= 0) {
         before = lower_bound(walk->rows, end);
     }
-    walk->row = NULL;
-    while (before > 0 && !stand_at(walk, before - 1)) {
-        before--;
-    }
-    return walk->row != NULL;
+    return stand_before(walk, before);
 }
 
 bool
 rocks_next(struct rocks_walk *walk)
 {
-    QO_PRE(walk->row != NULL);
-    uint32_t at =
-        walk->moves == walk->rows->moves ? walk->at : lower_bound(walk->rows, walk->row->key);
-    return stand_from(walk, at + 1);
+    return stand_from(walk, position_of(walk) + 1);
+}
+
+bool
+rocks_previous(struct rocks_walk *walk)
+{
+    return stand_before(walk, position_of(walk));
 }
 
 struct rocks_row

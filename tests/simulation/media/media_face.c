@@ -260,6 +260,7 @@ act_on_walk(struct face *face, uint64_t *prng, struct buf *out)
         uint64_t way = *stands ? seed_below(prng, 8) : seed_below(prng, 2);
         *stands = way == 0   ? rocks_seek(*walk, &key)
                   : way == 1 ? rocks_seek_back(*walk, &key)
+                  : way <= 3 ? rocks_previous(*walk)
                              : rocks_next(*walk);
         show_row(out, *walk, *stands);
     }

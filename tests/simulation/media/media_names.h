@@ -27,6 +27,7 @@
 #define rocks_get_orders media_rocks_get_orders
 #define rocks_next media_rocks_next
 #define rocks_open media_rocks_open
+#define rocks_previous media_rocks_previous
 #define rocks_row media_rocks_row
 #define rocks_seek media_rocks_seek
 #define rocks_seek_back media_rocks_seek_back

@@ -219,7 +219,7 @@ check_reached(const struct execution *execution, char *why_out)
     } else if (execution->index < execution->until.index) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "the backup ends with log entry %" PRIu64
-                       ", and the other members have more: use a newer copy of the backup",
+                       ", before --until: use a newer copy of the backup",
                        execution->index);
     } else if (execution->until.time > last) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,

@@ -40,6 +40,10 @@ next_steps_print(const struct next_steps *steps, const char *directory, uint32_t
         (void)printf("Access control is on, so all members need the same secret in FILE: the old "
                      "one, or a new one.\n");
     }
+    if (steps->lacks_tokens) {
+        (void)printf("All tokens are dropped. Create new ones with\n"
+                     "  quorderctl --secret-file FILE access token NAME\n");
+    }
     (void)printf("\nThe cluster has a new epoch: readers of the feed get `position_lost`.\n"
                  "Orders that were forgotten after the restored event have their personal data "
                  "again.\n");

@@ -10,6 +10,7 @@
 
 struct next_steps {
     bool needs_secret;    /* Access control is on. */
+    bool lacks_tokens;    /* The restore has dropped them. */
     struct buf consumers; /* A command line for each consumer that was running. */
 };
 

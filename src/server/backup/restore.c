@@ -131,6 +131,7 @@ restore_state(struct restore *restore)
     next_steps_read(store, &restore->next_steps);
     if (restore->options->drop_tokens) {
         store_drop_tokens(store); /* store_adopt() writes this to the disk. */
+        restore->next_steps.lacks_tokens = restore->next_steps.needs_secret;
     }
     store_adopt(store, restore->identity.cluster_id);
     store_close(store);

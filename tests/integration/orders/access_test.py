@@ -416,9 +416,16 @@ class Access(quorder.Test):
                 return [repr(root.call("machine.put", source=source)).count("only while access control")
                         for source in (TICKET, EXPENSE)]
 
+        def printed():
+            return subprocess.run([QUORDERCTL, "--endpoints", ",".join(self.cluster.addresses()),
+                                   "--secret-file", self.secret_file, "machine", "put", "-"], input=TICKET,
+                                  check=True, capture_output=True, text=True, timeout=quorder.HANG).stderr
+
         self.assertEqual(warnings(), [1, 1])
+        self.assertIn("only while access control", printed())
         self.turn_on()
         self.assertEqual(warnings(), [0, 0])
+        self.assertNotIn("only while access control", printed())
 
     def test_lost_effects_follow_the_order_that_caused_them(self):
         tokens = {name: self.put(f"of-{name}", may=["read"], machines=[name]) for name in ("alarm", "siren")}
@@ -573,6 +580,7 @@ class Access(quorder.Test):
                                    "--cluster", "again", f"--member=1={address}", *words], check=True,
                                   capture_output=True, text=True, timeout=quorder.HANG)
             self.assertIn(f"quorderd --data {data} --secret-file FILE\n", done.stdout)
+            self.assertEqual("All tokens are dropped" in done.stdout, bool(words))
             refused = subprocess.run([QUORDERD, "--data", data], capture_output=True, timeout=quorder.HANG,
                                      check=False)
             self.assertEqual(refused.returncode, 10, "access control needs a secret")

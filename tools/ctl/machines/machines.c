@@ -49,14 +49,16 @@ read_upload(const char *path, const char *encoding)
 }
 
 /* Replaces the warnings that quorderctl has found by those in the node's answer. The node's are
- * better, because it also knows the other machines. */
+ * better, because it also knows the other machines, and whether access control is on. */
 static void
 replace_warnings(const struct qo_result *result, struct machine_findings *findings)
 {
     size_t index = 0;
     json_t *warning = NULL;
     json_t *warnings = result != NULL ? json_of_key(result, "warnings") : NULL;
-    findings->warnings_count = json_is_array(warnings) ? 0 : findings->warnings_count;
+    if (result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK) {
+        findings->warnings_count = 0;
+    }
     json_array_foreach(warnings, index, warning)
     {
         const char *why = json_string_value(json_object_get(warning, "why"));

@@ -33,6 +33,8 @@ class Clusters(quorder.Test):
 
     def commands(self):
         yield CTL, "machine", "list"
+        yield CTL, "ping"
+        yield CTL, "backup", "follow", self.cluster.directory / "followed"
         yield CTL, "feed", "tail"
         yield CTL, "consumer", "run", "mail", "--exec", "true"
         yield BENCH

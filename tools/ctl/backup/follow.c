@@ -80,13 +80,13 @@ report_follow_failure(struct follow *follow, const char *what, const char *why)
 }
 
 /* Reports why a request has failed. Ends the command if trying again cannot help: the user has no
- * right to send the request, or a certificate was rejected. */
+ * right to send the request, the cluster is the wrong one, or a certificate was rejected. */
 static void
 report_failed_request(struct follow *follow, const struct qo_result *result)
 {
     enum qo_code code = qo_result_code(result);
     if (code == QO_CODE_UNAUTHORIZED || code == QO_CODE_FORBIDDEN ||
-        ctl_rejects_certificate(qo_result_failure(result))) {
+        code == QO_CODE_WRONG_CLUSTER || ctl_rejects_certificate(qo_result_failure(result))) {
         follow->status = ctl_check_result(follow->ctl, result);
         follow->is_reported = true;
     } else {

@@ -306,7 +306,10 @@ ping_node(struct ctl *ctl, const char *endpoint, json_t *rows)
     json_set(row, "clock", ping != NULL ? json_integer(ping->clock_us) : json_null());
     json_add(rows, row);
     int status = ping != NULL ? EXIT_OK : EXIT_UNREACHABLE;
-    if (ping == NULL) {
+    if (result != NULL && qo_result_code(result) == QO_CODE_WRONG_CLUSTER) {
+        fprintf(stderr, "quorderctl: wrong_cluster: %s\n", qo_result_failure(result)->message);
+        status = EXIT_ERROR;
+    } else if (ping == NULL) {
         const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
         enum qo_code code = QO_CODE_UNREACHABLE;
         if (failure != NULL && ctl_exit_status(QO_OUTCOME_REFUSED, failure->code) == EXIT_DENIED) {

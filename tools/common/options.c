@@ -78,18 +78,37 @@ call_getopt(const struct options *options, int argc, char **argv)
     return getopt_long(argc, argv, letters, longs, NULL);
 }
 
+/* Returns the option of the command that begins with `typed`, if there is only one, or else a
+ * similar one. `data` is NULL if there is none. */
+static struct bytes
+suggest_name(const struct options *options, struct bytes typed)
+{
+    struct nearest nearest = {.typed = typed};
+    struct bytes completed = BYTES_NONE;
+    uint32_t completions = 0;
+    for (uint32_t i = 0; i < options->specs_count; i++) {
+        const struct option_spec *spec = &options->specs[i];
+        if (options->command == NULL || options->has_option(spec->key, options->command)) {
+            nearest_try(&nearest, bytes_text(spec->name));
+            if (strncmp(spec->name, (const char *)typed.data, typed.size) == 0) {
+                completed = bytes_text(spec->name);
+                completions++;
+            }
+        }
+    }
+    return completions == 1 ? completed : nearest.name;
+}
+
 /* `word` is `--name`, possibly with `=value`. The message omits the value, which may be a secret.
  */
 static void
 report_unknown_name(const struct options *options, const char *word)
 {
-    struct nearest nearest = {.typed = bytes_make(word + 2, strcspn(word + 2, "="))};
-    for (uint32_t i = 0; i < options->specs_count; i++) {
-        nearest_try(&nearest, bytes_text(options->specs[i].name));
-    }
-    fprintf(stderr, "%s: unknown option '--%.*s'", options->program, BYTES_FORMAT(nearest.typed));
-    if (nearest.name.data != NULL) {
-        fprintf(stderr, "; did you mean '--%.*s'?\n", BYTES_FORMAT(nearest.name));
+    struct bytes typed = bytes_make(word + 2, strcspn(word + 2, "="));
+    struct bytes suggested = suggest_name(options, typed);
+    fprintf(stderr, "%s: unknown option '--%.*s'", options->program, BYTES_FORMAT(typed));
+    if (suggested.data != NULL) {
+        fprintf(stderr, "; did you mean '--%.*s'?\n", BYTES_FORMAT(suggested));
     } else {
         fprintf(stderr, "; see --help.\n");
     }

@@ -134,6 +134,11 @@ class Abbreviations(unittest.TestCase):
         for typed in ("--e", "--expect", "--token", "--outputs"):
             self.assertIn(f"unknown option '{typed}'", output(CTL, "machine", "list", typed + "=secret"))
 
+    def test_hints_name_options_of_the_command(self) -> None:
+        self.assertIn("did you mean '--waiting'?", output(CTL, "order", "forgotten", "--waiti"))
+        self.assertIn("did you mean '--cluster'?", output(CTL, "machine", "list", "--clus"))
+        self.assertNotIn("--match", output(CTL, "order", "import", "--mach"))
+
 
 if __name__ == "__main__":
     unittest.main()

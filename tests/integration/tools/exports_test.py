@@ -249,7 +249,7 @@ class Exports(quorder.Test):
         both = {"1": {"cents": 1}, "2": {"cents": 2}}
         for row in "Subtotal,1", "@1 Total,1", "id,cents", '\ufeff"id","cents"':
             self.check(f"id,cents\n@1,1\n{row}\n@2,2\n", "", 0, both, "Ignoring line 3")
-        for row in "---,", "--,-----", "---+---", "===,===", ":--,--:", "\u2500" * 3 + ",", "(1 row)":
+        for row in "---,", "...,", "--,-----", "---+---", "===,===", ":--,--:", "\u2500" * 3 + ",", "(1 row)":
             self.check(f"id,text\n@1,a\n{row}\n", "", 0, {"1": {"text": "a"}}, "Ignoring line 3")
         for text in "id,cents\n---,1\n", "id,cents\n-,1\n", '{"id": "---"}':
             self.check(text, "", 1, {}, "the id is only a line")

@@ -50,7 +50,6 @@ bool
 records_merge(const struct records *records, struct record *record, uint16_t attribute,
               json_t *value)
 {
-    char why[VALUE_WHY_SIZE];
     struct bytes name = machine_attribute_name(records->machine, attribute);
     enum machine_type type = machine_attribute_type(records->machine, attribute);
     bool is_sum = type == MACHINE_COUNTS || columns_is_sum(&records->columns, attribute);
@@ -65,9 +64,10 @@ records_merge(const struct records *records, struct record *record, uint16_t att
     {
         agrees = merge_member(record, map, bytes_text(item), number, is_sum) && agrees;
     }
-    if (json_object_size(map) > QO_COUNTS_MAX && record->problem == NULL &&
-        counts_explain_limit(type, map, why)) {
-        (void)record_reject(record, "`%.*s` %s", BYTES_FORMAT(name), why);
+    if (json_object_size(map) > QO_COUNTS_MAX && record->problem == NULL) {
+        (void)record_reject(record,
+                            "`%.*s` has too many names; an order can count at most %u things",
+                            BYTES_FORMAT(name), QO_COUNTS_MAX);
     }
     return agrees;
 }

@@ -73,7 +73,7 @@ has_only_strokes(struct bytes cell)
         if (begins_with(rest, "\xe2\x94") || begins_with(rest, "\xe2\x95") ||
             begins_with(rest, "\xe2\x80\x93") || begins_with(rest, "\xe2\x80\x94")) {
             at += 2;
-        } else if (memchr("-=_~*+:| ", cell.data[at], 9) == NULL) {
+        } else if (memchr("-=_~*+:|. ", cell.data[at], 10) == NULL) {
             return false;
         }
     }

@@ -178,11 +178,12 @@ needs_spelling(const struct qo_result *result)
 }
 
 static void
-print_spelling_hint(void)
+print_spelling_hint(const struct ctl *ctl)
 {
     fprintf(stderr,
             "Repeat the command with --spelling VALUE for each spelling that belongs to the "
-            "person. --dry-run lists the orders.\n");
+            "person.%s\n",
+            ctl->dry_run ? "" : " --dry-run lists the orders.");
 }
 
 /* Forgets all orders that --machine and --match select, one page of orders per request. */
@@ -208,7 +209,7 @@ forget_matches(struct ctl *ctl, struct sum *sum)
         if (status == EXIT_OK) {
             add_result(sum, result);
         } else if (needs_spelling(result) && ctl->format == FORMAT_TABLE) {
-            print_spelling_hint();
+            print_spelling_hint(ctl);
         }
         qo_result_free(result);
     }
@@ -274,9 +275,10 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
     } else if (json_array_size(sum->spellings) > 0) {
         fprintf(stderr, "Warning: nothing would be erased, because the orders have other spellings "
                         "than --match, and may belong to other persons.\n");
-        print_spelling_hint();
+        print_spelling_hint(ctl);
     } else if (sum->forgotten + sum->waiting == 0 && ctl->machines_count > 0) {
-        fprintf(stderr, "Warning: no order matches, so nothing is erased.\n");
+        fprintf(stderr, "Warning: no order matches%s, so nothing is erased.\n",
+                ctl->spellings_count > 0 ? " with this spelling" : "");
     }
     if (sum->unmarked > 0) {
         fprintf(stderr,

@@ -304,7 +304,7 @@ sweep_store(uv_work_t *work)
     (void)work;
     store_check_room(node.store, sweep_free_bytes, sweep_margin_bytes);
     (void)store_sweep(node.store, QO_SWEEP_ROWS_MAX);
-    store_fill_indexes(node.store, QO_INDEX_EVENTS_MAX);
+    (void)store_fill_indexes(node.store, QO_INDEX_EVENTS_MAX);
     resource_sums_count(node.resource_sums, node.store);
     consumer_gauges_count(node.consumer_gauges, node.store);
     (void)store_clean_events(node.store, false); /* cleans.h removes all other erased data. */

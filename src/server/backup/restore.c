@@ -12,6 +12,7 @@
 #include "common/moment.h"
 #include "next_steps.h"
 #include "store/files.h"
+#include "store/index.h"
 #include "store/principals.h"
 #include "store/store.h"
 #include "together.h"
@@ -128,6 +129,9 @@ restore_state(struct restore *restore)
                                 restore->why)
                   : fail_restore(restore, "the state in the backup does not match its manifest");
     restore->point = *point;
+    /* Searches that the original cluster answered completely must not miss orders now. */
+    while (right && store_fill_indexes(store, QO_INDEX_EVENTS_MAX)) {
+    }
     next_steps_read(store, &restore->next_steps);
     if (restore->options->drop_tokens) {
         store_drop_tokens(store); /* store_adopt() writes this to the disk. */

@@ -436,7 +436,7 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
     batch_free(&batch);
 }
 
-void
+bool
 store_fill_indexes(struct store *store, uint32_t events_max)
 {
     struct store_view *view = store_view_begin(store);
@@ -445,7 +445,8 @@ store_fill_indexes(struct store *store, uint32_t events_max)
         .family = FAMILY_META, .snapshot = view->snapshot, .end = &end};
     struct rocks_walk *rows = rocks_walk(store->rocks, &range);
     uint32_t budget = events_max;
-    for (bool found = rocks_seek(rows, &first); found && budget > 0; found = rocks_next(rows)) {
+    const bool had_work = rocks_seek(rows, &first);
+    for (bool found = had_work; found && budget > 0; found = rocks_next(rows)) {
         struct rocks_row row = rocks_row(rows);
         struct key key = {.size = (uint32_t)row.key.size};
         if (row.key.size != first.size || row.value.size != 17 || row.value.data[0] != KEY_FORMAT) {
@@ -456,4 +457,5 @@ store_fill_indexes(struct store *store, uint32_t events_max)
     }
     rocks_walk_end(rows);
     store_view_end(view);
+    return had_work;
 }

@@ -178,8 +178,9 @@ new_indexes_share_the_budget_of_one_call(void **state)
     assert_int_equal(count_complete_indexes(&world), 1); /* `who`, of version 1. */
     store_fill_indexes(world.store, 5);                  /* Each index needs two events. */
     assert_int_equal(count_complete_indexes(&world), 3);
-    store_fill_indexes(world.store, 1);
+    assert_true(store_fill_indexes(world.store, 1));
     assert_int_equal(count_complete_indexes(&world), 4);
+    assert_false(store_fill_indexes(world.store, 1));
     world_close(&world);
 }
 

@@ -58,8 +58,8 @@ void store_matches_end(struct store_matches *matches);
 bool store_index_complete(struct store_view *view, uint16_t machine, uint16_t attribute);
 /* Continues to fill new indexes. To find the existing orders, it scans the events, or the state
  * lists if old events were removed. One call reads at most `events_max` events or orders, and
- * writes about that many rows at most. Call it several times per second. Thread: any, one at a
- * time; the state thread may write meanwhile. */
-void store_fill_indexes(struct store *store, uint32_t events_max);
+ * writes about that many rows at most. Returns false if all indexes were complete already.
+ * Thread: any, one at a time; the state thread may write meanwhile. */
+bool store_fill_indexes(struct store *store, uint32_t events_max);
 
 #endif

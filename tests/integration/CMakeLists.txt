@@ -33,10 +33,13 @@ if(CMAKE_C_FLAGS MATCHES "--coverage")
     target_link_options(quorderd PRIVATE -Wl,--wrap=_exit)
 endif()
 
-# Adds the tests of one folder. The interpreter finds quorder.py through a link in the folder.
+# Adds the tests of one folder. The interpreter finds quorder.py through a link in the folder. A name
+# such as backup/Follows selects one class.
 function(qo_integration_tests folder)
     foreach(name IN LISTS ARGN)
-        set(file "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${name}_test.py")
+        string(REPLACE "/" ";" class "${name}")
+        list(POP_FRONT class stem)
+        set(file "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${stem}_test.py")
         # Tests with the programs of a release need members/updates.py to build them first. They have the
         # label `updates` if they use only the last release, and otherwise `older_releases`.
         file(STRINGS "${file}" releases REGEX "updates\\.main\\(")
@@ -46,9 +49,24 @@ function(qo_integration_tests folder)
         elseif(releases)
             list(APPEND labels older_releases)
         endif()
-        add_test(NAME integration/${name} COMMAND "${QO_PYTHON}" "${file}")
+        add_test(NAME integration/${name} COMMAND "${QO_PYTHON}" "${file}" ${class})
         set_tests_properties(integration/${name} PROPERTIES LABELS "${labels}" SKIP_RETURN_CODE 77
             ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")
+    endforeach()
+endfunction()
+
+# Adds one test for each class with tests, for a file that would come near the time limit as a whole.
+function(qo_integration_classes folder stem)
+    set(file "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${stem}_test.py")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
+    file(STRINGS "${file}" lines REGEX "^class |^    def test_")
+    foreach(line IN LISTS lines)
+        if(line MATCHES "^class ([A-Za-z]+)")
+            set(name ${stem}/${CMAKE_MATCH_1})
+        elseif(NOT TEST integration/${name})
+            qo_integration_tests(${folder} ${name})
+            set_tests_properties(integration/${name} PROPERTIES COST 100)
+        endif()
     endforeach()
 endfunction()
 
@@ -60,7 +78,8 @@ qo_integration_tests(members
     addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
     rebuild recover repair restart rolling secret tls tls_update update)
 qo_integration_tests(members first_entry guarded_update late_transfer leftovers)
-qo_integration_tests(storage backup birth crash disk flips lost_writes memory)
+qo_integration_tests(storage birth crash disk flips lost_writes memory)
+qo_integration_classes(storage backup)
 qo_integration_tests(tools
     consuming examples exports files flows forms http local log metrics monitoring pages people rights runbooks service shop
     abbreviations bench clusters stock tools unknown usage worker
@@ -68,7 +87,8 @@ qo_integration_tests(tools
 # These tests preload a library, which must be loaded first. A sanitizer's library must be first too.
 if(NOT sanitized)
     qo_integration_tests(members clocks)
-    qo_integration_tests(storage crash_lost_writes storage)
+    qo_integration_tests(storage crash_lost_writes)
+    qo_integration_classes(storage storage)
     qo_integration_tests(tools played root)
 endif()
 
@@ -82,7 +102,7 @@ endforeach()
 
 # The longest tests start first, so that none of them runs alone at the end. For comparison, the tests in
 # tests/clients have a COST of 50.
-foreach(name bytes storage flips crash played tools backup timers files exports stock)
+foreach(name bytes flips crash played tools timers files exports stock)
     if(TEST integration/${name})
         set_tests_properties(integration/${name} PROPERTIES COST 100)
     endif()

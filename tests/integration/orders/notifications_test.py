@@ -478,6 +478,7 @@ class ThreeNodes(Base):
         with subprocess.Popen([QUORDERD, "--data", data], stderr=subprocess.DEVNULL) as process:
             try:
                 with quorder.Client([address]) as self.client:
+                    quorder.eventually(lambda: self.listed()["stopped"], what="the first entry of the epoch")
                     self.assertEqual(self.listed(), dict(before, stopped="restored"))
                     self.act("start")
                     self.assertEqual(self.seqs(), [seq])

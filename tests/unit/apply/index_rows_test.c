@@ -21,6 +21,7 @@ enum {
 static size_t largest_write;
 static uint32_t writes_left; /* Later writes are lost. */
 
+/* NOLINTNEXTLINE(readability-identifier-naming): the linker chooses the name. */
 void __real_rocks_write(struct rocks *rocks, struct batch *batch);
 void __wrap_rocks_write(struct rocks *rocks, struct batch *batch);
 

@@ -124,7 +124,7 @@ is_excluded(const struct walk *walk, json_t *node, const char *path, size_t at)
 
 /* Follows the path `member.key` from its byte `at`, where it has reached `node`. Continues if
  * `node` is NULL, so that a missing value is visited too. Recurses once for each dot. */
-static void
+static void /* NOLINTNEXTLINE(misc-no-recursion) */
 follow_path(const struct walk *walk, json_t *node, size_t at, struct member member)
 {
     member.is_excluded = member.is_excluded || is_excluded(walk, node, member.key, at);

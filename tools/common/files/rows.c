@@ -52,7 +52,7 @@ cell_is_error(struct bytes cell)
         return true;
     }
     if (cell.size < 4 || cell.data[0] != '#' || cell.data[1] < 'A' ||
-        memchr("!?", cell.data[cell.size - 1], 2) == NULL) {
+        (cell.data[cell.size - 1] != '!' && cell.data[cell.size - 1] != '?')) {
         return false;
     }
     for (size_t i = 0; i < cell.size; i++) {
@@ -73,7 +73,7 @@ has_only_strokes(struct bytes cell)
         if (begins_with(rest, "\xe2\x94") || begins_with(rest, "\xe2\x95") ||
             begins_with(rest, "\xe2\x80\x93") || begins_with(rest, "\xe2\x80\x94")) {
             at += 2;
-        } else if (memchr("-=_~*+:|. ", cell.data[at], 10) == NULL) {
+        } else if (cell.data[at] == 0 || strchr("-=_~*+:|. ", cell.data[at]) == NULL) {
             return false;
         }
     }

@@ -78,7 +78,8 @@ class GuardedUpdate(updates.Updates):
         self.root.call("access.put", name="shop", may=["read", "write"],
                        tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
         self.root.call("access.set", enabled=True)
-        self.root.call("consumer.put", name="mail", machines=["letter"])
+        # Retention adds `@forget` events and removes them after a second. A consumer of these could stop.
+        self.root.call("consumer.put", name="mail", machines=["letter"], events=["create", "send", "@amend"])
         self.root.call("keep.hold", name="archive", machine="letter")
         self.letters = []
         self.tables = []  # The resources that the cluster has stored.
@@ -143,7 +144,6 @@ class GuardedUpdate(updates.Updates):
     def release_letters(self):
         """Checks that the hold has kept the letters, and that they are removed without it."""
         self.assertEqual([letter for letter in self.letters if self.is_removed(letter)], [])
-        eventually(lambda: self.consume() and not self.root.call("consumer.take", name="mail")["events"])
         self.root.call("keep.release", name="archive")
         eventually(lambda: all(map(self.is_removed, self.letters)), what="the removal of the letters")
 

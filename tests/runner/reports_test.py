@@ -46,6 +46,12 @@ step_tests() { run_tests small 2; }
 step_script() { return 77; }
 run_steps 'tests script' "${only[@]}"
 """
+INTERRUPTED = """
+source tests/support/steps.sh
+read_options run first
+step_first() { mkdir run/test-own-$$ && touch run/test-own-$$/cluster && kill -INT 0; }
+run_steps 'first second' first second
+"""
 # Replaces the steps of tests/run and .ci/run with steps that only pass, or fail if $BROKEN names them.
 EMPTY_STEPS = """
 step() {
@@ -98,7 +104,22 @@ class Steps(InFolder):
 
     def test_unknown_names_fail(self):
         self.assertEqual(self.steps("tests", "--test", "pass"), (1, "0 passed, 1 failed, 0 skipped"))
+        self.assertIn("it has:\npasses skips_a_case", self.output)
         self.assertEqual(self.steps("nothing")[0], 2)
+        self.assertEqual(self.steps("tests", "--quik"), (2, "run: no option --quik; see run --help"))
+
+    def test_ctrl_c_stops_only_the_clusters_of_this_run(self):
+        (self.folder / "tests").symlink_to(TESTS)
+        others = self.folder / "run" / f"test-other-{os.getpid()}"
+        others.mkdir(parents=True)
+        (others / "cluster").touch()
+        local = self.folder / "cluster" / "local"
+        local.parent.mkdir()
+        local.write_text('#!/bin/sh\necho "$@" >&2\n')
+        local.chmod(0o755)
+        status, output = self.call("setsid", "-w", "env", "--default-signal=INT", "bash", "-c", INTERRUPTED)
+        self.assertEqual(status, 130)
+        self.assertRegex(output, r"\A== first\nrun: interrupted\nstop --data run/test-own-\d+\n\Z")
 
 
 class Commands(InFolder):

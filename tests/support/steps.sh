@@ -39,6 +39,11 @@ contains() { # word, list
     [[ " ${*:2} " == *" $1 "* ]]
 }
 
+refuse() { # message
+    echo "$script: $1" >&2
+    exit 2
+}
+
 read_options() { # script, its steps as one argument, options
     script=$1
     local steps=$2 name
@@ -47,32 +52,30 @@ read_options() { # script, its steps as one argument, options
         case $1 in
         --quick | --thorough | --release | --full)
             mode=${1#--}
-            usage | grep -qe "$script $1" || { usage >&2 && exit 2; }
+            usage | grep -qe "$script $1" || refuse "no option $1; see $script --help"
             ;;
         --help) usage && exit 0 ;;
         --test)
             pattern=${2:-}
             shift
-            [[ -n $pattern ]] || { echo "$script: --test needs the name of a test" >&2 && exit 2; }
+            [[ -n $pattern ]] || refuse "--test needs the name of a test"
             ;;
         --only)
             while [[ $# -gt 1 && $2 != -* ]]; do
                 only+=("$2")
                 shift
             done
-            ((${#only[@]} > 0)) || { echo "$script: --only needs one of: $steps" >&2 && exit 2; }
+            ((${#only[@]} > 0)) || refuse "--only needs one of: $steps"
             ;;
-        *) usage >&2 && exit 2 ;;
+        -*) refuse "no option $1; see $script --help" ;;
+        *) refuse "a step needs an option: $script --only $1" ;;
         esac
         shift
     done
     for name in "${only[@]}"; do
-        contains "$name" "$steps" || { echo "$script: no step '$name'; there are: $steps" >&2 && exit 2; }
+        contains "$name" "$steps" || refuse "no step '$name'; there are: $steps"
     done
-    if [[ -n $pattern && ${#only[@]} -ne 1 ]]; then
-        echo "$script: --test needs --only with one step" >&2
-        exit 2
-    fi
+    [[ -z $pattern || ${#only[@]} -eq 1 ]] || refuse "--test needs --only with one step"
     # All runs make the same random choices, so that a new failure is caused by a change of the code, not
     # by chance. Only --full makes new ones.
     [[ $mode == full ]] || export QO_SEED=${QO_SEED:-1}
@@ -108,7 +111,11 @@ select_tests() { # preset, options of ctest
 run_tests() { # preset, number of parallel tests, options of ctest that select the tests
     local names status most=$((16 << 20)) options=(${time_limit:+--timeout "$time_limit"})
     names=$(select_tests "$1" "${@:3}")
-    [[ -n $names ]] || { echo "this step has no test ${pattern:+$pattern }in build/$1" && return 1; }
+    if [[ -z $names ]]; then
+        echo "this step has no test ${pattern:+$pattern }in build/$1; it has:"
+        pattern='' select_tests "$1" "${@:3}" | tr '|' ' ' | fold -sw 200
+        return 1
+    fi
     # Without that step, ctest builds only the clients that the selected tests need.
     [[ $1 == verified && -f $logs/build_clients.result ]] && options+=(--fixture-exclude-any '.*')
     ctest --test-dir "build/$1" -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
@@ -118,11 +125,19 @@ run_tests() { # preset, number of parallel tests, options of ctest that select t
     return $status
 }
 
-# The nodes of a test outlive it if ctest kills it. Their directory's name ends with the test's pid.
+process_group() { # pid
+    sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d ' ' -f 3
+}
+
+# The nodes of a test outlive it after a time limit or Ctrl-C. Their directory's name ends with the test's
+# pid. A test of this run may still be ending, and a test of another run must keep its nodes.
 stop_abandoned_clusters() {
-    local data
+    local data group
     for data in run/test-*; do
-        [[ ! -f $data/cluster || -d /proc/${data##*-} ]] || cluster/local stop --data "$data" >/dev/null
+        group=$(process_group "${data##*-}")
+        if [[ -f $data/cluster && (-z $group || $group == "$(process_group $$)") ]]; then
+            cluster/local stop --data "$data" >/dev/null
+        fi
     done
 }
 
@@ -142,7 +157,8 @@ step() { # name
     if ((status != 0 && failed == 0)); then
         if ((status == 77)); then skipped=1; else failed=1; fi
         printf '\n-- %s: %s\n%s\nOutput: %s\nRepeat: %s\n' "$1" "$(verdict "$failed" "$skipped")" \
-            "$(tail -n $report_lines "$base.log")" "$base.log" "$repeat" >>"$base.report"
+            "$(tail -n $report_lines "$base.log")" "$base.log" \
+            "$repeat${pattern:+ --test ${pattern@Q}}" >>"$base.report"
     elif ((passed + failed + skipped == 0)); then
         passed=1
     fi
@@ -170,6 +186,7 @@ has_failed() { # step
 run_steps() { # all steps in their order as one argument, wanted steps
     local all name other wanted=("${@:2}") chosen=() cancelled=() i
     read -ra all <<<"$1"
+    trap 'echo "$script: interrupted" >&2; stop_abandoned_clusters; exit 130' INT
     for ((i = ${#all[@]} - 1; i >= 0; i--)); do
         contains "${all[i]}" "${wanted[@]}" || continue
         chosen=("${all[i]}" "${chosen[@]}")

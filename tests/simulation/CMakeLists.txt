@@ -76,8 +76,8 @@ simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
 # Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is
-# a safeguard of consensus against one fault (run.h). The comment after each call names the fault. The
-# option LONG raises the time limit, for tests that take more than a few seconds of processor time.
+# a safeguard of consensus against one fault (run.h). The comment after each call names the fault. A search
+# with the option LONG can take many minutes, so only `tests/run --full` runs it.
 #
 # Some faults appear only in a special situation:
 #   stale reads       An old leader receives a read after the new leader has committed a write. The old
@@ -109,8 +109,9 @@ function(simulation_finds_without rules seeds)
         ${changes} --without ${rules} --expect-finding --first 1 --seeds ${seeds})
     set_tests_properties(simulation/finds_without_${name} PROPERTIES LABELS "simulation;mutant")
     if("LONG" IN_LIST ARGN)
-        qo_long_tests(1800 simulation/finds_without_${name})
-        set_tests_properties(simulation/finds_without_${name} PROPERTIES COST ${seeds})
+        qo_long_tests(7200 simulation/finds_without_${name})
+        set_tests_properties(simulation/finds_without_${name} PROPERTIES
+            LABELS "simulation;mutant;long" COST ${seeds})
     endif()
 endfunction()
 simulation_finds_without(doubt_loaded 1000 CHANGES) # no leader

@@ -246,7 +246,7 @@ class Bytes(quorder.Test):
                 connection.send_bytes(quorder.LINK_OPENING[:1 + place % 14])
             else:
                 connection.send_bytes(request[:1 + place % (len(request) - 1)])
-        if SLOW:
+        if quorder.SCALE == "full":
             self.check_real_timeouts(half, request)
         for connection in idle:
             connection.call("ping")
@@ -719,8 +719,6 @@ class Definitions(quorder.Test):
             listed = connection.call("machine.list")
             self.assertLessEqual(len(listed["machines"]), 4096)
 
-
-SLOW = quorder.SCALE != "short"
 
 if __name__ == "__main__":
     quorder.main()

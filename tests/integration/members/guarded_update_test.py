@@ -78,8 +78,7 @@ class GuardedUpdate(updates.Updates):
         self.root.call("access.put", name="shop", may=["read", "write"],
                        tokens=[hashlib.sha256(TOKEN.encode()).hexdigest()])
         self.root.call("access.set", enabled=True)
-        # Retention adds `@forget` events and removes them after a second. A consumer of these could stop.
-        self.root.call("consumer.put", name="mail", machines=["letter"], events=["create", "send", "@amend"])
+        self.root.call("consumer.put", name="mail", machines=["letter"])
         self.root.call("keep.hold", name="archive", machine="letter")
         self.letters = []
         self.tables = []  # The resources that the cluster has stored.
@@ -147,6 +146,12 @@ class GuardedUpdate(updates.Updates):
         self.root.call("keep.release", name="archive")
         eventually(lambda: all(map(self.is_removed, self.letters)), what="the removal of the letters")
 
+    def hold_letters(self):
+        """Stops the removal. The consumer may have missed the `@forget` events that retention has added."""
+        held = self.root.call("keep.hold", name="archive", machine="letter")
+        self.root.call("consumer.reset", name="mail", from_seq=held["seq"] + 1)
+        self.root.call("consumer.start", name="mail")
+
     def test_there_and_back_and_there_again(self):
         old = old_build(self.release)
         self.use_features()
@@ -165,7 +170,7 @@ class GuardedUpdate(updates.Updates):
         self.assertEqual(self.refused(100, self.cluster.call, 3, "cluster.upgrade")["field"], "level")
         self.release_letters()  # Members of both builds execute the removal.
         self.check_members(self.release_level)
-        self.root.call("keep.hold", name="archive", machine="letter")
+        self.hold_letters()
         for n in 2, 1:
             self.replace(n, BUILD)
         self.raise_level()

@@ -118,9 +118,9 @@ report_unknown_name(const struct options *options, const char *word)
 static void
 report_invalid_option(const struct options *options, int found, char **argv)
 {
-    if (optopt >= KEY_BASE) {
-        fprintf(stderr, "%s: option '--%s' %s.\n", options->program,
-                find_spec(options, optopt)->name,
+    const struct option_spec *spec = optopt >= KEY_BASE ? find_spec(options, optopt) : NULL;
+    if (spec != NULL) {
+        fprintf(stderr, "%s: option '--%s' %s.\n", options->program, spec->name,
                 found == ':' ? "needs a value" : "takes no value");
     } else if (optopt == 0) {
         report_unknown_name(options, argv[optind - 1]);

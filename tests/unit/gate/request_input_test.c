@@ -178,7 +178,7 @@ url_decode_agrees_with_libmicrohttpd(void **state)
                          regexec(&valid, input, 0, NULL, 0) == 0 && strstr(input, "%00") == NULL);
         if (got != NULL) {
             (void)MHD_http_unescape((char *)damaged.data);
-            assert_string_equal(got, damaged.data);
+            assert_string_equal(got, (const char *)damaged.data);
         }
         mem_free(got);
     }

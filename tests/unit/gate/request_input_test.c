@@ -102,7 +102,7 @@ send_request(const char *query)
     json_decref(seen.token);
     seen.is_handled = false;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
-    (void)dprintf(pair[0], "GET /feed?%s HTTP/1.1\r\nCookie: other=1", query);
+    (void)dprintf(pair[0], "GET /feed?%s HTTP/1.1\r\nHost: gate\r\nCookie: other=1", query);
     json_object_foreach(jar, name, cookie)
     {
         (void)dprintf(pair[0], "; %s", json_string_value(cookie));

@@ -150,7 +150,7 @@ class Debian(unittest.TestCase):
         shutil.copy("/etc/resolv.conf", cls.debian / "etc")  # A container engine would provide this file.
         for path in pathlib.Path("/etc/apt/apt.conf.d").glob("*proxy*"):
             shutil.copy2(path, cls.debian / "etc/apt/apt.conf.d")
-        # Without this, dpkg spends most of the test's time on syncing each file.
+        # The root is temporary, so dpkg need not sync each file.
         (cls.debian / "etc/dpkg/dpkg.cfg.d/no-sync").write_text("force-unsafe-io\n")
         for package in cls.packages:
             shutil.copy2(package, cls.debian / "tmp")

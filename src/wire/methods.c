@@ -344,7 +344,7 @@
 #define PARAMS(...) ROW(__VA_ARGS__, ROW(TRACE), ROW(TIMEOUT_MS))
 #define OPERATION_PARAMS(...) PARAMS(ROW(OP, REQUIRED), __VA_ARGS__)
 
-#define X(method, name, class, level, right, audit, params)                                        \
+#define X(method, name, class, repeat, level, right, audit, params)                                \
     static const struct wire_param method##_params[] = params;
 WIRE_METHOD_MAP(X)
 #undef X
@@ -359,15 +359,17 @@ static const struct {
     uint8_t right;
     uint8_t recorded_from;
     enum wire_class class;
+    enum wire_repeat repeat;
     struct wire_params params;
 } methods[] = {
-#define X(method, text, of_class, from_level, of_right, of_audit, of_params)                       \
+#define X(method, text, of_class, of_repeat, from_level, of_right, of_audit, of_params)            \
     [method] = {.name = (text),                                                                    \
                 .name_size = sizeof(text) - 1,                                                     \
                 .level = (from_level),                                                             \
                 .right = RIGHT_##of_right,                                                         \
                 .recorded_from = AUDIT_##of_audit,                                                 \
                 .class = WIRE_CLASS_##of_class,                                                    \
+                .repeat = WIRE_REPEAT_##of_repeat,                                                 \
                 .params = {method##_params, sizeof method##_params / sizeof method##_params[0]}},
     WIRE_METHOD_MAP(X)
 #undef X
@@ -385,6 +387,13 @@ wire_method_class(enum wire_method method)
 {
     QO_PRE((uint32_t)method < WIRE_METHODS_COUNT);
     return methods[method].class;
+}
+
+enum wire_repeat
+wire_method_repeat(enum wire_method method)
+{
+    QO_PRE((uint32_t)method < WIRE_METHODS_COUNT);
+    return methods[method].repeat;
 }
 
 uint32_t

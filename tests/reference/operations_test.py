@@ -9,15 +9,18 @@ temporary directory, and follow each link there.
 import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 
 import yaml
 
-import operations
-from description import ROOT
-from pages import REFERENCE
-from tour import quorder
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "generator"))
+
+import operations  # noqa: E402
+from description import ROOT  # noqa: E402
+from pages import REFERENCE  # noqa: E402
+from programs import BUILD  # noqa: E402
 
 
 def prose(page):
@@ -66,7 +69,7 @@ class Installed(unittest.TestCase):
 
     def install(self, component):
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="quorder manual "))).resolve()
-        subprocess.run(["cmake", "--install", quorder.BUILD, "--component", component, "--prefix", top],
+        subprocess.run(["cmake", "--install", BUILD, "--component", component, "--prefix", top],
                        stdout=subprocess.DEVNULL, check=True)
         return top
 

@@ -7,13 +7,19 @@ key and error must occur in some answer.
 """
 
 import difflib
+import pathlib
 import re
+import sys
 import unittest
 
-import blocks
-from description import ROOT
-from generated import Sources
-from pages import REFERENCE
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "generator"))
+
+import blocks  # noqa: E402
+import programs  # noqa: E402
+import sources  # noqa: E402
+from description import RESULTS, ROOT, Description  # noqa: E402
+from manual import Manual  # noqa: E402
+from pages import REFERENCE  # noqa: E402
 
 # A member reports these keys only during the moments in which it fetches the state of another one.
 RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate"}
@@ -38,13 +44,13 @@ class Reference(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.sources = Sources()
-        cls.description = cls.sources.description
-        cls.results = [one for one in cls.sources.answers if not one.error]
+        cls.description = Description(RESULTS)
+        cls.manual = Manual(cls.description, programs.tables())
+        cls.results = [one for one in cls.manual.answers if not one.error]
 
     def test_every_method_has_a_description_a_section_and_an_example(self):
-        self.assertEqual(self.sources.incomplete_methods(), [])
-        for method, path in self.sources.pages.homes.items():
+        self.assertEqual(self.manual.incomplete_methods(), [])
+        for method, path in self.manual.pages.homes.items():
             self.assertIn(f"\n## {method}\n", path.read_text())
             self.assertIn(method, blocks.arguments(path.read_text(), "example"))
 
@@ -72,7 +78,7 @@ class Reference(unittest.TestCase):
 
     def test_the_listed_errors_are_those_that_occur(self):
         listed = {(method, code) for method, one in self.description.methods.items() for code in one.errors}
-        self.assertEqual({(one.method, one.error) for one in self.sources.answers if one.error},
+        self.assertEqual({(one.method, one.error) for one in self.manual.answers if one.error},
                          listed - RARE_ERRORS)
 
     def test_the_comparison_finds_differences(self):
@@ -96,15 +102,16 @@ class Reference(unittest.TestCase):
 
     def test_every_error_and_limit_is_explained(self):
         for page in ("errors.md", "limits.md"):
-            rows = self.sources.pages.filled(REFERENCE / page).splitlines()
+            rows = self.manual.pages.filled(REFERENCE / page).splitlines()
             self.assertEqual([row for row in rows if row.endswith("| |")], [], f"empty cells in {page}")
 
     def test_generated_files_are_current(self):
         changes = []
-        for path, text in self.sources.outdated_files().items():
-            changes += difflib.unified_diff(path.read_text().splitlines(True), text.splitlines(True),
-                                            str(path), n=0)
-        self.assertFalse(bool(changes), "run tests/reference/update:\n" + "".join(changes[:100]))
+        files = {**sources.files(self.description, self.manual.tables), **self.manual.files()}
+        for path, text in sources.outdated(files).items():
+            present = path.read_text() if path.exists() else ""
+            changes += difflib.unified_diff(present.splitlines(True), text.splitlines(True), str(path), n=0)
+        self.assertFalse(bool(changes), "run tools/generator/update:\n" + "".join(changes[:100]))
 
 
 if __name__ == "__main__":

@@ -11,10 +11,10 @@ import shutil
 import sys
 import tempfile
 import time
-from dataclasses import dataclass
 from typing import Any
 
 from description import ROOT
+from examples import Answer
 
 sys.path.insert(0, str(ROOT / "tests" / "integration"))
 
@@ -23,15 +23,6 @@ import quorder  # noqa: E402
 SECRET = "the secret of the cluster in the examples"
 MACHINES = ROOT / "tests" / "reference" / "machines"
 MUG = {"customer": "c-7", "goods": {"mug": 1}}
-
-
-@dataclass
-class Answer:
-    method: str
-    params: dict[str, Any]
-    result: Any = None
-    error: str | None = None  # The code of the error.
-    is_example: bool = False
 
 
 class Tour:
@@ -264,3 +255,13 @@ def run() -> list[Answer]:
     assert not quorder.FAULTS.search(cluster.log(1).read_text()), f"see {cluster.log(1)}"
     shutil.rmtree(cluster.directory)
     return tour.answers
+
+
+def metrics_page() -> str:
+    cluster = quorder.Cluster("reference-metrics", nodes=1)
+    try:
+        page = cluster.ask_http(cluster.leader(), "/metrics")[1]
+    finally:
+        cluster.end()
+    shutil.rmtree(cluster.directory)
+    return page

@@ -15,7 +15,7 @@
  *            To test this, add a row to NEWER in tests/integration/members/levels_test.py.
  *   HTTP     Add a row to tools/gate/routes.c.
  *   Docs     Add a section to a page in docs/reference/methods/, and a call to
- *            tests/reference/tour.py. Build, and run tests/reference/update, which fills the
+ *            tests/reference/tour.py. Build, and run tools/generator/update, which fills the
  *            section and writes the schemas of OpenAPI and the clients' types.
  *   Clients  All clients can call any method by its name. If libquorder needs a struct for the
  *            result, add it in client/results/result.c. quorderctl has tools/ctl/commands.c.
@@ -38,10 +38,25 @@ enum wire_class {
     WIRE_CLASS_WRITE,        /* The leader. */
 };
 
+/* How the cluster recognises that a write repeats an earlier one. A client adds a missing
+ * `request_id`. */
+enum wire_repeat {
+    WIRE_REPEAT_NONE,          /* Not at all, or the method has no effect. */
+    WIRE_REPEAT_ORDER_REQUEST, /* By `request_id`, within the order `id`. */
+    /* Within the order of each operation: by the batch's `request_id` if it is `atomic`, else by
+     * the operation's. */
+    WIRE_REPEAT_BATCH_REQUEST,
+    WIRE_REPEAT_CONSUMER_REQUEST, /* By `request_id`, within the consumer `name`. */
+    WIRE_REPEAT_LEASE,            /* By `lease`, within the consumer `name`. */
+    WIRE_REPEAT_IDEMPOTENT,       /* It need not: a repeat succeeds, and changes nothing more. */
+};
+
 /*
- * X(enumerator, name, class, level, right, audit, parameters)
+ * X(enumerator, name, class, repeat, level, right, audit, parameters)
  *   class       A value of enum wire_class. A linearizable read becomes local if the client
  *               requests that with the parameter `consistency`.
+ *   repeat      A value of enum wire_repeat. All five clients decide by it whether a write gets a
+ *               request id, and whether a refusal after a lost answer is final.
  *   level       The lowest cluster level at which the method exists.
  *   right       The right that the client's principal (its identity) needs: a value of enum right
  *               (common/right.h), or NONE.
@@ -55,132 +70,139 @@ enum wire_class {
  *               READ stands for the two parameters `consistency` and `min_seq`.
  */
 #define WIRE_METHOD_MAP(X)                                                                         \
-    X(WIRE_HELLO, "hello", LOCAL, 1, NONE, SILENT, PARAMS({PROTOCOL}, {CLIENT}, {TOKEN}))          \
-    X(WIRE_PING, "ping", LOCAL, 1, NONE, SILENT, NO_PARAMS)                                        \
-    X(WIRE_ORDER_CREATE, "order.create", WRITE, 1, WRITE, SILENT,                                  \
+    X(WIRE_HELLO, "hello", LOCAL, NONE, 1, NONE, SILENT, PARAMS({PROTOCOL}, {CLIENT}, {TOKEN}))    \
+    X(WIRE_PING, "ping", LOCAL, NONE, 1, NONE, SILENT, NO_PARAMS)                                  \
+    X(WIRE_ORDER_CREATE, "order.create", WRITE, ORDER_REQUEST, 1, WRITE, SILENT,                   \
       OPERATION_PARAMS({ACTOR}, {ATTRIBUTES}, {CREATED_AT, FROM_LEVEL(5)},                         \
                        {FIRST_OF, FROM_LEVEL(4)}, {OPERATION_ID, REQUIRED},                        \
                        {OPERATION_MACHINE, REQUIRED}, {MACHINE_VERSION}, {REASON}, {REQUEST_ID},   \
                        {SINCE, FROM_LEVEL(4)}, {PLACED_STATE, FROM_LEVEL(5)}))                     \
-    X(WIRE_ORDER_TRANSITION, "order.transition", WRITE, 1, WRITE, SILENT,                          \
+    X(WIRE_ORDER_TRANSITION, "order.transition", WRITE, ORDER_REQUEST, 1, WRITE, SILENT,           \
       OPERATION_PARAMS({ACTOR}, {ATTRIBUTES}, {EVENT, REQUIRED}, {EXPECT_STATE}, {EXPECT_VERSION}, \
                        {FIRST_OF, FROM_LEVEL(4)}, {OPERATION_ID, REQUIRED}, {REASON},              \
                        {REQUEST_ID}, {SINCE, FROM_LEVEL(4)}))                                      \
-    X(WIRE_ORDER_GET, "order.get", LINEARIZABLE, 1, READ, SILENT,                                  \
+    X(WIRE_ORDER_GET, "order.get", LINEARIZABLE, NONE, 1, READ, SILENT,                            \
       PARAMS({ID, REQUIRED}, {AS_OF}, READ))                                                       \
-    X(WIRE_ORDER_GET_MANY, "order.get_many", LINEARIZABLE, 1, READ, SILENT,                        \
+    X(WIRE_ORDER_GET_MANY, "order.get_many", LINEARIZABLE, NONE, 1, READ, SILENT,                  \
       PARAMS({IDS, REQUIRED}, READ))                                                               \
-    X(WIRE_ORDER_HISTORY, "order.history", LINEARIZABLE, 1, READ, SILENT,                          \
+    X(WIRE_ORDER_HISTORY, "order.history", LINEARIZABLE, NONE, 1, READ, SILENT,                    \
       PARAMS({ID, REQUIRED}, {FROM_VERSION}, {LIMIT}, {DESCENDING}, READ))                         \
-    X(WIRE_ORDER_LIST, "order.list", LINEARIZABLE, 1, READ, SILENT,                                \
+    X(WIRE_ORDER_LIST, "order.list", LINEARIZABLE, NONE, 1, READ, SILENT,                          \
       PARAMS({MACHINE, REQUIRED}, {STATE}, {STATES, FROM_LEVEL(4)}, {ENTERED_BEFORE},              \
              {ENTERED_AFTER, FROM_LEVEL(4)}, {ATTRIBUTE}, {VALUE}, {MATCH, FROM_LEVEL(4)},         \
              {DESCENDING, FROM_LEVEL(4)}, {LIMIT}, {CURSOR}, READ))                                \
-    X(WIRE_ORDER_COUNT, "order.count", LINEARIZABLE, 4, READ, SILENT,                              \
+    X(WIRE_ORDER_COUNT, "order.count", LINEARIZABLE, NONE, 4, READ, SILENT,                        \
       PARAMS({MACHINE, REQUIRED}, {MATCH}, READ))                                                  \
-    X(WIRE_ORDER_TAKE, "order.take", WRITE, 4, WRITE, SILENT,                                      \
+    X(WIRE_ORDER_TAKE, "order.take", WRITE, NONE, 4, WRITE, SILENT,                                \
       PARAMS({MACHINE, REQUIRED}, {STATE, REQUIRED}, {EVENT, REQUIRED}, {MATCH}, {ATTRIBUTES},     \
              {ACTOR}, {TAKE_LIMIT}, {WAIT_MS}, READ))                                              \
-    X(WIRE_ORDER_AMEND, "order.amend", WRITE, 4, AMEND, RECORDED,                                  \
+    X(WIRE_ORDER_AMEND, "order.amend", WRITE, ORDER_REQUEST, 4, AMEND, RECORDED,                   \
       PARAMS({ACTOR}, {ATTRIBUTES}, {DRY_RUN}, {EXPECT_VERSION}, {OPERATION_ID, REQUIRED},         \
              {AMEND_VERSION}, {AMEND_REASON, REQUIRED}, {REQUEST_ID}, {AMEND_STATE}))              \
-    X(WIRE_ORDER_REFUSALS, "order.refusals", LINEARIZABLE, 4, READ, SILENT,                        \
+    X(WIRE_ORDER_REFUSALS, "order.refusals", LINEARIZABLE, NONE, 4, READ, SILENT,                  \
       PARAMS({MACHINE}, {ID}, {CODES}, {LIMIT}, {CURSOR}, READ))                                   \
-    X(WIRE_ORDER_FORGET, "order.forget", WRITE, 5, AMEND, RECORDED,                                \
+    X(WIRE_ORDER_FORGET, "order.forget", WRITE, NONE, 5, AMEND, RECORDED,                          \
       PARAMS({OPERATION_ID}, {MACHINE}, {MATCH}, {FORGET_REASON, REQUIRED}, {ACTOR}, {LIMIT},      \
              {CURSOR}, {FORGET_DRY_RUN, FROM_LEVEL(6)}, {SPELLINGS}))                              \
-    X(WIRE_ORDER_FORGOTTEN, "order.forgotten", LINEARIZABLE, 5, READ, SILENT,                      \
+    X(WIRE_ORDER_FORGOTTEN, "order.forgotten", LINEARIZABLE, NONE, 5, READ, SILENT,                \
       PARAMS({LIMIT}, {CURSOR}, {WAITING}, READ))                                                  \
-    X(WIRE_ORDER_BATCH, "order.batch", WRITE, 1, WRITE, SILENT,                                    \
+    X(WIRE_ORDER_BATCH, "order.batch", WRITE, BATCH_REQUEST, 1, WRITE, SILENT,                     \
       PARAMS({ATOMIC, REQUIRED}, {OPERATIONS, REQUIRED}, {BATCH_REQUEST_ID}))                      \
-    X(WIRE_FEED_READ, "feed.read", LOCAL, 1, READ, SILENT,                                         \
+    X(WIRE_FEED_READ, "feed.read", LOCAL, NONE, 1, READ, SILENT,                                   \
       PARAMS({FROM_SEQ}, {LIMIT}, {WAIT_MS}, {EPOCH}, {SHARDS}, {MACHINES}, {ENTERED_STATES},      \
              {ORDERS, FROM_LEVEL(4)}, {SKIP_IMPORTED, FROM_LEVEL(5)}))                             \
-    X(WIRE_FEED_SUBSCRIBE, "feed.subscribe", LOCAL, 1, READ, SILENT,                               \
+    X(WIRE_FEED_SUBSCRIBE, "feed.subscribe", LOCAL, NONE, 1, READ, SILENT,                         \
       PARAMS({FROM_SEQ}, {EPOCH}, {SHARDS}, {MACHINES}, {ENTERED_STATES}, {ORDERS, FROM_LEVEL(4)}, \
              {SKIP_IMPORTED, FROM_LEVEL(5)}, {CREDIT, REQUIRED}))                                  \
-    X(WIRE_FEED_CREDIT, "feed.credit", LOCAL, 1, NONE, SILENT,                                     \
+    X(WIRE_FEED_CREDIT, "feed.credit", LOCAL, NONE, 1, NONE, SILENT,                               \
       PARAMS({SUBSCRIPTION, REQUIRED}, {CREDIT, REQUIRED}))                                        \
-    X(WIRE_FEED_UNSUBSCRIBE, "feed.unsubscribe", LOCAL, 1, NONE, SILENT,                           \
+    X(WIRE_FEED_UNSUBSCRIBE, "feed.unsubscribe", LOCAL, NONE, 1, NONE, SILENT,                     \
       PARAMS({SUBSCRIPTION, REQUIRED}))                                                            \
-    X(WIRE_MACHINE_PUT, "machine.put", WRITE, 1, OPERATE, RECORDED, PARAMS({SOURCE, REQUIRED}))    \
-    X(WIRE_MACHINE_GET, "machine.get", LINEARIZABLE, 1, READ, SILENT,                              \
+    X(WIRE_MACHINE_PUT, "machine.put", WRITE, IDEMPOTENT, 1, OPERATE, RECORDED,                    \
+      PARAMS({SOURCE, REQUIRED}))                                                                  \
+    X(WIRE_MACHINE_GET, "machine.get", LINEARIZABLE, NONE, 1, READ, SILENT,                        \
       PARAMS({MACHINE, REQUIRED}, {VERSION}))                                                      \
-    X(WIRE_MACHINE_LIST, "machine.list", LINEARIZABLE, 1, READ, SILENT, NO_PARAMS)                 \
-    X(WIRE_RESOURCE_PUT, "resource.put", WRITE, 4, AMEND, RECORDED,                                \
+    X(WIRE_MACHINE_LIST, "machine.list", LINEARIZABLE, NONE, 1, READ, SILENT, NO_PARAMS)           \
+    X(WIRE_RESOURCE_PUT, "resource.put", WRITE, NONE, 4, AMEND, RECORDED,                          \
       PARAMS({KIND, REQUIRED}, {RESOURCE_NAME, REQUIRED}, {CAPACITY, REQUIRED},                    \
              {EXPECT_CAPACITY}))                                                                   \
-    X(WIRE_RESOURCE_GET, "resource.get", LINEARIZABLE, 4, READ, SILENT,                            \
+    X(WIRE_RESOURCE_GET, "resource.get", LINEARIZABLE, NONE, 4, READ, SILENT,                      \
       PARAMS({KIND, REQUIRED}, {RESOURCE_NAMES, REQUIRED}, READ))                                  \
-    X(WIRE_RESOURCE_LIST, "resource.list", LINEARIZABLE, 4, READ, SILENT,                          \
+    X(WIRE_RESOURCE_LIST, "resource.list", LINEARIZABLE, NONE, 4, READ, SILENT,                    \
       PARAMS({KIND, REQUIRED}, {LIMIT}, {RESOURCE_CURSOR}, READ))                                  \
-    X(WIRE_KEEP_STATUS, "keep.status", LINEARIZABLE, 5, READ, SILENT, PARAMS({MACHINE}, {KEEP}))   \
-    X(WIRE_KEEP_HOLD, "keep.hold", WRITE, 5, OPERATE, RECORDED,                                    \
+    X(WIRE_KEEP_STATUS, "keep.status", LINEARIZABLE, NONE, 5, READ, SILENT,                        \
+      PARAMS({MACHINE}, {KEEP}))                                                                   \
+    X(WIRE_KEEP_HOLD, "keep.hold", WRITE, NONE, 5, OPERATE, RECORDED,                              \
       PARAMS({HOLD, REQUIRED}, {HOLD_SEQ}, {MACHINE}))                                             \
-    X(WIRE_KEEP_RELEASE, "keep.release", WRITE, 5, OPERATE, RECORDED, PARAMS({HOLD, REQUIRED}))    \
-    X(WIRE_KEEP_CLEAN, "keep.clean", LOCAL, 5, OPERATE, RECORDED, NO_PARAMS)                       \
-    X(WIRE_CONSUMER_PUT, "consumer.put", WRITE, 5, OPERATE, RECORDED_6,                            \
+    X(WIRE_KEEP_RELEASE, "keep.release", WRITE, NONE, 5, OPERATE, RECORDED,                        \
+      PARAMS({HOLD, REQUIRED}))                                                                    \
+    X(WIRE_KEEP_CLEAN, "keep.clean", LOCAL, NONE, 5, OPERATE, RECORDED, NO_PARAMS)                 \
+    X(WIRE_CONSUMER_PUT, "consumer.put", WRITE, NONE, 5, OPERATE, RECORDED_6,                      \
       PARAMS({CONSUMER, REQUIRED}, {MACHINES}, {ENTERED_STATES}, {EVENTS}, {FROM_SEQ}, {LEASE_MS}, \
              {RETRY_MS}, {MAX_LEASES}, {MAX_FAILURES}, {SKIP_DEAD}, {URL}, {SECRET_VERSION},       \
              {ENTERS, FROM_LEVEL(6)}, {SKIP_IMPORTED, FROM_LEVEL(6)},                              \
              {CONSUMER_MATCH, FROM_LEVEL(6)}, {INCLUDE, FROM_LEVEL(6)},                            \
              {CONCURRENCY, FROM_LEVEL(6)}, {HEADERS, FROM_LEVEL(6)}, {WORKERS, FROM_LEVEL(6)}))    \
-    X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, 5, READ, SILENT,                          \
+    X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, NONE, 5, READ, SILENT,                    \
       PARAMS({CONSUMER}, {CURSOR, FROM_LEVEL(6)}, READ))                                           \
-    X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, 5, READ, SILENT,                                 \
+    X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, CONSUMER_REQUEST, 5, READ, SILENT,               \
       PARAMS({CONSUMER, REQUIRED}, {LIMIT}, {WAIT_MS}, {TAKE_REQUEST_ID}, {WORKER}))               \
-    X(WIRE_CONSUMER_RENEW, "consumer.renew", WRITE, 5, READ, SILENT,                               \
+    X(WIRE_CONSUMER_RENEW, "consumer.renew", WRITE, IDEMPOTENT, 5, READ, SILENT,                   \
       PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {PAUSE_MS, FROM_LEVEL(6)}))                  \
-    X(WIRE_CONSUMER_DONE, "consumer.done", WRITE, 5, READ, SILENT,                                 \
+    X(WIRE_CONSUMER_DONE, "consumer.done", WRITE, LEASE, 5, READ, SILENT,                          \
       PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {COUNT}, {FAILED},                           \
              {PAUSE_MS, FROM_LEVEL(6)}, {DONE_OPERATIONS}))                                        \
-    X(WIRE_CONSUMER_PARKED, "consumer.parked", LINEARIZABLE, 5, READ, SILENT,                      \
+    X(WIRE_CONSUMER_PARKED, "consumer.parked", LINEARIZABLE, NONE, 5, READ, SILENT,                \
       PARAMS({CONSUMER, REQUIRED}, {DEAD}, {LIMIT}, {CURSOR}, {PARKED_ID, FROM_LEVEL(6)}, READ))   \
-    X(WIRE_CONSUMER_RETRY, "consumer.retry", WRITE, 5, OPERATE, RECORDED_6,                        \
+    X(WIRE_CONSUMER_RETRY, "consumer.retry", WRITE, NONE, 5, OPERATE, RECORDED_6,                  \
       PARAMS({CONSUMER, REQUIRED}, {SEQS}, {AGAIN, FROM_LEVEL(6)}))                                \
-    X(WIRE_CONSUMER_SKIP, "consumer.skip", WRITE, 5, OPERATE, RECORDED_6,                          \
+    X(WIRE_CONSUMER_SKIP, "consumer.skip", WRITE, NONE, 5, OPERATE, RECORDED_6,                    \
       PARAMS({CONSUMER, REQUIRED}, {SEQS, REQUIRED}))                                              \
-    X(WIRE_CONSUMER_RESET, "consumer.reset", WRITE, 5, OPERATE, RECORDED_6,                        \
+    X(WIRE_CONSUMER_RESET, "consumer.reset", WRITE, NONE, 5, OPERATE, RECORDED_6,                  \
       PARAMS({CONSUMER, REQUIRED}, {FROM_SEQ, REQUIRED}))                                          \
-    X(WIRE_CONSUMER_STOP, "consumer.stop", WRITE, 5, OPERATE, RECORDED_6,                          \
+    X(WIRE_CONSUMER_STOP, "consumer.stop", WRITE, NONE, 5, OPERATE, RECORDED_6,                    \
       PARAMS({CONSUMER, REQUIRED}, {STOP_REASON}))                                                 \
-    X(WIRE_CONSUMER_START, "consumer.start", WRITE, 5, OPERATE, RECORDED_6,                        \
+    X(WIRE_CONSUMER_START, "consumer.start", WRITE, NONE, 5, OPERATE, RECORDED_6,                  \
       PARAMS({CONSUMER, REQUIRED}))                                                                \
-    X(WIRE_CONSUMER_REMOVE, "consumer.remove", WRITE, 5, OPERATE, RECORDED_6,                      \
+    X(WIRE_CONSUMER_REMOVE, "consumer.remove", WRITE, NONE, 5, OPERATE, RECORDED_6,                \
       PARAMS({CONSUMER, REQUIRED}))                                                                \
-    X(WIRE_CLUSTER_STATUS, "cluster.status", LOCAL, 1, NONE, SILENT, NO_PARAMS)                    \
-    X(WIRE_CLUSTER_UPGRADE, "cluster.upgrade", WRITE, 1, OPERATE, RECORDED, NO_PARAMS)             \
-    X(WIRE_MEMBER_CHANGE, "member.change", WRITE, 1, OPERATE, RECORDED,                            \
+    X(WIRE_CLUSTER_STATUS, "cluster.status", LOCAL, NONE, 1, NONE, SILENT, NO_PARAMS)              \
+    X(WIRE_CLUSTER_UPGRADE, "cluster.upgrade", WRITE, NONE, 1, OPERATE, RECORDED, NO_PARAMS)       \
+    X(WIRE_MEMBER_CHANGE, "member.change", WRITE, NONE, 1, OPERATE, RECORDED,                      \
       PARAMS({ACTION, REQUIRED}, {MEMBER_ID, REQUIRED}, {MEMBER_ADDRESS}, {FORCE},                 \
              {CLIENT, FROM_LEVEL(5)}))                                                             \
-    X(WIRE_MEMBER_JOIN, "member.join", WRITE, 1, NONE, RECORDED,                                   \
+    X(WIRE_MEMBER_JOIN, "member.join", WRITE, NONE, 1, NONE, RECORDED,                             \
       PARAMS({MEMBER_ADDRESS, REQUIRED}, {CLUSTER_ID}, {PROOF}))                                   \
-    X(WIRE_LEADER_TRANSFER, "leader.transfer", WRITE, 1, OPERATE, RECORDED, PARAMS({TO}))          \
-    X(WIRE_ACCESS_PUT, "access.put", WRITE, 5, ADMIN, RECORDED,                                    \
+    X(WIRE_LEADER_TRANSFER, "leader.transfer", WRITE, NONE, 1, OPERATE, RECORDED, PARAMS({TO}))    \
+    X(WIRE_ACCESS_PUT, "access.put", WRITE, NONE, 5, ADMIN, RECORDED,                              \
       PARAMS({PRINCIPAL, REQUIRED}, {MAY}, {ROLES}, {COVERED_MACHINES}, {TOKENS}))                 \
-    X(WIRE_ACCESS_REMOVE, "access.remove", WRITE, 5, ADMIN, RECORDED,                              \
+    X(WIRE_ACCESS_REMOVE, "access.remove", WRITE, NONE, 5, ADMIN, RECORDED,                        \
       PARAMS({PRINCIPAL, REQUIRED}))                                                               \
-    X(WIRE_ACCESS_LIST, "access.list", LINEARIZABLE, 5, ADMIN, SILENT, PARAMS({LIMIT}, {CURSOR}))  \
-    X(WIRE_ACCESS_SET, "access.set", WRITE, 5, ADMIN, RECORDED, PARAMS({ENABLED, REQUIRED}))       \
-    X(WIRE_AUDIT_READ, "audit.read", LINEARIZABLE, 5, ADMIN, SILENT,                               \
+    X(WIRE_ACCESS_LIST, "access.list", LINEARIZABLE, NONE, 5, ADMIN, SILENT,                       \
+      PARAMS({LIMIT}, {CURSOR}))                                                                   \
+    X(WIRE_ACCESS_SET, "access.set", WRITE, NONE, 5, ADMIN, RECORDED, PARAMS({ENABLED, REQUIRED})) \
+    X(WIRE_AUDIT_READ, "audit.read", LINEARIZABLE, NONE, 5, ADMIN, SILENT,                         \
       PARAMS({FROM}, {LIMIT}, {DESCENDING, FROM_LEVEL(6)}))                                        \
-    X(WIRE_BACKUP_POINT, "backup.point", LINEARIZABLE, 1, OPERATE, SILENT, NO_PARAMS)              \
-    X(WIRE_BACKUP_BEGIN, "backup.begin", LOCAL, 1, OPERATE, RECORDED,                              \
+    X(WIRE_BACKUP_POINT, "backup.point", LINEARIZABLE, NONE, 1, OPERATE, SILENT, NO_PARAMS)        \
+    X(WIRE_BACKUP_BEGIN, "backup.begin", LOCAL, NONE, 1, OPERATE, RECORDED,                        \
       PARAMS({BACKUP, REQUIRED}, {BACKUP_INDEX}))                                                  \
-    X(WIRE_BACKUP_READ, "backup.read", LOCAL, 1, OPERATE, SILENT,                                  \
+    X(WIRE_BACKUP_READ, "backup.read", LOCAL, NONE, 1, OPERATE, SILENT,                            \
       PARAMS({BACKUP, REQUIRED}, {FILE_NUMBER, REQUIRED}, {OFFSET, REQUIRED}))                     \
-    X(WIRE_BACKUP_END, "backup.end", LOCAL, 1, OPERATE, SILENT, PARAMS({BACKUP, REQUIRED}))        \
-    X(WIRE_BACKUP_LOG, "backup.log", LOCAL, 1, OPERATE, SILENT, PARAMS({LOG_INDEX}, {OFFSET}))     \
-    X(WIRE_CLOCK_ADVANCE, "clock.advance", WRITE, 1, OPERATE, SILENT, PARAMS({BY_MS}, {TO_TIME}))  \
-    X(WIRE_TEST_FAULT, "test.fault", LOCAL, 1, OPERATE, SILENT, PARAMS({NEXT_FAULT, REQUIRED}))
+    X(WIRE_BACKUP_END, "backup.end", LOCAL, NONE, 1, OPERATE, SILENT, PARAMS({BACKUP, REQUIRED}))  \
+    X(WIRE_BACKUP_LOG, "backup.log", LOCAL, NONE, 1, OPERATE, SILENT,                              \
+      PARAMS({LOG_INDEX}, {OFFSET}))                                                               \
+    X(WIRE_CLOCK_ADVANCE, "clock.advance", WRITE, NONE, 1, OPERATE, SILENT,                        \
+      PARAMS({BY_MS}, {TO_TIME}))                                                                  \
+    X(WIRE_TEST_FAULT, "test.fault", LOCAL, NONE, 1, OPERATE, SILENT,                              \
+      PARAMS({NEXT_FAULT, REQUIRED}))
 
 enum wire_method {
-#define X(method, name, class, level, right, audit, params) method,
+#define X(method, ...) method,
     WIRE_METHOD_MAP(X)
 #undef X
 };
 enum {
-#define X(method, name, class, level, right, audit, params) +1
+#define X(method, ...) +1
     WIRE_METHODS_COUNT = 0 WIRE_METHOD_MAP(X)
 #undef X
 };
@@ -245,6 +267,7 @@ struct wire_params {
 
 struct bytes wire_method_name(enum wire_method method);
 enum wire_class wire_method_class(enum wire_method method);
+enum wire_repeat wire_method_repeat(enum wire_method method);
 uint32_t wire_method_level(enum wire_method method);
 /* The right that a principal needs for the method, or RIGHT_NONE. */
 enum right wire_method_right(enum wire_method method);

@@ -1,5 +1,5 @@
 /*
- * Prints the tables of src/wire as JSON, for the generator of the reference: the methods with their
+ * Prints the tables of src/wire as JSON, for the generator: the methods with their
  * parameters, and the errors with the keys of their details.
  */
 #include <jansson.h>
@@ -75,6 +75,12 @@ describe_method(enum wire_method method)
     static const char *const classes[] = {[WIRE_CLASS_LOCAL] = "local",
                                           [WIRE_CLASS_LINEARIZABLE] = "read",
                                           [WIRE_CLASS_WRITE] = "write"};
+    static const char *const repeats[] = {[WIRE_REPEAT_NONE] = "none",
+                                          [WIRE_REPEAT_ORDER_REQUEST] = "order_request",
+                                          [WIRE_REPEAT_BATCH_REQUEST] = "batch_request",
+                                          [WIRE_REPEAT_CONSUMER_REQUEST] = "consumer_request",
+                                          [WIRE_REPEAT_LEASE] = "lease",
+                                          [WIRE_REPEAT_IDEMPOTENT] = "idempotent"};
     struct bytes name = wire_method_name(method);
     struct wire_params params = wire_method_params(method);
     enum right right = wire_method_right(method);
@@ -82,8 +88,9 @@ describe_method(enum wire_method method)
     for (uint32_t i = 0; i < params.count; i++) {
         json_array_append_new(list, describe_param(&params.items[i]));
     }
-    return json_pack("{s:s%, s:s, s:i, s:s?, s:b, s:o}", "name", name.data, name.size, "kind",
-                     classes[wire_method_class(method)], "level", (int)wire_method_level(method),
+    return json_pack("{s:s%, s:s, s:s, s:i, s:s?, s:b, s:o}", "name", name.data, name.size, "kind",
+                     classes[wire_method_class(method)], "repeat",
+                     repeats[wire_method_repeat(method)], "level", (int)wire_method_level(method),
                      "right", right != RIGHT_NONE ? right_name(right) : NULL, "recorded",
                      wire_method_recorded(method), "params", list);
 }

@@ -10,7 +10,7 @@ from typing import Any, Iterable, Iterator
 import blocks
 import examples
 from description import BASIC, ROOT, Description, Record, Type
-from tour import Answer
+from examples import Answer
 
 REFERENCE = ROOT / "docs" / "reference"
 SHARED = ("Receipt", "Order", "Event", "Resource")  # The records that types.md describes.

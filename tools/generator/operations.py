@@ -4,16 +4,12 @@ from __future__ import annotations
 
 import pathlib
 import re
-import shutil
-import subprocess
 
 import blocks
 from description import ROOT
 from pages import REFERENCE
-from tour import quorder
+from programs import output_of
 
-PROGRAMS = {"quorderctl": "tools/ctl/quorderctl", "quorderd": "src/server/quorderd",
-            "gate": "tools/gate/quorder-gate", "relay": "tools/relay/quorder-relay"}
 COMMON_OPTIONS = re.compile(r"^Options of every command:\n((?:.+\n)+)\n?", re.M)
 # Matches the arguments before the event, the event or a choice of two, and the format.
 LOG_CALL = re.compile(r'\blog_(?:line|limited)\(([^";]*)"(\w+)"(?:\s*:\s*"(\w+)")?,'
@@ -21,8 +17,7 @@ LOG_CALL = re.compile(r'\blog_(?:line|limited)\(([^";]*)"(\w+)"(?:\s*:\s*"(\w+)"
 
 
 def help_of(program: str, *words: str) -> str:
-    return subprocess.run([quorder.BUILD / PROGRAMS[program], *words, "--help"], stdout=subprocess.PIPE,
-                          text=True, check=True).stdout
+    return output_of(program, *words, "--help")
 
 
 def fenced(text: str) -> str:
@@ -64,13 +59,7 @@ def settings(_argument: str, _present: str) -> str:
     return text[:-1]
 
 
-def metrics(_argument: str, _present: str) -> str:
-    cluster = quorder.Cluster("reference-metrics", nodes=1)
-    try:
-        page = cluster.ask_http(cluster.leader(), "/metrics")[1]
-    finally:
-        cluster.end()
-    shutil.rmtree(cluster.directory)
+def metrics(page: str) -> str:
     rows = sorted(re.findall(r"^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)", page, re.M))
     return "| metric | type | meaning |\n| --- | --- | --- |\n" + "".join(
         f"| `{name}` | {kind} | {meaning} |\n" for name, meaning, kind in rows)
@@ -85,7 +74,7 @@ def logged_events() -> dict[str, tuple[set[str], list[str]]]:
         for before, first, second, form in LOG_CALL.findall(path.read_text()):
             # The level of a request's events depends on its method.
             levels = [one.lower() for one in re.findall(r"\bLOG_([A-Z]+)\b", before)] or ["debug", "info"]
-            for place, event in enumerate(filter(None, (first, second))):
+            for place, event in enumerate(one for one in (first, second) if one):
                 known_levels, keys = found.setdefault(event, (set(), []))
                 known_levels.update([levels[place]] if second and len(levels) == 2 else levels)
                 keys += [key for key in re.findall(r"\b([a-z_]+)=", form) if key not in keys]
@@ -100,9 +89,10 @@ def events(_argument: str, present: str) -> str:
         f"| {meanings.get(event, '')} |\n" for event, (levels, keys) in sorted(logged_events().items()))
 
 
-def files() -> dict[pathlib.Path, str]:
+def files(metrics_page: str) -> dict[pathlib.Path, str]:
     generators: dict[str, blocks.Generator] = {
-        "commands": commands, "settings": settings, "metrics": metrics, "events": events,
+        "commands": commands, "settings": settings, "events": events,
+        "metrics": lambda *_: metrics(metrics_page),
         "help": lambda program, _present: fenced(help_of(program))}
     paths = [REFERENCE / f"{name}.md"
              for name in ("quorderctl", "settings", "relay", "metrics", "log-events")]

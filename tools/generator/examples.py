@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import dataclass
 from typing import Any
 
 from description import Description
-from tour import Answer
 
 WIDTH = 100
 BINARY_SHOWN = 12  # Bytes.
@@ -16,6 +16,15 @@ BINARY_SHOWN = 12  # Bytes.
 VARYING = {"at", "created_at", "updated_at", "entered_at", "until", "oldest_at", "retry_at", "clock", "epoch",
            "address", "leader", "members", "cluster_id", "server", "birth", "proof", "digest", "store",
            "uptime_s", "time_ahead_ms", "term", "lease", "cursor", "index", "files", "size", "bytes"}
+
+
+@dataclass
+class Answer:
+    method: str
+    params: dict[str, Any]
+    result: Any = None
+    error: str | None = None  # The code of the error.
+    is_example: bool = False
 
 
 def as_json(value: Any, indent: str = "", used: int = 0) -> str:

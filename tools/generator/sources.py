@@ -1,0 +1,25 @@
+"""Makes the generated source files of the clients and the tools."""
+
+from __future__ import annotations
+
+import pathlib
+from typing import Any
+
+import openapi
+import to_go
+import to_java
+import to_node
+import to_python
+from description import Description
+
+
+def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
+    found = {openapi.GATE / "schemas.json": openapi.schemas()}
+    for language in (to_go.files, to_java.files, to_node.files, to_python.files):
+        found.update(language(description, tables))
+    return found
+
+
+def outdated(generated: dict[pathlib.Path, str]) -> dict[pathlib.Path, str]:
+    """Returns those of the generated files that differ from the files on disk."""
+    return {path: text for path, text in generated.items() if not path.exists() or text != path.read_text()}

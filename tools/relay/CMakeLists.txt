@@ -9,11 +9,11 @@ if(NOT RELAY_LIBRARIES_FOUND)
     return()
 endif()
 
-add_executable(quorder-relay
-    address.c in.c leases.c machines.c main.c out.c relay.c
-    amqp/connection.c amqp/sink.c amqp/source.c
-    archive/archive.c archive/files.c archive/personal.c
-    kafka/client.c kafka/settings.c kafka/sink.c kafka/source.c)
+add_executable(quorder-relay address.c machines.c main.c relay.c
+    amqp/connection.c kafka/client.c kafka/settings.c)
+add_subdirectory(archive)
+add_subdirectory(in)
+add_subdirectory(out)
 target_include_directories(quorder-relay PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_definitions(quorder-relay PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorder-relay

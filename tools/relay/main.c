@@ -8,9 +8,10 @@
 #include <unistd.h>
 
 #include "archive/archive.h"
-#include "broker.h"
 #include "common/clock.h"
-#include "leases.h"
+#include "in/source.h"
+#include "out/leases.h"
+#include "out/sink.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
 #include "tools/target.h"

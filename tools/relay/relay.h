@@ -31,7 +31,7 @@ struct relay {
     _Atomic int64_t signal_us; /* When SIGTERM or SIGINT arrived, or 0. */
 
     /* Only the worker uses the following fields. */
-    void *connection; /* The open sink or source (broker.h), or NULL. */
+    void *connection; /* The open sink or source (out/sink.h, in/source.h), or NULL. */
     /* Keeps `connection` open while the worker waits for the cluster. May be NULL. */
     void (*keep_alive)(void *connection);
 };
@@ -42,6 +42,11 @@ bool relay_is_stopping(const struct relay *relay);
 bool relay_is_overdue(const struct relay *relay);
 /* Sleeps, but not beyond a signal. */
 void relay_pause(const struct relay *relay, int64_t ms);
+
+/* These check the files that the options name, so that a mistake ends the relay at its start.
+ * Thread: main, before the worker starts. */
+bool kafka_check_options(struct relay *relay, bool is_source);
+bool amqp_check_options(const struct relay *relay);
 
 /* -- The log, on standard error. Thread: any. -------------------------------------------------- */
 

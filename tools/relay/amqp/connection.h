@@ -18,7 +18,7 @@
 #include <amqp_tcp_socket.h>
 #endif
 
-#include "broker.h"
+#include "out/sink.h"
 
 enum { RABBIT_CHANNEL = 1 };
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "amqp/connection.h"
+#include "out/sink.h"
 #include "tools/notice.h"
 
 static void *

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "amqp/connection.h"
+#include "in/source.h"
 
 struct amqp_in {
     struct rabbit *consumer;

@@ -1,7 +1,6 @@
 /* See client.h. Thread: the worker; log_from_library() runs on the threads of librdkafka. */
 #include "kafka/client.h"
 
-#include "broker.h"
 #include "kafka/settings.h"
 
 static void

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "broker.h"
 #include "kafka/client.h"
+#include "out/sink.h"
 #include "tools/notice.h"
 
 struct kafka_out {

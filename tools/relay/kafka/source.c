@@ -2,8 +2,8 @@
  * by itself. Thread: the worker. */
 #include <stdio.h>
 
-#include "broker.h"
 #include "common/clock.h"
+#include "in/source.h"
 #include "kafka/client.h"
 
 struct kafka_in {

@@ -10,10 +10,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker.h"
 #include "common/clock.h"
 #include "common/hash.h"
 #include "common/source.h"
+#include "in/source.h"
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/operations.h"

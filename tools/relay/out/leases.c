@@ -1,5 +1,5 @@
 /* See leases.h. Thread: any. */
-#include "leases.h"
+#include "out/leases.h"
 
 #include <pthread.h>
 #include <stdio.h>

@@ -14,11 +14,11 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "broker.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/hash.h"
-#include "leases.h"
+#include "out/leases.h"
+#include "out/sink.h"
 #include "tools/options.h"
 #include "tools/pending.h"
 #include "tools/results.h"

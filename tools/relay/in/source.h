@@ -1,33 +1,16 @@
 /*
- * broker: the operations that out.c and in.c need from Kafka and from RabbitMQ.
+ * source: the operations that in.c needs from Kafka and from RabbitMQ.
  *
  * A function that fails logs the reason. After a failure, the caller closes the connection and
- * opens a new one. Thread: the worker; the two check functions run on main, before it starts.
+ * opens a new one. Thread: the worker.
  */
-#ifndef RELAY_BROKER_H
-#define RELAY_BROKER_H
+#ifndef RELAY_SOURCE_H
+#define RELAY_SOURCE_H
 
 #include <stddef.h>
 
 #include "common/bytes.h"
 #include "relay.h"
-
-struct outgoing {
-    const struct qo_event *event;
-    const struct outgoing *previous; /* The order's previous event in the lease, or NULL. */
-    bool is_confirmed;
-};
-
-struct sink {
-    /* Returns NULL unless the broker answers and has the topic or exchange. */
-    void *(*open)(struct relay *relay);
-    /* Sends the events, and waits until the broker has confirmed or rejected each of them. */
-    bool (*publish)(void *connection, struct outgoing **wave, size_t count);
-    /* Serves an idle connection. Returns false if it is broken. */
-    bool (*is_healthy)(void *connection);
-    void (*keep_alive)(void *connection); /* May be NULL. */
-    void (*close)(void *connection);
-};
 
 struct incoming {
     struct bytes body;
@@ -63,15 +46,9 @@ struct source {
 #define HEADER_CODE "quorder-code"
 #define HEADER_ERROR "quorder-error"
 
-extern const struct sink kafka_sink, amqp_sink;
 extern const struct source kafka_source, amqp_source;
 
-/* These check the files that the options name, so that a mistake ends the relay at its start. */
-bool kafka_check_options(struct relay *relay, bool is_source);
-bool amqp_check_options(const struct relay *relay);
-
-/* These return the exit status, after a signal or an error that waiting cannot resolve. */
-int out_run(struct relay *relay, const struct sink *sink);
+/* Returns the exit status, after a signal or an error that waiting cannot resolve. */
 int in_run(struct relay *relay, const struct source *source);
 
 #endif

@@ -1,0 +1,1 @@
+target_sources(quorder-relay PRIVATE archive.c files.c personal.c)

@@ -3,10 +3,13 @@ package io.quorder;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.channels.Selector;
+import java.nio.file.FileSystemException;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import javax.net.ssl.SSLException;
 
 /** Keeps the connections to the nodes, and finds the leader. Runs on the I/O thread. */
 final class Cluster {
@@ -221,7 +224,7 @@ final class Cluster {
       node.connection.flush();
       return wasFull && node.hasRoom();
     } catch (IOException e) {
-      lose(node, Connection.describe(e), now);
+      lose(node, e, now);
       return false;
     }
   }
@@ -233,7 +236,7 @@ final class Cluster {
       node.heardAt = now;
       node.sendHello(settings.name(), node.connection.token(), now);
     } catch (IOException | BadRequestException e) {
-      lose(node, Connection.describe(e), now);
+      lose(node, e, now);
     }
   }
 
@@ -249,7 +252,7 @@ final class Cluster {
         }
       }
     } catch (IOException e) {
-      lose(node, Connection.describe(e), now);
+      lose(node, e, now);
     } catch (RuntimeException e) {
       // A malformed answer fails in a cast or a lookup. Its copy then counts as unanswered.
       lose(
@@ -303,7 +306,7 @@ final class Cluster {
 
   private void helloRefused(Node node, Fault error, long now) {
     if ("tls".equals(error.details().get("needs"))) {
-      lose(node, "the node requires TLS; set caFile or QUORDER_CA_FILE", now);
+      lose(node, new SSLException("the node requires TLS; set caFile or QUORDER_CA_FILE"), now);
       return;
     }
     require(node.helloHasToken, "it has refused hello: " + error.message());
@@ -362,7 +365,16 @@ final class Cluster {
     }
   }
 
-  void lose(Node node, String reason, long now) {
+  void lose(Node node, Exception error, long now) {
+    String message = node.address + ": " + Connection.describe(error) + ".";
+    boolean isSecurity =
+        error instanceof SSLException
+            || error instanceof GeneralSecurityException
+            || error instanceof FileSystemException;
+    lose(node, isSecurity ? Fault.security(message) : Fault.unreachable(message), now);
+  }
+
+  private void lose(Node node, String reason, long now) {
     lose(node, Fault.unreachable(node.address + ": " + reason + "."), now);
   }
 

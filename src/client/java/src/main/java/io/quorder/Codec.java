@@ -3,10 +3,13 @@ package io.quorder;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +38,7 @@ final class Codec {
     return UNPACKER.newUnpacker(bytes, 0, length);
   }
 
-  /** Encodes a value. Throws IllegalArgumentException if the protocol cannot represent it. */
+  /** Encodes a value. Throws IllegalArgumentException if it would lose its meaning. */
   static void pack(MessagePacker out, Object value, int depth) throws IOException {
     if (depth > MAX_DEPTH) {
       throw new IllegalArgumentException("lists and maps are nested too deeply");
@@ -52,13 +55,15 @@ final class Codec {
     } else if (value instanceof Boolean bool) {
       out.packBoolean(bool);
     } else if (value instanceof Double || value instanceof Float) {
-      out.packDouble(((Number) value).doubleValue());
-    } else if (value instanceof Map<?, ?> map) {
-      out.packMapHeader(map.size());
-      for (Map.Entry<?, ?> entry : map.entrySet()) {
-        pack(out, entry.getKey(), depth + 1);
-        pack(out, entry.getValue(), depth + 1);
+      double number = ((Number) value).doubleValue();
+      if (!Double.isFinite(number)) {
+        throw new IllegalArgumentException("cannot send " + number + "; use a finite number");
       }
+      out.packDouble(number);
+    } else if (value instanceof NamedValue named) {
+      out.packString(requireUnicode(named.value()));
+    } else if (value instanceof Map<?, ?> map) {
+      packMap(out, map, depth);
     } else if (value instanceof Collection<?> list) {
       out.packArrayHeader(list.size());
       for (Object element : list) {
@@ -66,17 +71,67 @@ final class Codec {
       }
     } else if (value instanceof Instant time) {
       out.packLong(Times.toMicros(time));
+    } else if (value instanceof Duration time) {
+      out.packLong(time.dividedBy(Duration.ofNanos(1_000)));
     } else if (value instanceof Enum<?> constant) {
-      out.packString(constant.name());
+      out.packString(nameOf(constant));
     } else if (value instanceof BigInteger integer) {
       out.packBigInteger(integer);
     } else if (value instanceof byte[] bytes) {
       out.packBinaryHeader(bytes.length).writePayload(bytes);
     } else {
       throw new IllegalArgumentException(
-          "cannot send a "
-              + value.getClass().getName()
-              + "; use String, Long, Double, Boolean, Instant, List or Map");
+          "cannot send a " + value.getClass().getTypeName() + "; " + remedy(value));
+    }
+  }
+
+  private static void packMap(MessagePacker out, Map<?, ?> map, int depth) throws IOException {
+    out.packMapHeader(map.size());
+    for (Map.Entry<?, ?> entry : map.entrySet()) {
+      Object key = entry.getKey();
+      try {
+        if (!(key instanceof String
+            || key instanceof Enum
+            || key instanceof NamedValue
+            || key instanceof byte[])) {
+          throw new IllegalArgumentException("the key is not a String; convert it to one");
+        }
+        pack(out, key, depth + 1);
+        pack(out, entry.getValue(), depth + 1);
+      } catch (IllegalArgumentException | ArithmeticException e) {
+        throw new IllegalArgumentException("`" + key + "`: " + e.getMessage(), e);
+      }
+    }
+  }
+
+  private static String remedy(Object value) {
+    if (value instanceof Number) {
+      return "use a Long, such as an amount in cents, or a String";
+    }
+    if (value instanceof Temporal || value instanceof Date) {
+      return "convert it to an Instant or a String";
+    }
+    return "use String, Long, Double, Boolean, Instant, Duration, List, Map or NamedValue";
+  }
+
+  /**
+   * Returns the string for an enum. The generated enums of release 0.2.0 have {@code value()}
+   * without {@link NamedValue}; their enclosing class identifies them.
+   */
+  private static String nameOf(Enum<?> constant) {
+    Class<?> type = constant.getDeclaringClass();
+    Class<?> machine = type.getEnclosingClass();
+    if (machine == null || !machine.getName().contains("Machine")) {
+      return constant.name();
+    }
+    try {
+      machine.getMethod("parseOrder", Order.class);
+      return (String) type.getMethod("value").invoke(constant);
+    } catch (NoSuchMethodException e) {
+      return constant.name();
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalArgumentException(
+          "cannot read " + type.getName() + "; pass its value(), or generate it again", e);
     }
   }
 

@@ -35,6 +35,12 @@ final class Command {
   /** {@link Cluster#LEADER}, {@link Cluster#ANY} or an address. Null selects it by the method. */
   private String destination;
 
+  /**
+   * Whether the call is exempt from the client's limits. Feeds and workers make few calls at a
+   * time, and must continue when other calls pile up.
+   */
+  boolean isExempt;
+
   Command(String method) {
     this(method, new HashMap<>(), null);
   }
@@ -71,6 +77,11 @@ final class Command {
 
   Command to(String node) {
     destination = node;
+    return this;
+  }
+
+  Command exempt() {
+    isExempt = true;
     return this;
   }
 
@@ -137,7 +148,7 @@ final class Command {
     return ids;
   }
 
-  /** Rejects a request that would interfere with the client's own use of a connection. */
+  /** Rejects a request that would disturb the client's use of a connection, or has a wrong unit. */
   void validate() {
     if ((method.startsWith("feed.") && !method.equals("feed.read")) || method.startsWith("peer.")) {
       throw Fault.badRequest(
@@ -149,5 +160,19 @@ final class Command {
               "timeout_ms", "The client sets `timeout_ms`; use the option `timeout`.")
           .toException();
     }
+    params.forEach(
+        (key, value) -> {
+          if (key.endsWith("_ms") && hasDuration(value)) {
+            throw Fault.badRequest(key, "`" + key + "` is in milliseconds; use toMillis().")
+                .toException();
+          }
+        });
+  }
+
+  /** A Duration is sent as microseconds, which is the unit of attributes. */
+  private static boolean hasDuration(Object value) {
+    return value instanceof Duration
+        || (value instanceof Collection<?> list
+            && list.stream().anyMatch(Duration.class::isInstance));
   }
 }

@@ -7,9 +7,9 @@ import java.nio.channels.Selector;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 
@@ -27,10 +27,11 @@ final class EventLoop {
   private final Cluster cluster;
   private final Thread thread;
 
-  /** Runs blocking work: connecting, and by default the callbacks of futures. */
+  /** Runs blocking work: connecting, and starting the callbacks of futures. */
   private final ExecutorService helpers = Executors.newCachedThreadPool(daemons("quorder-async"));
 
-  private final Completions completions = new Completions(this::runCallbacks);
+  private final Completions completions =
+      new Completions(task -> helpers.execute(() -> runCallbacks(task)));
 
   /** The calls that have ended in this turn. */
   private final List<Call<?>> ended = new ArrayList<>();
@@ -75,7 +76,8 @@ final class EventLoop {
       if (isClosed) {
         throw Fault.closed().toException().withRequestIds(call.requestIds);
       }
-      if (callCount >= MAX_CALLS || requestBytes + call.request.size() > MAX_REQUEST_BYTES) {
+      if (!command.isExempt
+          && (callCount >= MAX_CALLS || requestBytes + call.request.size() > MAX_REQUEST_BYTES)) {
         throw Fault.localOverloaded(callCount + " calls are in progress; wait for some of them.")
             .toException()
             .withRequestIds(call.requestIds);
@@ -144,7 +146,7 @@ final class EventLoop {
             post(
                 () -> {
                   if (node.connection == connection) {
-                    cluster.lose(node, Connection.describe(e), Clock.now());
+                    cluster.lose(node, e, Clock.now());
                   }
                 });
           }
@@ -218,11 +220,18 @@ final class EventLoop {
     return completions.run(Clock.now());
   }
 
+  /** Runs on a helper thread, because an executor may block, or run the task on its caller. */
   private void runCallbacks(Runnable task) {
+    Executor executor = settings.executor();
+    // After a shutdown, CallerRunsPolicy discards tasks instead of rejecting them.
+    if (executor == null || (executor instanceof ExecutorService pool && pool.isShutdown())) {
+      task.run();
+      return;
+    }
     try {
-      (settings.executor() == null ? helpers : settings.executor()).execute(task);
-    } catch (RejectedExecutionException e) {
-      helpers.execute(task);
+      executor.execute(task);
+    } catch (RuntimeException rejected) {
+      task.run();
     }
   }
 }

@@ -8,10 +8,14 @@ public non-sealed class FailedException extends QuorderException {
     super(fault);
   }
 
-  /** Reports whether the cluster is unavailable, so that the same call may succeed later. */
-  final boolean isOutage() {
-    return number() < 500
-        || this instanceof UnreachableException
-        || this instanceof InvalidAnswerException;
+  /**
+   * Reports whether the cluster is unavailable, so that the same call may succeed later. Until a
+   * feed or a worker has had an answer, invalid answers and errors of TLS indicate wrong settings.
+   */
+  final boolean isOutage(boolean hasBegun) {
+    if (this instanceof UnreachableException) {
+      return hasBegun || !"security".equals(details().get("reason"));
+    }
+    return number() < 500 || (hasBegun && this instanceof InvalidAnswerException);
   }
 }

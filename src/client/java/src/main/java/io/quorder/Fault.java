@@ -36,6 +36,11 @@ record Fault(int number, String code, String message, Map<String, Object> detail
     return new Fault(600, "unreachable", message, Map.of());
   }
 
+  /** A connection has failed because of TLS or the files for it. */
+  static Fault security(String message) {
+    return new Fault(600, "unreachable", message, Map.of("reason", "security"));
+  }
+
   static Fault closed() {
     return new Fault(601, "closed", "The client is closed.", Map.of());
   }

@@ -3,8 +3,8 @@ package io.quorder;
 import java.util.function.Function;
 
 /**
- * Reads the feed without a gap or a repeat. If no node responds, the first page fails; later pages
- * wait.
+ * Reads the feed without a gap or a repeat, and outlasts outages. Only a timeout in the options
+ * limits the wait for the first page.
  */
 final class Feed implements Pages.Source<Event> {
   private static final int PAGE_EVENTS = 1_000;
@@ -16,7 +16,7 @@ final class Feed implements Pages.Source<Event> {
 
   Feed(EventLoop loop, FeedOptions options) {
     this.loop = loop;
-    command = options.command("feed.read").with("limit", PAGE_EVENTS).to(Cluster.LEADER);
+    command = options.command("feed.read").with("limit", PAGE_EVENTS).to(Cluster.LEADER).exempt();
   }
 
   @Override
@@ -25,7 +25,7 @@ final class Feed implements Pages.Source<Event> {
     try {
       page = loop.execute(command, Function.identity());
     } catch (FailedException e) {
-      if (!hasBegun || !e.isOutage()) {
+      if (!e.isOutage(hasBegun) || (!hasBegun && command.timeout != null)) {
         throw e;
       }
       command.to(Cluster.LEADER);

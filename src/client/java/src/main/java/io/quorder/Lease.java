@@ -69,6 +69,9 @@ final class Lease {
 
   private boolean isStopped;
 
+  /** An Error from the first attempt of an event. If retries counted, each would end a worker. */
+  private volatile Error fatal;
+
   Lease(String consumer, List<Event> events, OperationHandler handler, BooleanSupplier isClosed) {
     this.consumer = consumer;
     this.handler = handler;
@@ -80,7 +83,7 @@ final class Lease {
   }
 
   /** Converts an exception to a string that the cluster accepts as the error of an event. */
-  static String describe(Exception error) {
+  static String describe(Throwable error) {
     String text =
         error.getClass().getSimpleName()
             + (error.getMessage() == null ? "" : ": " + error.getMessage());
@@ -102,8 +105,13 @@ final class Lease {
         if (!step.isBlocked()) {
           step.operations = List.copyOf(handler.handle(step.event));
         }
-      } catch (Exception e) {
-        if (e instanceof InterruptedException || Thread.currentThread().isInterrupted()) {
+      } catch (Throwable e) {
+        if (e instanceof Error error && step.event.attempt() <= 1) {
+          fatal = error;
+        }
+        if (e instanceof InterruptedException
+            || Thread.currentThread().isInterrupted()
+            || isStopped()) {
           Thread.currentThread().interrupt();
           stop(); // The event has not failed; another worker gets it at once.
           return;
@@ -137,6 +145,12 @@ final class Lease {
       }
     }
     return null;
+  }
+
+  void throwFatal() {
+    if (fatal != null) {
+      throw fatal;
+    }
   }
 
   synchronized void stop() {

@@ -28,8 +28,9 @@ import javax.net.ssl.SSLContext;
  * {@link UnknownOutcomeException} that it may have had one. An interrupt ends a call with {@link
  * CancelledException} or an unknown outcome, and the thread stays interrupted.
  *
- * <p>The values of attributes may be String, Long, Integer, Double, Boolean, Instant, enums, lists
- * and maps. Outages are logged to the {@link System.Logger} "io.quorder".
+ * <p>The values of attributes may be String, Long, Integer, Double, Boolean, Instant, Duration,
+ * enums, {@link NamedValue}, lists and maps. Outages are logged to the {@link System.Logger}
+ * "io.quorder".
  */
 public final class QuorderClient implements AutoCloseable {
   /** The limit of the protocol for the ids or names of one read. */
@@ -281,7 +282,8 @@ public final class QuorderClient implements AutoCloseable {
    * Iterates over the events of the cluster without a gap or a repeat, and waits for new ones. To
    * continue after a restart, store {@code seq() + 1} and {@code epoch()} of an event together with
    * its results. The iterator ends only with an exception: after an interrupt, after {@link
-   * #close}, or with {@link PositionLostException}.
+   * #close}, or with {@link PositionLostException}. It waits during an outage; {@link
+   * Options#timeout} limits the wait for the first answer.
    */
   public Pages<Event> feed(FeedOptions options) {
     return new Pages<>(new Feed(loop, options));
@@ -301,6 +303,9 @@ public final class QuorderClient implements AutoCloseable {
    * otherwise on up to that many threads. The events of one order stay in sequence. If the handler
    * throws an exception, the event is delivered again after a delay, and later events of its order
    * wait. After a crash, an event may be delivered twice.
+   *
+   * <p>An {@link Error} also counts as a failure. If it was the first attempt of the event, this
+   * method then throws it.
    */
   public void consume(String name, EventHandler handler, ConsumeOptions options) {
     consumeWithOperations(
@@ -675,7 +680,10 @@ public final class QuorderClient implements AutoCloseable {
       return this;
     }
 
-    /** Runs the callbacks of futures. By default, the client has its own threads. */
+    /**
+     * Runs the callbacks of futures. It must run or reject each task, and never discard one. By
+     * default, and after a rejection, the client uses its own threads.
+     */
     public Builder executor(Executor callbacks) {
       executor = Objects.requireNonNull(callbacks);
       return this;

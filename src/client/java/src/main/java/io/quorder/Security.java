@@ -20,6 +20,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -119,18 +120,18 @@ record Security(
               .generateCertificates(in)
               .toArray(Certificate[]::new);
       if (found.length == 0) {
-        throw new IOException(file + " has no certificate");
+        throw new SSLException(file + " has no certificate");
       }
       return found;
     } catch (GeneralSecurityException e) {
-      throw new IOException(file + " has no valid certificate: " + e.getMessage(), e);
+      throw new SSLException(file + " has no valid certificate: " + e.getMessage(), e);
     }
   }
 
   private PrivateKey readKey(Certificate certificate) throws IOException, GeneralSecurityException {
     Matcher pem = PEM_KEY.matcher(Files.readString(keyFile, StandardCharsets.ISO_8859_1));
     if (!pem.find()) {
-      throw new IOException(keyFile + " has no private key in PEM without a passphrase");
+      throw new SSLException(keyFile + " has no private key in PEM without a passphrase");
     }
     byte[] key = Base64.getMimeDecoder().decode(pem.group(2));
     if (pem.group(1) != null) {

@@ -47,7 +47,6 @@ final class Worker {
 
   void run() {
     try {
-      readDefinition();
       for (Fields taken = take(); taken != null; taken = take()) {
         process(taken);
       }
@@ -59,28 +58,31 @@ final class Worker {
     }
   }
 
-  private static boolean isOutage(QuorderException error) {
+  private boolean isOutage(QuorderException error) {
     return error instanceof UnknownOutcomeException
-        || (error instanceof FailedException failed && failed.isOutage());
+        || (error instanceof FailedException failed && failed.isOutage(consumer != null));
   }
 
   private void readDefinition() {
     consumer =
         loop.execute(
-            new Command("consumer.list").with("name", name),
+            new Command("consumer.list").with("name", name).exempt(),
             list -> list.objects("consumers", ConsumerInfo::of).get(0));
   }
 
   /** Returns a lease with its events, or null after the idle timeout. */
   private Fields take() throws InterruptedException {
-    Command take = options.command("consumer.take").with("name", name);
+    Command take = options.command("consumer.take").with("name", name).exempt();
     long end = take.params.containsKey("wait_ms") ? Clock.now() + take.waitMillis() : Clock.NEVER;
-    if (consumer.concurrency() > DEFAULT_LIMIT) {
-      take.params.putIfAbsent("limit", consumer.concurrency());
-    }
     while (!Thread.interrupted()) {
       Fields taken;
       try {
+        if (consumer == null) {
+          readDefinition();
+        }
+        if (consumer.concurrency() > DEFAULT_LIMIT) {
+          take.params.putIfAbsent("limit", consumer.concurrency());
+        }
         taken =
             awaitLease(
                 loop.start(
@@ -129,7 +131,7 @@ final class Worker {
   }
 
   private Command onLease(String method, String lease) {
-    return new Command(method).with("name", name).with("lease", lease);
+    return new Command(method).with("name", name).with("lease", lease).exempt();
   }
 
   private void process(Fields taken) {
@@ -152,6 +154,7 @@ final class Worker {
         renewal.cancel(true);
       }
     }
+    lease.throwFatal();
   }
 
   /**
@@ -180,7 +183,7 @@ final class Worker {
       threads.forEach(Thread::interrupt);
       all.exceptionally(error -> null).join();
     } catch (ExecutionException e) {
-      throw (Error) e.getCause(); // Lease.work() catches every Exception.
+      throw (Error) e.getCause(); // Lease.work() catches everything that a handler throws.
     }
     if (lease.isStopped()) {
       Thread.currentThread().interrupt();

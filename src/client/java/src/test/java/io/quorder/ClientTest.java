@@ -10,8 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quorder.testing.QuorderExtension;
 import io.quorder.testing.TestNode;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.file.Path;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -23,6 +27,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
@@ -141,6 +146,20 @@ class ClientTest {
   }
 
   @Test
+  void callbacksMayBlockWithAnExecutorThatUsesItsCaller() throws Exception {
+    QuorderClient other =
+        QuorderClient.builder().endpoints(node.address()).executor(Runnable::run).build();
+    CompletableFuture<Counts> counted =
+        other
+            .async()
+            .take("parcel", "NEW", "drop", new TakeOptions().maxWait(Duration.ofMinutes(1)))
+            .thenApply(orders -> other.count("parcel"));
+    client.create("p", "parcel");
+    assertEquals(1, counted.get().total());
+    other.close();
+  }
+
+  @Test
   void writesHappenOnceAfterFaults() {
     node.fault("lost_answer");
     assertTrue(client.create("p", "parcel").replayed());
@@ -168,6 +187,44 @@ class ClientTest {
     client.create("p", "parcel", Map.of("due", due, "extra", extra));
     assertEquals(Map.of("due", Times.toMicros(due), "extra", extra), client.get("p").attributes());
     assertEquals(due, Times.toInstant(Times.toMicros(due)));
+  }
+
+  /** Has the members by which the client recognises the generated code of release 0.2.0. */
+  public static final class ReleasedMachine {
+    /** An enum without NamedValue. */
+    public enum Owner {
+      ANN_LEE;
+
+      public String value() {
+        return "ann-lee";
+      }
+    }
+
+    public static Order parseOrder(Order raw) {
+      return raw;
+    }
+
+    private ReleasedMachine() {}
+  }
+
+  @Test
+  void valuesKeepTheirMeaningOrAreRejected() {
+    Map<String, Object> owner = Map.of("owner", ReleasedMachine.Owner.ANN_LEE);
+    client.create("p", "parcel", owner);
+    assertEquals("ann-lee", client.get("p").attributes().get("owner"));
+    assertEquals(1, client.count("parcel", new CountOptions().match(owner)).total());
+    client.create("q", "parcel", Map.of("extra", Map.of(DayOfWeek.MONDAY, Duration.ofMinutes(30))));
+    assertEquals(Map.of("MONDAY", 1_800_000_000L), client.get("q").attributes().get("extra"));
+    for (Object value :
+        List.of(BigDecimal.ONE, LocalDate.EPOCH, Instant.MAX, Double.NaN, Map.of(1, 2))) {
+      Map<String, Object> attributes = Map.of("extra", Map.of("x", List.of(value)));
+      String message =
+          assertThrows(BadRequestException.class, () -> client.create("r", "parcel", attributes))
+              .getMessage();
+      assertTrue(message.startsWith("Invalid `attributes`: `extra`: `x`: "), message);
+    }
+    ConsumerConfig config = new ConsumerConfig().param("lease_ms", Duration.ofSeconds(1));
+    assertThrows(BadRequestException.class, () -> client.putConsumer("mail", config));
   }
 
   @Test
@@ -240,6 +297,64 @@ class ClientTest {
         ClosedException.class,
         assertThrows(CompletionException.class, calls.get(0)::join).getCause());
     assertThrows(ClosedException.class, () -> client.get("p"));
+  }
+
+  @Test
+  void loopsWaitWhenTheyStartInAnOutageThatFillsTheLimit() throws Exception {
+    node.node().close();
+    Duration brief = Duration.ofMillis(5);
+    try (QuorderClient lonely =
+        QuorderClient.builder().endpoints(node.address()).timeout(brief).build()) {
+      ReadOptions patient = new ReadOptions().timeout(Duration.ofMinutes(2));
+      IntStream.range(0, EventLoop.MAX_CALLS).forEach(i -> lonely.async().get("p", patient));
+      assertThrows(LocalOverloadedException.class, () -> lonely.get("p"));
+      Executor threads = task -> new Thread(task).start();
+      CompletableFuture<Object> loops =
+          CompletableFuture.anyOf(
+              CompletableFuture.runAsync(() -> lonely.consume("mail", event -> {}), threads),
+              CompletableFuture.runAsync(() -> lonely.feed(new FeedOptions()).toList(), threads));
+      // These loops have limits, which outlast many timeouts of the two above.
+      Duration limit = brief.multipliedBy(100);
+      assertThrows(
+          UnreachableException.class, () -> lonely.feed(new FeedOptions().timeout(limit)).toList());
+      assertThrows(
+          UnreachableException.class,
+          () -> lonely.consume("mail", event -> {}, new ConsumeOptions().idleTimeout(limit)));
+      assertFalse(loops.isDone());
+    }
+  }
+
+  @Test
+  void loopsReportMistakes() {
+    assertThrows(NotFoundException.class, () -> client.consume("none", event -> {}));
+    try (QuorderClient other =
+        QuorderClient.builder()
+            .endpoints(node.address())
+            .caFile(Path.of("absent.pem"))
+            .timeout(Duration.ofMillis(50))
+            .build()) {
+      assertThrows(UnreachableException.class, () -> other.consume("none", event -> {}));
+      assertThrows(UnreachableException.class, () -> other.feed(new FeedOptions()).toList());
+    }
+  }
+
+  @Test
+  void anErrorFailsItsEventAndEndsOneWorker() {
+    client.putConsumer("mail", new ConsumerConfig().concurrency(2).retries(Duration.ofSeconds(1)));
+    createParcels(20);
+    List<String> handled = new CopyOnWriteArrayList<>();
+    EventHandler handler =
+        event -> {
+          if (event.id().equals("p-0")) {
+            throw new StackOverflowError();
+          }
+          handled.add(event.id());
+        };
+    assertThrows(StackOverflowError.class, () -> client.consume("mail", handler, UNTIL_IDLE));
+    node.advance(Duration.ofMinutes(1));
+    client.consume("mail", handler, UNTIL_IDLE);
+    assertEquals(19, handled.size());
+    assertEquals("StackOverflowError", client.deadLetters("mail").toList().get(0).error());
   }
 
   @Test

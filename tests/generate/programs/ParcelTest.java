@@ -1,3 +1,4 @@
+import io.quorder.BatchOptions;
 import io.quorder.QuorderClient;
 import io.quorder.VersionConflictException;
 import io.quorder.WriteOptions;
@@ -6,15 +7,17 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import machines.EnumsMachine;
 import machines.ParcelMachine;
 
 public final class ParcelTest {
   private static final long LARGE = (1L << 53) + 1;
 
   public static void main(String[] arguments) {
-    try (TestNode node = TestNode.start("parcel.yaml", "parcel@2.yaml")) {
+    try (TestNode node = TestNode.start("parcel.yaml", "parcel@2.yaml", "enums.yaml")) {
       thisVersion(node, node.client());
       laterVersion(node.client());
+      batchesAndEnums(node.client());
     }
   }
 
@@ -46,6 +49,20 @@ public final class ParcelTest {
     ParcelMachine.ship(client, "p-2", "t-2");
     assert ParcelMachine.getOrder(client, "p-2") instanceof ParcelMachine.Sent sent
         && sent.tracking().equals("t-2");
+  }
+
+  private static void batchesAndEnums(QuorderClient client) {
+    var first = new WriteOptions().machineVersion(1);
+    var optional = new ParcelMachine.CreateOptional().size(ParcelMachine.Size.X_LARGE);
+    var results = client.batch(List.of(ParcelMachine.Operations.create("b-1", 1, "Ida", optional, first),
+        ParcelMachine.Operations.ship("b-1", "t-1"), EnumsMachine.Operations.create("b-2")),
+        new BatchOptions().atomic());
+    assert results.get(2).receipt().machine().equals("enums") : results;
+    var sent = (ParcelMachine.Sent) ParcelMachine.getOrder(client, "b-1");
+    assert sent.tracking().equals("t-1") && sent.size().get() == ParcelMachine.Size.X_LARGE : sent;
+
+    client.create("b-3", "parcel", Map.of("recipient", "Ida", "cents", 1, "size", ParcelMachine.Size.X_LARGE), first);
+    assert client.get("b-3").attributes().get("size").equals("x-large");
   }
 
   private static void laterVersion(QuorderClient client) {

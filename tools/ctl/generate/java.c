@@ -60,6 +60,14 @@ static const char unknown[] =
     "\n  /** An order that does not fit these types. Its real state is {@code raw().state()}. */\n"
     "  public record Unknown(io.quorder.Order raw) implements Order {}\n";
 
+static const char factory[] =
+    "    static io.quorder.Operation create(\n"
+    "        String id, String machine, Map<String, ?> attributes, WriteOptions options) {\n"
+    "      return io.quorder.Operation.create(id, machine, attributes, options);\n    }\n"
+    "\n    static io.quorder.Operation send(\n"
+    "        String id, String event, Map<String, ?> attributes, WriteOptions options) {\n"
+    "      return io.quorder.Operation.send(id, event, attributes, options);\n    }\n  }\n";
+
 static const char reading[] =
     "\n  /** Reads an order. */\n"
     "  public static Order getOrder(QuorderClient client, String id) {\n"
@@ -112,6 +120,7 @@ struct unit {
     const struct model *model;
     struct scope types;
     const char **states, **enums, **attributes, **removers;
+    const char *factory;
 };
 
 static const char *
@@ -164,7 +173,7 @@ emit_enum(struct writer *writer, const char *name, const char *const *values, ui
     struct scope scope = writer_scope(writer, "");
     const char **constants =
         scope_add_all(&scope, (struct name_form){.style = STYLE_UPPER}, values, count);
-    emit(writer, "  public enum %s {\n", name);
+    emit(writer, "  public enum %s implements io.quorder.NamedValue {\n", name);
     for (uint32_t i = 0; i < count; i++) {
         emit(writer, "    %s(\"%s\")%s\n", constants[i], values[i], i + 1 < count ? "," : ";");
     }
@@ -172,7 +181,7 @@ emit_enum(struct writer *writer, const char *name, const char *const *values, ui
          "\n    private final String value;\n"
          "\n    %s(String value) {\n      this.value = value;\n    }\n"
          "\n    /** Returns the name in the definition. */\n"
-         "    public String value() {\n      return value;\n    }\n",
+         "    @Override\n    public String value() {\n      return value;\n    }\n",
          name);
     if (strcmp(name, "State") != 0) {
         emit(writer,
@@ -263,86 +272,112 @@ emit_builder(const struct unit *unit, const struct model_function *function, con
     emit(writer, "  }\n");
 }
 
-/* Writes the head of one overload. `builder` may be NULL. */
+/* A group of overloads: the calls of one function, or its operations for batches. */
+struct overloads {
+    const struct model_function *function;
+    const char *name;
+    const char *builder; /* NULL without optional attributes. */
+    bool is_operation;
+};
+
+static const char *
+indent_of(const struct overloads *of)
+{
+    return of->is_operation ? "    " : "  ";
+}
+
+/* Writes the head of one overload. */
 static void
-emit_signature(const struct unit *unit, const struct model_function *function, const char *name,
-               const char *builder, bool has_options)
+emit_signature(const struct unit *unit, const struct overloads *of, bool has_builder,
+               bool has_options)
 {
     struct writer *writer = unit->writer;
-    emit(writer,
-         "\n  /** %c%s */\n  public static Receipt %s(\n"
-         "      QuorderClient client, String id",
-         toupper(function->summary[0]), function->summary + 1, name);
+    const char *summary = of->function->summary;
+    if (of->is_operation) {
+        emit(writer,
+             "\n    /** Returns an operation that %s */\n"
+             "    public static io.quorder.Operation %s(\n        String id",
+             summary, of->name);
+    } else {
+        emit(writer,
+             "\n  /** %c%s */\n  public static Receipt %s(\n      QuorderClient client, String id",
+             toupper(summary[0]), summary + 1, of->name);
+    }
     for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
-        if (function->uses[i] == USE_MANDATORY) {
+        if (of->function->uses[i] == USE_MANDATORY) {
             emit(writer, ", %s %s", sent_type(unit, i), unit->attributes[i]);
         }
     }
-    if (builder != NULL) {
-        emit(writer, ", %s optional", builder);
+    if (has_builder) {
+        emit(writer, ", %s optional", of->builder);
     }
     emit(writer, "%s) {\n", has_options ? ", WriteOptions options" : "");
 }
 
-/* Writes the body of an overload that calls a longer one. */
+/* Writes an overload that calls the longest one. */
 static void
-emit_forwarding(const struct unit *unit, const struct model_function *function, const char *name,
-                const char *rest)
+emit_forwarding(const struct unit *unit, const struct overloads *of, bool has_builder,
+                bool has_options)
 {
-    emit(unit->writer, "    return %s(client, id", name);
+    struct writer *writer = unit->writer;
+    emit_signature(unit, of, has_builder, has_options);
+    emit(writer, "%s  return %s(%sid", indent_of(of), of->name, of->is_operation ? "" : "client, ");
     for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
-        if (function->uses[i] == USE_MANDATORY) {
-            emit(unit->writer, ", %s", unit->attributes[i]);
+        if (of->function->uses[i] == USE_MANDATORY) {
+            emit(writer, ", %s", unit->attributes[i]);
         }
     }
-    emit(unit->writer, ", %s);\n  }\n", rest);
+    if (has_builder) {
+        emit(writer, ", optional");
+    } else if (of->builder != NULL) {
+        emit(writer, ", new %s()", of->builder);
+    }
+    emit(writer, ", %s);\n%s}\n", has_options ? "options" : "new WriteOptions()", indent_of(of));
 }
 
 static void
-emit_methods(const struct unit *unit, const struct model_function *function, const char *name,
-             const char *builder)
+emit_overloads(const struct unit *unit, const struct overloads *of)
 {
     struct writer *writer = unit->writer;
-    if (builder != NULL) {
-        emit_builder(unit, function, builder);
+    const struct model_function *function = of->function;
+    const char *body = arena_format(&writer->arena, "%s  ", indent_of(of));
+    emit_forwarding(unit, of, false, false);
+    if (of->builder != NULL) {
+        emit_forwarding(unit, of, false, true);
+        emit_forwarding(unit, of, true, false);
     }
-    emit_signature(unit, function, name, NULL, false);
-    emit_forwarding(unit, function, name, "new WriteOptions()");
-    if (builder != NULL) {
-        emit_signature(unit, function, name, NULL, true);
-        emit_forwarding(unit, function, name,
-                        arena_format(&writer->arena, "new %s(), options", builder));
-        emit_signature(unit, function, name, builder, false);
-        emit_forwarding(unit, function, name, "optional, new WriteOptions()");
-    }
-    emit_signature(unit, function, name, builder, true);
+    emit_signature(unit, of, of->builder != NULL, true);
     const char *attributes = "Map.of()";
     if (function->has_mandatory || function->has_optional) {
-        emit(writer, "    Map<String, Object> attributes = new HashMap<>(%s);\n",
-             builder != NULL ? "optional.attributes" : "");
+        emit(writer, "%sMap<String, Object> attributes = new HashMap<>(%s);\n", body,
+             of->builder != NULL ? "optional.attributes" : "");
         attributes = "attributes";
     }
     for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
         if (function->uses[i] == USE_MANDATORY) {
-            emit_put(unit, i, "    ");
+            emit_put(unit, i, body);
         }
     }
+    /* A state may have the name `Operation`, and a parameter `io` would hide the package. So
+     * operations come from a private class. */
+    const char *target = of->is_operation ? unit->factory : "client";
     if (function->event == NULL) {
-        emit(writer, "    return client.create(id, MACHINE, %s, options);\n  }\n", attributes);
+        emit(writer, "%sreturn %s.create(id, MACHINE, ", body, target);
     } else {
-        emit(writer, "    return client.send(id, \"%s\", %s, options);\n  }\n", function->event,
-             attributes);
+        emit(writer, "%sreturn %s.send(id, \"%s\", ", body, target, function->event);
     }
+    emit(writer, "%s, options);\n%s}\n", attributes, indent_of(of));
 }
 
 static void
 emit_all_methods(struct unit *unit)
 {
+    struct writer *writer = unit->writer;
     const struct model *model = unit->model;
-    struct scope scope = writer_scope(unit->writer, reserved_methods);
+    struct scope scope = writer_scope(writer, reserved_methods);
     const char **methods = scope_add_all(&scope, (struct name_form){.style = STYLE_CAMEL},
                                          model->function_names, model->functions_count);
-    const char **with_builder = names_alloc(&unit->writer->arena, model->functions_count);
+    const char **with_builder = names_alloc(&writer->arena, model->functions_count);
     for (uint32_t i = 0; i < model->functions_count; i++) {
         with_builder[i] = model->functions[i].has_optional ? methods[i] : NULL;
     }
@@ -350,8 +385,24 @@ emit_all_methods(struct unit *unit)
         scope_add_all(&unit->types, (struct name_form){.style = STYLE_PASCAL, .suffix = "Optional"},
                       with_builder, model->functions_count);
     for (uint32_t i = 0; i < model->functions_count; i++) {
-        emit_methods(unit, &model->functions[i], methods[i], builders[i]);
+        if (builders[i] != NULL) {
+            emit_builder(unit, &model->functions[i], builders[i]);
+        }
+        emit_overloads(unit,
+                       &(struct overloads){&model->functions[i], methods[i], builders[i], false});
     }
+    /* These names come last, so that the names of the definition keep their identifiers. */
+    const char *name = scope_add(&unit->types, "Operations");
+    unit->factory = scope_add(&unit->types, "Factory");
+    emit(writer,
+         "\n  /** The writes as operations, for a batch or the result of a consumer's handler. */\n"
+         "  public static final class %s {\n    private %s() {}\n",
+         name, name);
+    for (uint32_t i = 0; i < model->functions_count; i++) {
+        emit_overloads(unit,
+                       &(struct overloads){&model->functions[i], methods[i], builders[i], true});
+    }
+    emit(writer, "  }\n\n  private static final class %s {\n%s", unit->factory, factory);
 }
 
 static void

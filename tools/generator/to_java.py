@@ -1,20 +1,225 @@
-"""Generates the table of methods and the types of results in the client for Java."""
+"""Generates the table of methods and the records of results in the client for Java.
+
+The layout is that of google-java-format, which the client's linter demands.
+"""
 
 from __future__ import annotations
 
 import pathlib
+import re
+from dataclasses import dataclass, replace
 from typing import Any
 
 import blocks
-from description import ROOT, Description
+from description import NIL, ROOT, Description, Key, Type
+from text import camel_case, wrapped
 
 JAVA = ROOT / "src" / "client" / "java" / "src" / "main" / "java" / "io" / "quorder"
+WIDTH = 100
+
+# Each record has the keys of these types. Other types become records inside the one that uses them.
+RECORDS = {
+    "Capacity": ["Capacity"], "ConsumerInfo": ["Consumer"], "Counts": ["Counts"], "Deadline": ["deadline"],
+    "Erasure": ["Forgot"], "Event": ["Event"], "FailedEvent": ["ParkedEvent"],
+    "Machine": ["Machine", "MachinePut"], "Order": ["Order"], "OrderSnapshot": ["included"],
+    "Receipt": ["Receipt"], "Refusal": ["Refusal"], "Resource": ["Resource"], "Retention": ["KeepStatus"],
+    "Status": ["Status"]}
+
+# The components with which each record was first released, and after each `|` those that a later release
+# added. Each of these constructors stays, and `equals` compares only the first group. In a record with
+# `fields`, which is the whole answer, other keys are methods. Otherwise they are further components.
+RELEASED = {
+    "Capacity": "capacity held",
+    "ConsumerInfo": "name lease_ms stopped blocked lag oldest_at parked dead fields",
+    "Counts": "states total complete",
+    "Deadline": "at event",
+    "Erasure": "forgotten waiting erased personal waiting_orders",
+    "Event": "seq epoch id machine machine_version shard version event from to at actor reason request_id "
+             "trace attributes attempt order fields",
+    "FailedEvent": "seq id attempts error retry_at",
+    "Machine": "machine version checksum source changed warnings",
+    "Order": "id machine machine_version state version attributes created_at updated_at entered_at seq final "
+             "allowed deadline",
+    "OrderSnapshot": "state version attributes",
+    "Receipt": "id machine machine_version event from to version seq at epoch replayed chosen",
+    "Refusal": "at id event code details actor request_id",
+    "Resource": "name capacity held available held_by",
+    "Retention": "machines holds",
+    "Status": "cluster_id node_id leader term epoch level members fields"}
+
+RENAMED = {"final": "isFinal", "retry_ms": "retries", "uptime_s": "uptimeSeconds"}
+OMITTED = {"cursor"}  # The client reads all pages.
+AS_MAPS = {"hold", "kept", "member", "selected", "waiting", "warning"}  # Types that are lists of maps.
+
+# A Java type, and the expression that reads the key `%s` from the Fields `from`.
+Reading = tuple[str, str]
+SPECIAL: dict[str, Reading] = {
+    "ConsumerInfo.concurrency": ("int", "(int) Math.max(1, from.integer(%s))")}
+BASIC: dict[str, Reading] = {
+    "string": ("String", "from.string(%s)"), "int": ("long", "from.integer(%s)"),
+    "bool": ("boolean", "from.bool(%s)"), "time": ("Instant", "from.time(%s)"),
+    "choice": ("Object", "from.get(%s)"), "duration": ("Duration", "from.duration(%s)"),
+    "attributes": ("Map<String, Object>", "from.map(%s)"), "map": ("Map<String, Object>", "from.map(%s)")}
+LISTS = {"string": "from.strings(%s)", "map": "from.maps(%s)", "duration": "from.durations(%s)"}
+BOXED = {"long": "Long", "boolean": "Boolean"}
+EMPTY = {"long": "0", "boolean": "false", "List": "List.of()", "Map": "Map.of()"}
+IMPORTS = ("java.time.Duration", "java.time.Instant", "java.util.List", "java.util.Map", "java.util.Objects")
+
+
+@dataclass(frozen=True)
+class Member:
+    name: str
+    type: str
+    read: str
+    about: str
+    absent: str  # The value if the key is missing.
+
+
+FIELDS = Member("fields", "Map<String, Object>", "from.values()", "All keys, as the node sent them.", "")
+
+
+def class_of(name: str) -> str:
+    """Returns the name of the record for a type of the description."""
+    return next((java for java, types in RECORDS.items() if name in types),
+                name[0].upper() + camel_case(name)[1:])
+
+
+def reading(kind: Type, is_duration: bool) -> Reading:
+    """Raises KeyError if Fields cannot read the type."""
+    if kind.form == "name":
+        name = "duration" if is_duration else "map" if kind.name in AS_MAPS else kind.name
+        return BASIC.get(name) or (class_of(name), f"from.object(%s, {class_of(name)}::of)")
+    inner, read = reading(kind.parts[0], is_duration)
+    boxed = BOXED.get(inner, inner)
+    if kind.form == "any" and kind.parts[1] == NIL:
+        return boxed, f"from.isNil(%s) ? null : {read}" if inner.split("<")[0] in EMPTY else read
+    if kind.form == "map" and set(kind.names()) <= {"int", "string", "bool"} and not is_duration:
+        return f"Map<String, {boxed}>", "from.mapOf(%s)"
+    if kind.form == "list" and read.startswith("from.object("):
+        return f"List<{inner}>", read.replace("object", "objects", 1)
+    if kind.form == "list":
+        return f"List<{boxed}>", LISTS[read.removeprefix("from.").removesuffix("(%s)")]
+    raise KeyError(kind)
+
+
+def member(description: Description, record: str, key: Key) -> Member:
+    java, read = SPECIAL.get(f"{record}.{key.name}") or reading(key.type, key.name.endswith("_ms"))
+    absent = "null" if NIL in key.type.parts else EMPTY.get(java.split("<")[0], "null")
+    about = re.sub(r"\bnil\b", "null", key.about)
+    if java == "Duration":
+        absent = "Duration.ZERO"
+    for name in sorted(AS_MAPS.intersection(key.type.names())):
+        about += " Keys: " + ", ".join(f"`{one.name}`" for one in description.records[name].keys) + "."
+    if key.optional and absent in ("null", "0"):
+        about += f" If it is missing: {absent}."
+    return Member(RENAMED.get(key.name) or camel_case(key.name.removesuffix("_ms")), java,
+                  read.replace("%s", f'"{key.name}"'), about, absent)
+
+
+def javadoc(indent: str, summary: str, tags: list[str]) -> str:
+    def escaped(text: str) -> str:
+        parts = text.replace("*/", "* /").split("`")
+        for i, part in enumerate(parts):
+            # Javadoc takes an `@` at the start of a line for a tag, even inside {@code}.
+            plain = part.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;").replace("@", "&#64;")
+            parts[i] = plain if i % 2 == 0 else f'"{part}"' if "@" in part else f"{{@code {part}}}"
+        return "".join(parts)
+
+    if not tags and len(line := f"{indent}/** {escaped(summary)} */") <= WIDTH:
+        return line + "\n"
+    star = f"{indent} * "
+    params = "".join(wrapped(f"@param {escaped(tag)}", star, star + "    ", WIDTH) for tag in tags)
+    return (f"{indent}/**\n" + wrapped(escaped(summary), star, star, WIDTH)
+            + (params and f"{indent} *\n{params}") + f"{indent} */\n")
+
+
+def listed(indent: str, head: str, items: list[str], tail: str) -> str:
+    """Puts the items after the head if they fit, else all on the next line, else each on its own."""
+    further, joined = indent + "    ", ", ".join(items) + tail
+    if len(indent + head + joined) <= WIDTH:
+        return f"{indent}{head}{joined}\n"
+    if len(further + joined) > WIDTH:
+        joined = f",\n{further}".join(items) + tail
+    return f"{indent}{head}\n{further}{joined}\n"
+
+
+def declared(members: list[Member]) -> list[str]:
+    return [f"{one.type} {one.name}" for one in members]
+
+
+def constructor(indent: str, name: str, components: list[Member], count: int) -> str:
+    values = [one.name if i < count else one.absent for i, one in enumerate(components)]
+    return (javadoc(indent, f"Creates a record without `{components[count].name}` and later components.", [])
+            + listed(indent, f"public {name}(", declared(components[:count]), ") {")
+            + listed(indent + "  ", "this(", values, ");") + f"{indent}}}\n")
+
+
+def equality(indent: str, name: str, components: list[Member], count: int) -> str:
+    """A record from a released constructor must still equal the one that a call returns."""
+    names = [one.name for one in components[:count]]
+    same = "".join(f"\n{indent}      && Objects.equals({one}, that.{one})" for one in names)
+    return (javadoc(indent, f"Ignores `{components[count].name}` and later components.", [])
+            + f"{indent}@Override\n{indent}public boolean equals(Object other) {{\n"
+            + f"{indent}  return other instanceof {name} that{same};\n{indent}}}\n\n"
+            + f"{indent}@Override\n{indent}public int hashCode() {{\n"
+            + listed(indent + "  ", "return Objects.hash(", names, ");") + f"{indent}}}\n")
+
+
+def accessor(indent: str, one: Member) -> str:
+    return (javadoc(indent, one.about, []) + f"{indent}public {one.type} {one.name}() {{\n"
+            f"{indent}  Fields from = new Fields(fields);\n{indent}  return {one.read};\n{indent}}}\n")
+
+
+def keys_of(description: Description, types: list[str]) -> tuple[str, dict[str, Key]]:
+    """Returns the summary and the keys of the record for these types."""
+    methods = {one.record: method for method, one in reversed(description.methods.items())}
+    records = [description.records[one] for one in types]
+    keys = {}
+    for record in records:
+        for key in record.keys:
+            is_shared = all(key.name in [one.name for one in other.keys] for other in records)
+            only = "" if is_shared else f" Only from `{methods[record.name]}`."
+            if key.name not in OMITTED:
+                keys[key.name] = replace(key, about=key.about + only)
+    return records[0].about or f"The result of {' or '.join(f'`{methods[one]}`' for one in types)}.", keys
+
+
+def java_record(description: Description, name: str, types: list[str], indent: str = "") -> str:
+    about, keys = keys_of(description, types)
+    members = {key.name: member(description, name, key) for key in keys.values()}
+    groups = [group.split() for group in RELEASED.get(name, " ".join(keys)).split("|")]
+    components = [FIELDS if key == "fields" else members.pop(key) for group in groups for key in group]
+    methods = list(members.values()) if FIELDS in components else []
+    components += [one for one in members.values() if one not in methods]
+
+    inner = indent + "  "
+    counts = [sum(map(len, groups[:i + 1])) for i in range(len(groups))]
+    parts = [constructor(inner, name, components, count) for count in counts if count < len(components)]
+    parts.append(f"{inner}static {name} of(Fields from) {{\n"
+                 + listed(inner + "  ", f"return new {name}(", [one.read for one in components], ");")
+                 + f"{inner}}}\n")
+    parts += [accessor(inner, one) for one in methods]
+    if counts[0] < len(components):
+        parts.append(equality(inner, name, components, counts[0]))
+    used = dict.fromkeys(one for key in keys.values() for one in key.type.names())
+    parts += [java_record(description, class_of(one), [one], inner) for one in used
+              if one in description.records and one not in AS_MAPS and class_of(one) not in RECORDS]
+    return (javadoc(indent, about, [f"{one.name} {one.about}" for one in components])
+            + listed(indent, f"public record {name}(", declared(components), ") {")
+            + "\n".join(parts) + f"{indent}}}\n")
+
+
+def java_file(record: str) -> str:
+    code = re.sub(r"(?s)/\*\*.*?\*/", "", record)
+    imports = "".join(f"import {one};\n" for one in IMPORTS if re.search(rf"\b{one.split('.')[-1]}\b", code))
+    return ("// Code generated by tools/generator/update. DO NOT EDIT.\n\npackage io.quorder;\n\n"
+            + (imports and imports + "\n") + record)
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    def java_names(kind: str, _: str) -> str:
-        found = [f'          "{one["name"]}"' for one in tables["methods"] if one["kind"] == kind]
-        return f"  static final Set<String> {kind.upper()} =\n      Set.of(\n" + ",\n".join(found) + ");\n\n"
-
-    path = JAVA / "Methods.java"
-    return {path: blocks.filled(path.read_text(), {"methods": java_names})}
+    rows = "".join(f'    add("{one["name"]}", Kind.{one["kind"].upper()}, Repeat.{one["repeat"].upper()});\n'
+                   for one in tables["methods"])
+    path = JAVA / "Method.java"
+    return {path: blocks.filled(path.read_text(), {"methods": lambda *_: rows}),
+            **{JAVA / f"{name}.java": java_file(java_record(description, name, types))
+               for name, types in RECORDS.items()}}

@@ -18,6 +18,9 @@ final class Call<T> extends CompletableFuture<T> {
   final long deadline;
   final boolean isWrite;
   final boolean isIndependentBatch;
+  final List<Command.ScopedId> scopedIds;
+
+  /** One id, or in an independent batch one for each operation. */
   final List<String> requestIds;
 
   /** Whether the cluster recognises a repeat. */
@@ -67,7 +70,11 @@ final class Call<T> extends CompletableFuture<T> {
     command.validate();
     isWrite = command.isWrite();
     isIndependentBatch = command.isIndependentBatch();
-    requestIds = isWrite ? command.assignRequestIds() : List.of();
+    scopedIds = isWrite ? command.assignRequestIds() : List.of();
+    requestIds =
+        isIndependentBatch || scopedIds.isEmpty()
+            ? scopedIds.stream().map(Command.ScopedId::id).toList()
+            : List.of(scopedIds.get(0).id());
     isRecognised = !requestIds.isEmpty() || command.isIdempotent();
     request = new Request(command);
     destination = command.destination();

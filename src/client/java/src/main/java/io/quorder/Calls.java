@@ -36,7 +36,7 @@ final class Calls {
   private final Map<String, Set<Call<?>>> queues = new HashMap<>();
 
   /** For the request ids of calls with an unknown outcome: until when their copies are live. */
-  private final Map<String, Long> lateIds = new LinkedHashMap<>();
+  private final Map<Command.ScopedId, Long> lateIds = new LinkedHashMap<>();
 
   /** The latest time of the entries dropped from {@link #lateIds}. It applies to every id. */
   private long droppedLiveUntil;
@@ -56,7 +56,7 @@ final class Calls {
 
   void begin(Call<?> call, long now) {
     active.add(call);
-    for (String id : call.requestIds) {
+    for (Command.ScopedId id : call.scopedIds) {
       call.liveUntil =
           Math.max(call.liveUntil, Math.max(droppedLiveUntil, lateIds.getOrDefault(id, 0L)));
     }
@@ -240,7 +240,7 @@ final class Calls {
 
   /** If the program repeats this call, no refusal is final until its copies have expired. */
   private void rememberLate(Call<?> call) {
-    for (String id : call.requestIds) {
+    for (Command.ScopedId id : call.scopedIds) {
       Long earlier = lateIds.remove(id);
       lateIds.put(id, Math.max(call.liveUntil, earlier == null ? 0 : earlier));
       if (lateIds.size() > MAX_LATE_IDS) {

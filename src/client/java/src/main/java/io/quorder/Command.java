@@ -8,16 +8,12 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A method and its parameters, before they are encoded. */
 final class Command {
-  private static final Set<String> WITH_REQUEST_ID =
-      Set.of("order.create", "order.transition", "order.amend", "order.batch", "consumer.take");
-
-  /** Writes without a request id whose repeat gets the same answer as the first copy. */
-  private static final Set<String> IDEMPOTENT = Set.of("machine.put", "consumer.renew");
+  /** A request id or a lease, and the order or consumer to which it belongs. */
+  record ScopedId(String scope, String id) {}
 
   /**
    * With a counter, this makes request ids unique without the cost of random bytes for each call.
@@ -27,6 +23,7 @@ final class Command {
   private static final AtomicLong ID_COUNTER = new AtomicLong();
 
   final String method;
+  private final Method traits;
   final Map<String, Object> params;
 
   /** Null selects the timeout of the client. */
@@ -47,6 +44,7 @@ final class Command {
 
   Command(String method, Map<String, Object> params, Duration timeout) {
     this.method = method;
+    traits = Method.named(method);
     this.params = params;
     this.timeout = timeout;
   }
@@ -90,26 +88,23 @@ final class Command {
       return destination;
     }
     boolean local =
-        Methods.LOCAL.contains(method) || ("local".equals(params.get("consistency")) && !isWrite());
+        traits.kind() == Method.Kind.LOCAL
+            || ("local".equals(params.get("consistency")) && !isWrite());
     return local ? Cluster.ANY : Cluster.LEADER;
   }
 
-  /**
-   * A method that this client does not know counts as a write, so its outcome is never misjudged.
-   */
   boolean isWrite() {
-    return !Methods.READ.contains(method)
-        && !Methods.LOCAL.contains(method)
-        && !Boolean.TRUE.equals(params.get("dry_run"));
+    return traits.kind() == Method.Kind.WRITE && !Boolean.TRUE.equals(params.get("dry_run"));
   }
 
   boolean isIdempotent() {
-    return IDEMPOTENT.contains(method);
+    return traits.repeat() == Method.Repeat.IDEMPOTENT;
   }
 
   /** Reports whether this is a batch whose operations succeed or fail independently. */
   boolean isIndependentBatch() {
-    return method.equals("order.batch") && !Boolean.TRUE.equals(params.get("atomic"));
+    return traits.repeat() == Method.Repeat.BATCH_REQUEST
+        && !Boolean.TRUE.equals(params.get("atomic"));
   }
 
   long waitMillis() {
@@ -122,29 +117,40 @@ final class Command {
    * Adds the missing request ids of a write. Returns the ids by which the cluster recognises a
    * repeat.
    */
-  List<String> assignRequestIds() {
-    if (isIndependentBatch()) {
-      return assignOperationIds();
-    }
-    if (WITH_REQUEST_ID.contains(method) && !params.containsKey("request_id")) {
-      params.put("request_id", newRequestId());
-    }
-    Object id = params.get(method.equals("consumer.done") ? "lease" : "request_id");
-    return id == null ? List.of() : List.of(id.toString());
+  List<ScopedId> assignRequestIds() {
+    return switch (traits.repeat()) {
+      case NONE, IDEMPOTENT -> List.of();
+      case ORDER_REQUEST -> scoped(params.get("id"), ensureRequestId(params));
+      case CONSUMER_REQUEST -> scoped(params.get("name"), ensureRequestId(params));
+      case LEASE -> scoped(params.get("name"), params.get("lease"));
+      case BATCH_REQUEST -> assignOperationIds();
+      case UNKNOWN -> scoped(params.get("id"), params.get("request_id"));
+    };
   }
 
-  private List<String> assignOperationIds() {
-    List<String> ids = new ArrayList<>();
-    if (params.get("operations") instanceof Collection<?> given
-        && given.stream().allMatch(Map.class::isInstance)) {
-      List<Object> operations = new ArrayList<>();
-      for (Object one : given) {
-        Map<Object, Object> operation = new HashMap<>((Map<?, ?>) one);
-        ids.add(operation.computeIfAbsent("request_id", key -> newRequestId()).toString());
-        operations.add(operation);
-      }
-      params.put("operations", operations);
+  private static Object ensureRequestId(Map<? super String, Object> params) {
+    return params.computeIfAbsent("request_id", key -> newRequestId());
+  }
+
+  private static List<ScopedId> scoped(Object scope, Object id) {
+    return id == null ? List.of() : List.of(new ScopedId(String.valueOf(scope), id.toString()));
+  }
+
+  private List<ScopedId> assignOperationIds() {
+    Object shared = isIndependentBatch() ? null : ensureRequestId(params);
+    if (!(params.get("operations") instanceof Collection<?> given)
+        || given.isEmpty()
+        || !given.stream().allMatch(Map.class::isInstance)) {
+      return scoped(null, shared); // The node rejects the batch.
     }
+    List<ScopedId> ids = new ArrayList<>();
+    List<Object> operations = new ArrayList<>();
+    for (Object one : given) {
+      Map<Object, Object> operation = new HashMap<>((Map<?, ?>) one);
+      ids.addAll(scoped(operation.get("id"), shared == null ? ensureRequestId(operation) : shared));
+      operations.add(operation);
+    }
+    params.put("operations", operations);
     return ids;
   }
 

@@ -17,6 +17,10 @@ record Fields(Map<String, Object> values) {
     return values.get(key);
   }
 
+  boolean isNil(String key) {
+    return get(key) == null;
+  }
+
   String string(String key) {
     return (String) get(key);
   }
@@ -42,8 +46,8 @@ record Fields(Map<String, Object> values) {
   }
 
   @SuppressWarnings("unchecked")
-  Map<String, Long> counts(String key) {
-    return get(key) == null ? Map.of() : (Map<String, Long>) get(key);
+  <T> Map<String, T> mapOf(String key) {
+    return (Map<String, T>) map(key);
   }
 
   List<?> list(String key) {
@@ -52,6 +56,10 @@ record Fields(Map<String, Object> values) {
 
   List<String> strings(String key) {
     return list(key).stream().map(String.class::cast).toList();
+  }
+
+  List<Duration> durations(String key) {
+    return list(key).stream().map(millis -> Duration.ofMillis((Long) millis)).toList();
   }
 
   List<Map<String, Object>> maps(String key) {

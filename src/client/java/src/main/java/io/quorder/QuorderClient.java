@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -488,13 +490,27 @@ public final class QuorderClient implements AutoCloseable {
             .with("machine", machine)
             .with("match", match)
             .with("reason", reason);
-    Erasure total = null;
+    Map<String, Object> total = new HashMap<>();
     do {
       Fields page = loop.execute(command, Function.identity());
-      total = total == null ? Erasure.of(page) : total.plus(Erasure.of(page));
+      page.values().forEach((key, value) -> total.compute(key, (same, sum) -> addPage(sum, value)));
       command.with("cursor", page.get("cursor"));
     } while (command.params.containsKey("cursor"));
-    return total;
+    return Erasure.of(new Fields(total));
+  }
+
+  /** Combines the values of a key in two pages. Numbers add up, and names appear once. */
+  private static Object addPage(Object total, Object page) {
+    if (total instanceof Long sum && page instanceof Long more) {
+      return sum + more;
+    }
+    if (total instanceof List<?> first && page instanceof List<?> second) {
+      List<?> both = Stream.concat(first.stream(), second.stream()).toList();
+      return both.stream().allMatch(String.class::isInstance)
+          ? both.stream().distinct().sorted().toList()
+          : both;
+    }
+    return page == null ? total : page;
   }
 
   /** Iterates over the ids of the forgotten orders that still exist. */

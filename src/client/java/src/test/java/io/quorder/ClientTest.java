@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -97,6 +99,25 @@ class ClientTest {
               .map(Event::event)
               .toList());
     }
+  }
+
+  @Test
+  void recordsHaveAllKeysAndTheirReleasedEquality() {
+    client.putConsumer("mail", new ConsumerConfig().enters("NEW").retries(Duration.ofSeconds(2)));
+    ConsumerInfo consumer = client.getConsumer("mail");
+    assertEquals(List.of("NEW"), consumer.enters());
+    assertEquals(List.of(Duration.ofSeconds(2)), consumer.retries());
+    assertNull(consumer.machines());
+    assertNull(consumer.pausedUntil());
+    assertTrue(client.status().digest().index() > 0);
+    client.create("p", "parcel");
+    Order earlier = client.get("p");
+    long seq = client.create("q", "parcel").seq();
+    Order later = client.get("p");
+    assertEquals(seq, later.appliedSeq());
+    assertEquals(Set.of(earlier), Set.of(later));
+    assertEquals(earlier.hashCode(), later.hashCode());
+    assertEquals(new Counts(Map.of("NEW", 2L), 2, true), client.count("parcel"));
   }
 
   @Test

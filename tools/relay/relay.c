@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "metrics.h"
 #include "tools/options.h"
 #include "tools/text.h"
 
@@ -62,6 +63,7 @@ relay_problem(enum subject subject, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+    metrics_wait(subject);
     int64_t now_us = clock_monotonic_us();
     pthread_mutex_lock(&problems_mutex);
     char *last = problems[subject].text;

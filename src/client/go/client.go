@@ -51,7 +51,7 @@ func (c *Client) Close() error {
 //
 // result is nil, or points to a map[string]any or a struct. Fields are matched by their msgpack or
 // json tag. In params and result, a [time.Time] is a time of the protocol, and a [time.Duration]
-// is a number of milliseconds.
+// is a number of milliseconds. Values of attributes follow the rules of [Attributes].
 func (c *Client) Call(ctx context.Context, method string, params map[string]any, result any, options ...Option) error {
 	if strings.HasPrefix(method, "peer.") || subscriptionMethods[method] {
 		return badRequest("method", "Call cannot send `%s`; Feed follows events.", method)

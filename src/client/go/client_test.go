@@ -2,10 +2,13 @@ package quorder_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
+	"math"
+	"net/netip"
 	"reflect"
 	"strings"
 	"sync"
@@ -87,6 +90,47 @@ func TestAttributesOfAllTypes(t *testing.T) {
 	_, ok := quorder.Attribute[string](order.Attributes, "goods")
 	equal(t, ok, false)
 	equal(t, node.Advance(30*time.Minute), quordertest.Advanced{At: order.Deadline.At, Fired: 1})
+}
+
+func TestValuesMeanTheSameInEveryPlace(t *testing.T) {
+	_, q := start(t)
+	owner := netip.MustParseAddr("::1")
+	values, match := quorder.Attributes{"owner": owner, "tags": []any{time.Second}}, quorder.Attributes{"owner": owner}
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Match: match}))
+	must(q.Create(ctx, "single", "parcel", values))
+	is(t, q.Consume(ctx, "c", func(_ context.Context, d *quorder.Delivery) error {
+		if d.ID == "single" {
+			d.Then(quorder.CreateOp("consumer", "parcel", values))
+		}
+		return nil
+	}, quorder.WithWait(0)), nil)
+	must(q.Batch(ctx, []quorder.Operation{quorder.CreateOp("batch", "parcel", values)}))
+	operation := map[string]any{"op": "create", "id": owner, "machine": "parcel", "attributes": values}
+	is(t, q.Call(ctx, "order.batch", map[string]any{"atomic": true, "operations": []any{operation}}, nil), nil)
+
+	orders := all(q.Orders(ctx, "parcel", quorder.WithMatch(match)))
+	equal(t, len(orders), 4)
+	for _, order := range orders {
+		equal(t, order.Attributes, quorder.Attributes{"owner": "::1", "tags": []any{int64(1e6)}})
+	}
+	type attributes struct {
+		Owner netip.Addr      `json:"owner"`
+		Tags  []time.Duration `json:"tags"`
+	}
+	var decoded attributes
+	var called struct {
+		Attributes attributes `json:"attributes"`
+	}
+	is(t, errors.Join(orders[0].Attributes.Decode(&decoded), q.Call(ctx, "order.get", map[string]any{"id": owner}, &called)), nil)
+	tags, _ := quorder.Attribute[[]time.Duration](orders[0].Attributes, "tags")
+	want := attributes{owner, []time.Duration{time.Second}}
+	equal(t, []any{decoded, called.Attributes, tags}, []any{want, want, want.Tags})
+
+	for _, value := range []any{math.NaN(), "\xff", uint64(math.MaxUint64), json.Number("1e999"), make(chan int)} {
+		err := errOf(q.Create(ctx, "p", "parcel", quorder.Attributes{"tags": []any{value}}))
+		is(t, err, quorder.ErrBadRequest)
+		equal(t, strings.Contains(fmt.Sprint(err), "tags"), true)
+	}
 }
 
 func TestFaultsCauseNoSecondEffect(t *testing.T) {

@@ -246,7 +246,7 @@ func encodeRequest(e *codec.Encoder, method string, p params, hasWait bool) *Err
 			return badRequest(o.key, "The client sets `timeout_ms`; use a context with a deadline.")
 		}
 		e.String(o.key)
-		if err := e.Value(o.value); err != nil {
+		if err := e.Value(o.key, o.value); err != nil {
 			return badRequest(o.key, "`%s` is invalid: %v.", o.key, err)
 		}
 	}

@@ -2,6 +2,8 @@ package codec
 
 import (
 	"bytes"
+	"encoding"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -65,7 +67,9 @@ var decoders = sync.Pool{New: func() any { return NewDecoder() }}
 // Unmarshal decodes data into the value that into points to, which keeps no reference to data.
 // Unknown keys are ignored, and nil is the zero value. An interface receives nil, bool, int64,
 // float64, string, []byte, []any or map[string]any; or uint64 if int64 is too small.
-func Unmarshal(data []byte, into any) error {
+func Unmarshal(data []byte, into any) error { return unmarshal(data, into, inMessage) }
+
+func unmarshal(data []byte, into any, at place) error {
 	v := reflect.ValueOf(into)
 	if v.Kind() != reflect.Pointer || v.IsNil() {
 		return fmt.Errorf("cannot decode into %T: it must be a pointer that is not nil", into)
@@ -75,7 +79,7 @@ func Unmarshal(data []byte, into any) error {
 	if len(data) <= sharedMax {
 		d.shared = string(data)
 	}
-	err := d.value(v.Elem(), 0)
+	err := d.value(v.Elem(), at)
 	d.Reset(nil)
 	decoders.Put(d)
 	return err
@@ -151,15 +155,26 @@ func (d *Decoder) string() (string, error) {
 	return string(b), err
 }
 
-func (d *Decoder) value(v reflect.Value, depth int) error {
+func (d *Decoder) value(v reflect.Value, at place) error {
 	code, err := d.mp.PeekCode()
-	switch kind := v.Kind(); {
+	switch kind, l := v.Kind(), layoutOf(v.Type()); {
 	case err != nil:
-	case depth > depthMax:
+	case at.depth > depthMax:
 		err = errDepth
+	case kind == reflect.Struct && isMap(code) && !l.readsJSON:
+		err = d.fields(v, l, at)
+	case !v.CanSet():
+		err = errUnexported
+	case l.readsJSON || v.Type() == numberType:
+		err = d.json(v, code, at)
 	case code == msgpcode.Nil:
 		d.pos++
 		v.SetZero()
+	case l.readsText && msgpcode.IsString(code):
+		var text []byte
+		if text, err = d.bytes(); err == nil {
+			err = v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText(bytes.Clone(text))
+		}
 	case kind == reflect.String:
 		var s string
 		s, err = d.string()
@@ -169,29 +184,33 @@ func (d *Decoder) value(v reflect.Value, depth int) error {
 		b, err = d.mp.DecodeBool()
 		v.SetBool(b)
 	case v.CanInt() || v.CanUint() || v.Type() == timeType:
-		err = d.integer(v, code)
+		err = d.integer(v, code, at)
 	case v.CanFloat():
 		var f float64
-		f, err = d.mp.DecodeFloat64()
+		if f, err = d.mp.DecodeFloat64(); v.OverflowFloat(f) {
+			return misfit(v)
+		}
 		v.SetFloat(f)
 	case kind == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		err = d.value(v.Elem(), depth+1)
+		err = d.value(v.Elem(), at.inside())
 	case kind == reflect.Interface && v.NumMethod() == 0:
 		natural := reflect.New(d.naturalType(code)).Elem()
-		err = d.value(natural, depth)
+		err = d.value(natural, at)
 		v.Set(natural)
-	case kind == reflect.Slice:
-		err = d.slice(v, depth+1)
-	case kind == reflect.Map && v.Type().Key().Kind() == reflect.String && isMap(code):
-		err = d.pairs(v, depth+1)
-	case kind == reflect.Struct && isMap(code):
-		err = d.fields(v, depth+1)
+	case kind == reflect.Slice || kind == reflect.Array:
+		err = d.list(v, at.inside())
+	case kind == reflect.Map && isMap(code):
+		err = d.pairs(v, at)
 	default:
-		err = fmt.Errorf("the value does not fit into %s", v.Type())
+		err = misfit(v)
 	}
 	return err
 }
+
+var errUnexported = errors.New("cannot set an embedded field whose type is not exported")
+
+func misfit(v reflect.Value) error { return fmt.Errorf("the value does not fit into %s", v.Type()) }
 
 // naturalType returns the type that an interface receives for the next value.
 func (d *Decoder) naturalType(code byte) reflect.Type {
@@ -214,79 +233,104 @@ func (d *Decoder) naturalType(code byte) reflect.Type {
 	return reflect.TypeFor[int64]()
 }
 
-func (d *Decoder) integer(v reflect.Value, code byte) error {
+func (d *Decoder) integer(v reflect.Value, code byte, at place) error {
 	n, err := d.Int()
 	huge := n < 0 && code == msgpcode.Uint64
+	unit := int64(1)
+	if v.Type() == durationType {
+		unit = int64(at.unit)
+	}
 	switch {
 	case err != nil:
 		return err
 	case v.CanUint() && (n >= 0 || huge) && !v.OverflowUint(uint64(n)):
 		v.SetUint(uint64(n))
-	case huge || v.CanUint() || v.CanInt() && v.OverflowInt(n):
-		return fmt.Errorf("the integer does not fit into %s", v.Type())
+	case huge || v.CanUint() || v.CanInt() && v.OverflowInt(n) || n*unit/unit != n:
+		return misfit(v)
 	case v.Type() == timeType:
 		*v.Addr().Interface().(*time.Time) = time.UnixMicro(n).UTC()
-	case v.Type() == durationType:
-		v.SetInt(n * int64(time.Millisecond))
 	default:
-		v.SetInt(n)
+		v.SetInt(n * unit)
 	}
 	return nil
 }
 
-func (d *Decoder) slice(v reflect.Value, depth int) error {
+func (d *Decoder) list(v reflect.Value, at place) error {
 	if v.Type() == rawType {
 		raw, err := d.Raw()
 		v.SetBytes(bytes.Clone(raw))
 		return err
 	}
-	if v.Type().Elem().Kind() == reflect.Uint8 {
+	if isBytes(v.Type()) {
 		b, err := d.bytes()
 		v.SetBytes(bytes.Clone(b))
 		return err
 	}
 	n, err := d.List()
-	v.Set(reflect.MakeSlice(v.Type(), n, n))
+	if v.Kind() == reflect.Slice {
+		v.Set(reflect.MakeSlice(v.Type(), n, n))
+	} else if n != v.Len() {
+		return misfit(v)
+	}
 	for i := 0; i < n && err == nil; i++ {
-		err = d.value(v.Index(i), depth)
+		err = d.value(v.Index(i), at)
 	}
 	return err
 }
 
-func (d *Decoder) pairs(v reflect.Value, depth int) error {
+func (d *Decoder) pairs(v reflect.Value, at place) error {
 	n, err := d.bounded(d.mp.DecodeMapLen())
 	v.Set(reflect.MakeMapWithSize(v.Type(), n))
 	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
-	for ; n > 0 && err == nil; n-- {
+	for i := 0; i < n && err == nil; i++ {
+		key.SetZero()
 		value.SetZero()
-		if err = d.value(key, depth); err == nil {
-			err = d.value(value, depth)
+		if err = d.value(key, at); err == nil {
+			err = d.value(value, at.under(key.String()))
 			v.SetMapIndex(key, value)
 		}
+	}
+	if err == nil && v.Len() != n {
+		return fmt.Errorf("two keys are equal in %s", v.Type())
 	}
 	return err
 }
 
-func (d *Decoder) fields(v reflect.Value, depth int) error {
+func (d *Decoder) fields(v reflect.Value, l *layout, at place) error {
 	n, err := d.bounded(d.mp.DecodeMapLen())
 	if err != nil {
 		return err
 	}
-	byKey := layoutOf(v.Type()).byKey
 	for range n {
 		key, err := d.bytes()
 		if err != nil {
 			return err
 		}
-		var into reflect.Value
-		if index, known := byKey[string(key)]; !known {
+		if f := l.byKey[string(key)]; f == nil {
 			_, err = d.Raw()
-		} else if into, err = v.FieldByIndexErr(index); err == nil {
-			err = d.value(into, depth)
+		} else {
+			err = d.field(v, f, at.under(f.key))
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 	}
 	return nil
+}
+
+// field reads one field of a struct, and allocates the embedded structs that contain it.
+func (d *Decoder) field(v reflect.Value, f *field, at place) error {
+	for _, i := range f.index {
+		if v.Kind() == reflect.Pointer && v.IsNil() {
+			if !v.CanSet() {
+				return errUnexported
+			}
+			v.Set(reflect.New(v.Type().Elem()))
+		}
+		v = reflect.Indirect(v).Field(i)
+	}
+	if f.quoted {
+		return d.quoted(v, at)
+	}
+	return d.value(v, at)
 }

@@ -86,7 +86,7 @@ func (c *Client) do(ctx context.Context, k *call) error {
 		k.liveUntil = c.late.liveUntil(k.ids)
 		k.doubt = k.liveUntil.After(now)
 	}
-	if calls > callsMax || bytes > callBytesMax {
+	if (calls > callsMax || bytes > callBytesMax) && k.params.get(keyLoop) == nil {
 		return k.giveUp(failure(ErrLocalOverloaded, nil, "%d calls are in progress; wait for some of them.", calls-1))
 	}
 	return k.run(ctx)

@@ -2,6 +2,7 @@ package quorder
 
 import (
 	"cmp"
+	"log/slog"
 	"slices"
 	"time"
 )
@@ -43,7 +44,7 @@ func (cl *cluster) checkID(n *node, h hello) *Error {
 			id.source, id.value, n.address, h.ClusterID)
 	case !id.warned:
 		id.warned = true
-		cl.config.Logger.Warn("quorder: the client skips an endpoint", "error", other.Message)
+		cl.log(slog.LevelWarn, "quorder: the client skips an endpoint", "error", other.Message)
 	}
 	return other
 }

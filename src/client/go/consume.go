@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"runtime/debug"
 	"slices"
 	"time"
 )
@@ -16,9 +17,9 @@ const (
 	forever      = time.Duration(math.MaxInt64)
 )
 
-// A Handler processes one event of a consumer. If it returns an error or panics, the event is
-// delivered again after a delay, and later events of its order wait. ctx ends with that of
-// [Client.Consume], and when the worker has lost its lease.
+// A Handler processes one event of a consumer. If it returns an error, panics or calls
+// runtime.Goexit, the event is delivered again after a delay, and later events of its order wait.
+// ctx ends with that of [Client.Consume], and when the worker has lost its lease.
 type Handler func(ctx context.Context, d *Delivery) error
 
 // A Delivery is an event that a consumer passes to its handler.
@@ -55,7 +56,7 @@ func (d *Delivery) Then(operations ...Operation) { d.operations = append(d.opera
 // delivered twice after a crash. When ctx ends, Consume waits for the running handlers and stores
 // their results, so that other workers get the remaining events at once.
 func (c *Client) Consume(ctx context.Context, name string, handler Handler, options ...Option) error {
-	w := worker{client: c, name: name, handler: handler, params: newParams(options, Option{"name", name})}
+	w := worker{client: c, name: name, handler: handler, params: newParams(options, Option{"name", name}, inLoop)}
 	w.log = c.cluster.config.Logger.With("consumer", name)
 	wait, ok := w.params.get(keyWait).(time.Duration)
 	if !ok {
@@ -125,7 +126,7 @@ func (w *worker) take(ctx context.Context, wait time.Duration) (*lease, error) {
 // which would block its shard. So the call continues in the background, and releases that lease.
 func (w *worker) request(ctx context.Context, id string, wait time.Duration) (lease, error) {
 	if w.leaseTime == 0 {
-		consumer, err := w.client.GetConsumer(ctx, w.name)
+		consumer, err := w.client.GetConsumer(ctx, w.name, inLoop)
 		if err != nil {
 			return lease{}, err
 		}
@@ -182,13 +183,16 @@ func (w *worker) process(ctx context.Context, l *lease) error {
 	return err
 }
 
-var errLeaseLost = errors.New("the lease is lost")
+var (
+	errLeaseLost = errors.New("the lease is lost")
+	errGoexit    = errors.New("the handler has called runtime.Goexit")
+)
 
 // renew extends a lease until ctx ends. If the lease is lost, it calls onLoss.
 func (w *worker) renew(ctx context.Context, id string, onLoss func()) {
 	for sleep(ctx, w.leaseTime/3) == nil {
 		// After other errors, the lease stays valid until another worker gets its shard.
-		err := w.client.invoke(ctx, "consumer.renew", params{{"name", w.name}, {"lease", id}}, nil)
+		err := w.client.invoke(ctx, "consumer.renew", params{{"name", w.name}, {"lease", id}, inLoop}, nil)
 		if errors.Is(err, ErrNotFound) {
 			onLoss()
 			return
@@ -198,18 +202,25 @@ func (w *worker) renew(ctx context.Context, id string, onLoss func()) {
 
 // handle calls the handler for one event, and stores the result in d.
 func (w *worker) handle(ctx context.Context, d *Delivery) {
-	d.err = protect(ctx, w.handler, d)
-	// A handler that was interrupted has not failed, so its event needs no delay.
-	if d.finished = d.err == nil || ctx.Err() == nil; d.finished && d.err != nil {
-		w.log.Warn("quorder: an event has failed", "seq", d.Seq, "order", d.ID, "error", d.err)
-	}
+	defer func() {
+		// A panic becomes an error, so that one bad event cannot end every worker in turn.
+		if value := recover(); value != nil {
+			d.err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+		}
+		// A handler that was interrupted has not failed, so its event needs no delay.
+		if d.finished = d.err == nil || ctx.Err() == nil; d.finished && d.err != nil {
+			w.log.Warn("quorder: an event has failed", "seq", d.Seq, "order", d.ID, "error", d.err)
+		}
+	}()
+	d.err = errGoexit // Remains if the handler does not return.
+	d.err = w.handler(ctx, d)
 }
 
 // report stores the results of a lease. Its other events can be leased again at once.
 func (w *worker) report(ctx context.Context, id string, finished []*Delivery) error {
 	for {
 		p, owners := doneParams(finished)
-		err := w.client.invoke(ctx, "consumer.done", append(p, Option{"name", w.name}, Option{"lease", id}), nil)
+		err := w.client.invoke(ctx, "consumer.done", append(p, Option{"name", w.name}, Option{"lease", id}, inLoop), nil)
 		var e *Error
 		switch {
 		case isOutage(err):

@@ -3,6 +3,10 @@ package quorder_test
 import (
 	"context"
 	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -55,18 +59,23 @@ func TestConcurrencyKeepsEachOrderInSequence(t *testing.T) {
 	equal(t, most, concurrency)
 }
 
-func TestAPanicFailsTheEventAndDropsItsOperations(t *testing.T) {
+func TestAPanicOrGoexitFailsTheEventAndDropsItsOperations(t *testing.T) {
 	node, q := start(t)
-	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Events: []string{"create"}, Retry: []time.Duration{time.Minute}}))
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Events: []string{"create"}, Retry: []time.Duration{time.Minute, time.Minute}}))
 	must(q.Create(ctx, "p", "parcel", nil))
 	handler := func(_ context.Context, d *quorder.Delivery) error {
 		if d.Then(quorder.SendOp(d.ID, "scan", nil)); d.Attempt == 1 {
 			panic("oops")
+		} else if d.Attempt == 2 {
+			runtime.Goexit()
 		}
 		return nil
 	}
 	is(t, q.Consume(ctx, "c", handler, quorder.WithWait(0)), nil)
 	equal(t, all(q.FailedEvents(ctx, "c"))[0].Error[:11], "panic: oops")
+	node.Advance(time.Minute)
+	is(t, q.Consume(ctx, "c", handler, quorder.WithWait(0)), nil)
+	equal(t, all(q.FailedEvents(ctx, "c"))[0].Attempts, 2)
 	node.Advance(time.Minute)
 	is(t, q.Consume(ctx, "c", handler, quorder.WithWait(0)), nil)
 	equal(t, must(q.Get(ctx, "p")).Version, 2)
@@ -97,4 +106,43 @@ func TestCloseEndsAWaitingWorker(t *testing.T) {
 	}
 	q.Close()
 	is(t, <-ended, quorder.ErrClosed)
+}
+
+func TestLoopsContinueWhenOtherCallsFillTheLimit(t *testing.T) {
+	_, q := start(t)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c"}))
+	must(q.Create(ctx, "p", "parcel", nil))
+	q.FillLimit()
+	is(t, errOf(q.Get(ctx, "p")), quorder.ErrLocalOverloaded)
+	is(t, q.Consume(ctx, "c", func(_ context.Context, d *quorder.Delivery) error {
+		if d.Version == 1 {
+			d.Then(quorder.SendOp(d.ID, "scan", nil))
+		}
+		return nil
+	}, quorder.WithWait(0)), nil)
+	for event, err := range q.Feed(ctx, quorder.WithFromSeq(2)) {
+		equal(t, must(event, err).Name, "scan")
+		break
+	}
+}
+
+func TestLoopsStartDuringAnOutageWhileTheLoggerBlocks(t *testing.T) {
+	t.Parallel()
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer listener.Close()
+	unread, log := io.Pipe()
+	q := must(quorder.New(quorder.Config{Endpoints: []string{listener.Addr().String()}, IgnoreEnvironment: true,
+		Timeout: time.Millisecond, Logger: slog.New(slog.NewTextHandler(log, nil))}))
+	defer q.Close()
+	defer unread.Close()
+	looping, cancel := context.WithCancel(ctx)
+	ended := make(chan error)
+	go func() { ended <- q.Consume(looping, "c", nil) }()
+	go q.Feed(looping)(func(_ quorder.Event, err error) bool { ended <- err; return false })
+	for range 3 { // The pause between two connections is longer than the timeout of a call.
+		must(listener.Accept()).Close()
+	}
+	cancel()
+	is(t, <-ended, context.Canceled)
+	is(t, <-ended, context.Canceled)
 }

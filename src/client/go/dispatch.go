@@ -3,7 +3,6 @@ package quorder
 import (
 	"context"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -60,16 +59,6 @@ func dispatch(ctx context.Context, events []*Delivery, concurrency int, handle f
 		return events[:i]
 	}
 	return events
-}
-
-// protect turns a panic into an error, so that one bad event cannot end every worker in turn.
-func protect(ctx context.Context, handler Handler, d *Delivery) (err error) {
-	defer func() {
-		if value := recover(); value != nil {
-			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
-		}
-	}()
-	return handler(ctx, d)
 }
 
 // doneParams returns the results for consumer.done, and the event of each operation. The events

@@ -20,7 +20,14 @@ type Option struct {
 const (
 	keyNode = "@node"
 	keyWait = "@wait"
+	keyLoop = "@loop"
 )
+
+// inLoop exempts a call of a consumer or a feed from the client's limit, so that other calls cannot
+// end the loop or cost it a lease. Each loop has at most two calls in progress.
+var inLoop = Option{keyLoop, true}
+
+func (o Option) isSent() bool { return o.key != keyNode && o.key != keyWait && o.key != keyLoop }
 
 // WithParam sets any parameter of the protocol by its name.
 func WithParam(name string, value any) Option { return Option{name, value} }
@@ -231,7 +238,7 @@ func encodeRequest(e *codec.Encoder, method string, p params, hasWait bool) *Err
 		count++
 	}
 	for _, o := range p {
-		if o.key != keyNode && o.key != keyWait {
+		if o.isSent() {
 			count++
 		}
 	}
@@ -239,10 +246,10 @@ func encodeRequest(e *codec.Encoder, method string, p params, hasWait bool) *Err
 	e.List(1)
 	e.Map(count)
 	for _, o := range p {
-		switch o.key {
-		case keyNode, keyWait:
+		if !o.isSent() {
 			continue
-		case "timeout_ms":
+		}
+		if o.key == "timeout_ms" {
 			return badRequest(o.key, "The client sets `timeout_ms`; use a context with a deadline.")
 		}
 		e.String(o.key)

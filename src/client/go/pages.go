@@ -2,6 +2,7 @@ package quorder
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"slices"
 	"time"
@@ -77,13 +78,13 @@ func list[T any](ctx context.Context, c *Client, method, key string, first param
 // Feed iterates over the events of the cluster, without gaps or repeats, and waits for new ones
 // until ctx ends. It accepts [WithMachines], [WithStates], [WithIDs] and [WithShards].
 //
-// By default it starts with the first event after the loop has begun. To resume after a restart,
-// store event.Seq+1 and event.Epoch with the results, and pass them to [WithFromSeq] and
+// By default it starts with the first event after a node has answered the loop. To resume after a
+// restart, store event.Seq+1 and event.Epoch with the results, and pass them to [WithFromSeq] and
 // [WithEpoch]. If the cluster no longer has that position, the error is [ErrPositionLost].
 //
-// The first request fails like any call if no node responds. Later ones outlast every outage.
+// Feed outlasts outages, even if it starts during one. [Config.Logger] reports them.
 func (c *Client) Feed(ctx context.Context, options ...Option) iter.Seq2[Event, error] {
-	first := newParams([]Option{WithLimit(feedLimit)}, options...)
+	first := newParams([]Option{WithLimit(feedLimit), inLoop}, options...)
 	return func(yield func(Event, error) bool) {
 		f := feed{client: c}
 		paginate(first, func(p *params) ([]Event, bool, error) {
@@ -112,10 +113,12 @@ func (f *feed) read(ctx context.Context, p *params) ([]Event, error) {
 		k.wait = pollWait
 	}
 	if err := f.client.do(ctx, &k); err != nil {
-		if f.begun && isOutage(err) && sleep(ctx, retryLeast) == nil {
-			return nil, nil
+		isWrongEndpoint := !f.begun && errors.Is(err, ErrProtocol)
+		if !isOutage(err) || isWrongEndpoint || ctx.Err() == context.DeadlineExceeded {
+			return nil, err
 		}
-		return nil, err
+		_ = sleep(ctx, retryLeast) // If ctx ends, the next request reports it.
+		return nil, nil
 	}
 	f.begun, f.hasNews = true, p.get("from_seq") != result.NextSeq
 	p.set("from_seq", result.NextSeq)

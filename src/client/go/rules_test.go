@@ -72,9 +72,12 @@ func TestLateCopiesWithoutRoomApplyToEveryID(t *testing.T) {
 	}
 }
 
+// FillLimit makes the client count as many calls as it allows.
+func (c *Client) FillLimit() { c.cluster.calls.Add(callsMax) }
+
 func TestCallsAreLimited(t *testing.T) {
 	c := &Client{cluster: &cluster{}}
-	c.cluster.calls.Store(callsMax)
+	c.FillLimit()
 	if _, err := c.Get(context.Background(), "a"); !errors.Is(err, ErrLocalOverloaded) {
 		t.Fatal(err)
 	}

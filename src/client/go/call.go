@@ -38,9 +38,9 @@ type call struct {
 	to           route
 	wait         time.Duration // How long a node may wait for orders or events.
 	isWrite      bool
-	ids          []string // The request ids by which the cluster recognizes a repeat.
-	deduplicated bool     // The cluster recognizes a repeat, even without ids.
-	isBatch      bool     // A batch that is not atomic: its results are in parts.
+	ids          []scopedID // The request ids by which the cluster recognizes a repeat.
+	deduplicated bool       // The cluster recognizes a repeat, even without ids.
+	isBatch      bool       // A batch that is not atomic: its results are in parts.
 
 	client    *Client
 	request   []byte
@@ -355,7 +355,12 @@ func (k *call) giveUp(last *Error) error {
 // report returns a copy of e for the caller.
 func (k *call) report(e *Error) error {
 	own := *e
-	own.RequestIDs = slices.Clone(k.ids)
+	own.RequestIDs = nil
+	for i, one := range k.ids {
+		if i == 0 || k.isBatch { // The orders of an atomic batch share one id.
+			own.RequestIDs = append(own.RequestIDs, one.id)
+		}
+	}
 	own.nameMissing(k.params)
 	return &own
 }

@@ -217,7 +217,8 @@ func TestMoreCallsAndItemsThanFitAtOnce(t *testing.T) {
 func TestManagement(t *testing.T) {
 	node, q := start(t)
 	equal(t, must(q.Machines(ctx))[0].Versions[0].Checksum, must(q.GetMachine(ctx, "parcel", 0)).Checksum)
-	equal(t, len(must(q.Status(ctx, quorder.WithNode(node.Address))).Members), 1)
+	status := must(q.Status(ctx, quorder.WithNode(node.Address)))
+	equal(t, []any{len(status.Members), status.Digest.Value != ""}, []any{1, true})
 	must(q.PutHold(ctx, quorder.Hold{Name: "h"}))
 	equal(t, must(q.Retention(ctx)).Holds, []quorder.Hold{{Name: "h"}})
 	is(t, q.ReleaseHold(ctx, "h"), nil)
@@ -266,7 +267,7 @@ func TestTheCallerChoosesAmongSpellings(t *testing.T) {
 	match := quorder.Attributes{"email": "eva"}
 	is(t, errOf(q.ForgetMatching(ctx, "guest", match, "request")), quorder.ErrBadRequest)
 	tried := must(q.ForgetMatching(ctx, "guest", match, "test", quorder.WithDryRun(), quorder.WithParam("limit", 1)))
-	equal(t, tried.Spellings, []string{"e-va", "eva"})
+	equal(t, []any{tried.DryRun, tried.Spellings}, []any{true, []string{"e-va", "eva"}})
 	equal(t, tried.Selected[1].Attributes, quorder.Attributes{"email": "e-va"})
 	must(q.ForgetMatching(ctx, "guest", match, "request", quorder.WithSpellings("eva")))
 	equal(t, all(q.Forgotten(ctx, quorder.WithWaiting())), []string{"a"})

@@ -35,13 +35,6 @@ type Delivery struct {
 	err        error
 }
 
-// An IncludedOrder is the state of an event's order, with the attributes that the consumer includes.
-type IncludedOrder struct {
-	State      string     `json:"state"`
-	Version    int64      `json:"version"`
-	Attributes Attributes `json:"attributes"`
-}
-
 // Then adds operations that follow if the handler returns nil. The cluster executes them and marks
 // the event as done in one atomic step, so they happen exactly once. If one is refused, the event
 // has failed.

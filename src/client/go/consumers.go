@@ -37,44 +37,6 @@ type ConsumerConfig struct {
 	Workers       []string          `msgpack:"workers,omitempty"` // The principals that may work for it.
 }
 
-// A Consumer is the definition and the state of a consumer.
-type Consumer struct {
-	ConsumerConfig
-	Stopped  *string   `msgpack:"stopped"`   // The reason, if it is stopped.
-	Blocked  bool      `msgpack:"blocked"`   // It has had too many failures in a row.
-	Lag      int       `msgpack:"lag"`       // Events that are not done, up to 10,000.
-	OldestAt time.Time `msgpack:"oldest_at"` // The time of the first of these events.
-	Parked   int       `msgpack:"parked"`    // Orders that wait for a retry.
-	Dead     int       `msgpack:"dead"`      // Events whose last retry has failed.
-	Lost     int       `msgpack:"lost"`      // Failed events that were removed without an operator.
-	Waiting  []string  `msgpack:"waiting"`   // The actors of the workers that wait for events.
-	Leases   []Lease   `msgpack:"leases"`
-}
-
-// A Lease is the right of one worker to the events of a shard.
-type Lease struct {
-	ID    string    `json:"lease"`
-	Shard int       `json:"shard"`
-	Actor string    `json:"actor"`
-	Until time.Time `json:"until"`
-}
-
-// A FailedEvent is an event that a worker could not process.
-type FailedEvent struct {
-	Seq      int64     `json:"seq"`
-	ID       string    `json:"id"` // The id of the order.
-	Attempts int       `json:"attempts"`
-	Error    string    `json:"error"`
-	RetryAt  time.Time `json:"retry_at"` // Zero after the last retry.
-}
-
-// ConsumerChange is the result of [Client.PutConsumer].
-type ConsumerChange struct {
-	Created  bool     `json:"created"`
-	Changed  bool     `json:"changed"`
-	Warnings []string `json:"warnings"` // Removed events, and names that no definition has.
-}
-
 // PutConsumer creates a consumer, or replaces its whole definition. It never moves its position.
 func (c *Client) PutConsumer(ctx context.Context, config ConsumerConfig) (ConsumerChange, error) {
 	definition, err := convert[map[string]any](config)

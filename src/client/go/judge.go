@@ -91,22 +91,26 @@ func backoff(attempts int, least, most time.Duration) time.Duration {
 	return pause/2 + rand.N(pause/2)
 }
 
+// A scopedID is a request id with its order or consumer. In another scope, the same string is
+// another id.
+type scopedID struct{ scope, id string }
+
 const lateMax = 1024 // The request ids in lateCopies.
 
 // lateCopies remembers the request ids of calls that have ended while a copy was live. If the
 // program repeats such a call, no refusal is final until that copy has expired.
 type lateCopies struct {
 	mu    sync.Mutex
-	until map[string]time.Time
+	until map[scopedID]time.Time
 	// The latest time of the ids for which there was no room. It applies to every id.
 	dropped time.Time
 }
 
-func (l *lateCopies) add(ids []string, until time.Time) {
+func (l *lateCopies) add(ids []scopedID, until time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.until == nil {
-		l.until = map[string]time.Time{}
+		l.until = map[scopedID]time.Time{}
 	}
 	now := time.Now()
 	for id, end := range l.until {
@@ -123,7 +127,7 @@ func (l *lateCopies) add(ids []string, until time.Time) {
 	}
 }
 
-func (l *lateCopies) liveUntil(ids []string) (until time.Time) {
+func (l *lateCopies) liveUntil(ids []scopedID) (until time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, id := range ids {

@@ -53,25 +53,6 @@ func (c *Client) Resources(ctx context.Context, kind string, options ...Option) 
 	return list[Resource](ctx, c, "resource.list", "resources", newParams(options, Option{"kind", kind}))
 }
 
-// An Erasure is the result of forgetting orders.
-type Erasure struct {
-	Forgotten     int      `json:"forgotten"` // Ended orders, whose personal data is now erased.
-	Waiting       int      `json:"waiting"`   // Live orders, which are forgotten when they end.
-	Erased        []string `json:"erased"`    // The attributes of which this call erased a value.
-	Personal      []string `json:"personal"`  // The attributes that the machine marks as personal.
-	WaitingOrders []struct {
-		ID    string `json:"id"`
-		State string `json:"state"`
-	} `json:"waiting_orders"`
-	// Selected has the orders of a dry run of [Client.ForgetMatching], with their matched values.
-	Selected []struct {
-		ID         string     `json:"id"`
-		Attributes Attributes `json:"attributes"`
-	} `json:"selected,omitempty"`
-	// Spellings is set by a dry run if the real call needs [WithSpellings].
-	Spellings []string `json:"spellings,omitempty"`
-}
-
 // Forget erases the personal attributes of an order and its history. A repeat is harmless. It
 // accepts [WithActor] and [WithDryRun].
 func (c *Client) Forget(ctx context.Context, id, reason string, options ...Option) (Erasure, error) {
@@ -95,7 +76,7 @@ func (c *Client) ForgetMatching(ctx context.Context, machine string, match Attri
 		total.Forgotten += result.Forgotten
 		total.Waiting += result.Waiting
 		total.Erased = slices.Compact(slices.Sorted(slices.Values(append(total.Erased, result.Erased...))))
-		total.Personal = result.Personal
+		total.Personal, total.DryRun = result.Personal, result.DryRun
 		total.WaitingOrders = append(total.WaitingOrders, result.WaitingOrders...)
 		total.Selected = append(total.Selected, result.Selected...)
 		total.Spellings = slices.Compact(slices.Sorted(slices.Values(append(total.Spellings, result.Spellings...))))
@@ -112,14 +93,8 @@ func (c *Client) Forgotten(ctx context.Context, options ...Option) iter.Seq2[str
 	return list[string](ctx, c, "order.forgotten", "orders", newParams(options))
 }
 
-// A Hold delays the removal of data.
-type Hold struct {
-	Name    string `json:"name"`
-	Seq     int64  `json:"seq"`     // The events after this one are kept; 0: all that exist.
-	Machine string `json:"machine"` // Empty: all machines.
-}
-
-// PutHold creates or replaces a hold, and returns the seq after which all events are kept.
+// PutHold creates or replaces a hold, and returns the seq after which all events are kept. With
+// Seq 0, it keeps all events that exist.
 func (c *Client) PutHold(ctx context.Context, hold Hold) (seq int64, err error) {
 	p := newParams(nil, Option{"name", hold.Name}, unlessEmpty("seq", hold.Seq), unlessEmpty("machine", hold.Machine))
 	result, err := fetch[Hold](ctx, c, "keep.hold", p)
@@ -129,18 +104,6 @@ func (c *Client) PutHold(ctx context.Context, hold Hold) (seq int64, err error) 
 // ReleaseHold ends a hold, so that data whose period is over can be removed.
 func (c *Client) ReleaseHold(ctx context.Context, name string) error {
 	return c.invoke(ctx, "keep.release", params{{"name", name}}, nil)
-}
-
-// Retention describes how long data is kept.
-type Retention struct {
-	Machines []struct {
-		Machine  string `json:"machine"`
-		Keep     string `json:"keep"`      // The period, such as "400d"; empty: forever.
-		FirstSeq int64  `json:"first_seq"` // The first position of a feed of this machine.
-		Orders   int    `json:"orders"`    // Ended orders whose period is over.
-		Complete bool   `json:"complete"`  // False if there are more such orders.
-	} `json:"machines"`
-	Holds []Hold `json:"holds"`
 }
 
 // Retention returns how long machines keep their data, and the holds. It accepts [WithMachine].

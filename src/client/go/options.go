@@ -207,14 +207,13 @@ func (p *params) set(key string, value any) {
 }
 
 // requestID returns the request id, and generates it if it is missing.
-func (p *params) requestID() string {
+func (p *params) requestID() any {
 	value := p.get("request_id")
 	if value == nil {
 		value = newRequestID()
 		p.set("request_id", value)
 	}
-	id, _ := value.(string) // Nodes reject other types.
-	return id
+	return value
 }
 
 // newRequestID returns 128 random bits in hex. The generator is ChaCha8, seeded by the system.

@@ -120,7 +120,7 @@ func (c *Client) Batch(ctx context.Context, operations []Operation, options ...O
 		case err != nil && k.doubt:
 			result.Err = err
 		default:
-			p.refusal.RequestIDs = []string{k.ids[i]}
+			p.refusal.RequestIDs = []string{k.ids[i].id}
 			p.refusal.nameMissing(operations[i].params)
 			result.Err = p.refusal.Error
 		}

@@ -62,9 +62,9 @@ func TestVerdicts(t *testing.T) {
 
 func TestLateCopiesWithoutRoomApplyToEveryID(t *testing.T) {
 	var late lateCopies
-	ids, until := make([]string, lateMax+1), time.Now().Add(time.Hour)
+	ids, until := make([]scopedID, lateMax+1), time.Now().Add(time.Hour)
 	for i := range ids {
-		ids[i] = newRequestID()
+		ids[i] = scopedID{"o", newRequestID()}
 	}
 	late.add(ids, until)
 	if len(late.until) != lateMax || !late.liveUntil(ids[lateMax:]).Equal(until) {

@@ -117,12 +117,6 @@ func run(t testing.TB, clock time.Time) string {
 	return address
 }
 
-// Advanced is the result of moving the clock.
-type Advanced struct {
-	At    time.Time `json:"at"`    // The new time.
-	Fired int       `json:"fired"` // The number of timeouts.
-}
-
 // Advance moves the clock forward, and returns when all that was due has happened.
 func (n *Node) Advance(by time.Duration) (result Advanced) {
 	n.t.Helper()

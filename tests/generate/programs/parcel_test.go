@@ -24,7 +24,7 @@ func TestParcel(t *testing.T) {
 			t.Errorf("unexpected: %+v", about)
 		}
 	}
-	ctx, node := context.Background(), quordertest.Start(t, "parcel.yaml", "parcel@2.yaml")
+	ctx, node := context.Background(), quordertest.Start(t, "parcel.yaml", "parcel@2.yaml", "enums.yaml")
 	parcels, first := machines.NewParcelClient(node.Client), quorder.WithMachineVersion(1)
 	due := time.UnixMicro(1800000000000001)
 	must(parcels.Create(ctx, "p-1", 1<<53+1, "Ida", machines.ParcelCreateOptional{
@@ -45,6 +45,25 @@ func TestParcel(t *testing.T) {
 	must(node.Client.Forget(ctx, "p-1", "asked"))
 	order = must(parcels.Get(ctx, "p-1"))
 	check(order.Known && order.Attributes.Recipient == nil, order)
+
+	// Operations of two machines. Each keeps the values that it was built with.
+	var checkout []quorder.Operation
+	weight := 0.0
+	for _, id := range []string{"b-1", "b-2"} {
+		weight++
+		checkout = append(checkout, parcels.CreateOp(id, 1, "Ida", machines.ParcelCreateOptional{Weight: &weight}, first))
+	}
+	enums := machines.NewEnumsClient(node.Client)
+	checkout = append(checkout, enums.CreateOp("e-1", machines.EnumsCreateOptional_2{}), parcels.ShipOp("b-1", "t-2"))
+	must(node.Client.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c", Enters: []string{"SENT"}}))
+	must(node.Client.AtomicBatch(ctx, checkout))
+	order = must(parcels.Get(ctx, "b-1"))
+	check(order.State == machines.ParcelStateSent && *order.Attributes.Weight == 1, order)
+	err = node.Client.Consume(ctx, "c", func(_ context.Context, d *quorder.Delivery) error {
+		d.Then(enums.GoOp("e-1"))
+		return nil
+	}, quorder.WithWait(0))
+	check(err == nil && must(enums.Get(ctx, "e-1")).State == machines.EnumsStateB, err)
 
 	later := func(id, name, value, event string) machines.Parcel {
 		must(node.Client.Create(ctx, id, "parcel", quorder.Attributes{"recipient": "Ida", "cents": 1, name: value}))

@@ -188,8 +188,10 @@ emit_assignments(const struct unit *unit, const struct model_function *function)
         if (!model_is_optional(function->uses[i])) {
             continue;
         }
-        emit(writer, "\tif optional.%s != nil {\n\t\tattributes[\"%s\"] = optional.%s\n\t}",
-             unit->fields[i], key, unit->fields[i]);
+        /* An operation is sent later, when the caller may have changed the variable. */
+        const char *copy = type_of(unit, i, true)[0] == '*' ? "*" : "";
+        emit(writer, "\tif optional.%s != nil {\n\t\tattributes[\"%s\"] = %soptional.%s\n\t}",
+             unit->fields[i], key, copy, unit->fields[i]);
         if (function->uses[i] == USE_REMOVABLE) {
             emit(writer, " else if optional.%s {\n\t\tattributes[\"%s\"] = nil\n\t}",
                  unit->removers[i], key);
@@ -198,14 +200,15 @@ emit_assignments(const struct unit *unit, const struct model_function *function)
     }
 }
 
+/* Writes the method that sends a command, or the one that returns it as an operation. */
 static void
-emit_method(const struct unit *unit, const struct model_function *function, const char *name)
+emit_method(const struct unit *unit, const struct model_function *function, const char *name,
+            const char *optional, bool is_operation)
 {
     struct writer *writer = unit->writer;
-    const char *optional = function->has_optional ? emit_optional_type(unit, function, name) : NULL;
     const char *attributes = "nil";
-    emit(writer, "\n// %s %s\nfunc (c %s) %s(ctx context.Context, id string", name,
-         function->summary, unit->client, name);
+    emit(writer, "func (c %s) %s(%sid string", unit->client, name,
+         is_operation ? "" : "ctx context.Context, ");
     for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
         if (function->uses[i] == USE_MANDATORY) {
             emit(writer, ", %s %s", unit->parameters[i], type_of(unit, i, false));
@@ -214,17 +217,42 @@ emit_method(const struct unit *unit, const struct model_function *function, cons
     if (optional != NULL) {
         emit(writer, ", optional %s", optional);
     }
-    emit(writer, ", options ...quorder.Option) (quorder.Receipt, error) {\n");
+    emit(writer, ", options ...quorder.Option) %s {\n",
+         is_operation ? "quorder.Operation" : "(quorder.Receipt, error)");
     if (function->has_mandatory || function->has_optional) {
         emit_assignments(unit, function);
         attributes = "attributes";
     }
-    if (function->event == NULL) {
-        emit(writer, "\treturn c.client.Create(ctx, id, %s, %s, options...)\n}\n", unit->machine,
-             attributes);
-    } else {
-        emit(writer, "\treturn c.client.Send(ctx, id, \"%s\", %s, options...)\n}\n",
-             function->event, attributes);
+    bool creates = function->event == NULL;
+    emit(writer, is_operation ? "\treturn quorder.%sOp(" : "\treturn c.client.%s(ctx, ",
+         creates ? "Create" : "Send");
+    emit(writer, "id, %s, %s, options...)\n}\n",
+         creates ? unit->machine : arena_format(&writer->arena, "\"%s\"", function->event),
+         attributes);
+}
+
+static void
+emit_methods(const struct unit *unit)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    struct scope scope = writer_scope(writer, reserved_methods);
+    if (model->functions_count > 0 && model->functions[0].event == NULL) {
+        model->function_names[0] = "Create"; /* Otherwise an event `Create` would get this name. */
+    }
+    /* Events get their names first, so an event `ship_op` has precedence over an operation. */
+    const char **names = scope_add_all(&scope, (struct name_form){.style = STYLE_GO_PASCAL},
+                                       model->function_names, model->functions_count);
+    for (uint32_t i = 0; i < model->functions_count; i++) {
+        const struct model_function *function = &model->functions[i];
+        const char *optional =
+            function->has_optional ? emit_optional_type(unit, function, names[i]) : NULL;
+        const char *operation = scope_add(&scope, arena_format(&writer->arena, "%sOp", names[i]));
+        emit(writer, "\n// %s %s\n", names[i], function->summary);
+        emit_method(unit, function, names[i], optional, false);
+        emit(writer, "\n// %s returns %s as an operation, for a batch or a consumer.\n", operation,
+             names[i]);
+        emit_method(unit, function, operation, optional, true);
     }
 }
 
@@ -298,12 +326,6 @@ emit_unit(struct unit *unit)
 {
     struct writer *writer = unit->writer;
     const struct model *model = unit->model;
-    struct scope scope = writer_scope(writer, reserved_methods);
-    if (model->functions_count > 0 && model->functions[0].event == NULL) {
-        model->function_names[0] = "Create"; /* Otherwise an event `Create` would get this name. */
-    }
-    const char **methods = scope_add_all(&scope, (struct name_form){.style = STYLE_GO_PASCAL},
-                                         model->function_names, model->functions_count);
     bool has_times = false;
     for (uint32_t i = 0; i < model->attributes_count; i++) {
         has_times = has_times || model->attributes[i].type == MACHINE_TIMESTAMP;
@@ -314,9 +336,7 @@ emit_unit(struct unit *unit)
     /* gofmt would reformat a doc comment, and `go vet` inspects comments before `package`. */
     emit_heading(writer, model);
     emit_types(unit);
-    for (uint32_t i = 0; i < model->functions_count; i++) {
-        emit_method(unit, &model->functions[i], methods[i]);
-    }
+    emit_methods(unit);
     emit_reading(unit);
 }
 

@@ -14,6 +14,7 @@ add_executable(quorder-relay address.c machines.c main.c relay.c
 add_subdirectory(archive)
 add_subdirectory(in)
 add_subdirectory(out)
+add_subdirectory(postgres)
 target_include_directories(quorder-relay PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_definitions(quorder-relay PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorder-relay

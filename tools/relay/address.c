@@ -117,9 +117,25 @@ parse_amqp(const char *text, bool is_source, struct address *address)
     return NULL;
 }
 
+/* libpq parses the rest. It would take a part of a password with '@' or '/' for the host, the port
+ * or the database, and quote it in its errors. */
+static const char *
+parse_postgres(const char *uri, const char *text, struct address *address)
+{
+    text += strcspn(text, "@/");
+    (void)skip_prefix(&text, "@");
+    if (text[strcspn(text, "@?")] == '@') {
+        return "has an invalid user or password; write '@' as %40, and '/' as %2F";
+    }
+    address->kind = ADDRESS_POSTGRES;
+    address->uri = uri;
+    return NULL;
+}
+
 const char *
 address_parse_option(const char *text, bool is_source, struct address *address_out)
 {
+    const char *whole = text;
     *address_out = (struct address){.kind = ADDRESS_DIRECTORY};
     if (strlen(text) >= ADDRESS_SIZE) {
         return "is too long";
@@ -131,10 +147,13 @@ address_parse_option(const char *text, bool is_source, struct address *address_o
     if (address_out->tls || skip_prefix(&text, "amqp://")) {
         return parse_amqp(text, is_source, address_out);
     }
+    if (!is_source && (skip_prefix(&text, "postgres://") || skip_prefix(&text, "postgresql://"))) {
+        return parse_postgres(whole, text, address_out);
+    }
     if (!is_source && skip_prefix(&text, "dir:")) {
         address_out->path = text;
         return text[0] != '\0' ? NULL : "needs a directory: dir:PATH";
     }
     return is_source ? "must begin with kafka://, amqp:// or amqps://"
-                     : "must begin with kafka://, amqp://, amqps:// or dir:";
+                     : "must begin with kafka://, amqp://, amqps://, postgres:// or dir:";
 }

@@ -6,13 +6,14 @@
 
 #include "common/host_port.h"
 
-enum address_kind { ADDRESS_KAFKA, ADDRESS_AMQP, ADDRESS_DIRECTORY };
+enum address_kind { ADDRESS_KAFKA, ADDRESS_AMQP, ADDRESS_DIRECTORY, ADDRESS_POSTGRES };
 
 enum { ADDRESS_NAME_SIZE = 256, ADDRESS_SIZE = 2048 };
 
 struct address {
     enum address_kind kind;
     const char *path;             /* dir: */
+    const char *uri;              /* postgres://, as libpq reads it. May have a password. */
     char brokers[ADDRESS_SIZE];   /* HOST:PORT; with Kafka, a comma-separated list. */
     char name[ADDRESS_NAME_SIZE]; /* The topic, exchange or queue. */
 

@@ -1,5 +1,6 @@
-/* quorder-relay: copies events to Kafka, RabbitMQ or files, and applies messages from brokers. This
- * file reads the command line, starts the worker, and waits for signals. Thread: main. */
+/* quorder-relay: copies events to Kafka, RabbitMQ, PostgreSQL or files, and applies messages from
+ * brokers. This file reads the command line, starts the worker, and waits for signals.
+ * Thread: main. */
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
@@ -12,6 +13,7 @@
 #include "in/source.h"
 #include "out/leases.h"
 #include "out/sink.h"
+#include "postgres/postgres.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
 #include "tools/target.h"
@@ -26,6 +28,7 @@ enum {
     KEY_AMQP_CA_FILE,
     KEY_FILE_SECONDS,
     KEY_WITHOUT_PERSONAL,
+    KEY_START_OVER,
     KEY_ENDPOINTS,
     KEY_CLUSTER,
     KEY_V,
@@ -40,7 +43,7 @@ static const char abbreviations[] =
     "s[erver-name]";
 
 static const struct option_spec specs[] = {
-    {KEY_TO, 0, "to", "ADDRESS", "out: the topic, exchange or directory for events"},
+    {KEY_TO, 0, "to", "ADDRESS", "out: the topic, exchange, database or directory for events"},
     {KEY_FROM, 0, "from", "ADDRESS", "in: the topic or queue with messages"},
     {KEY_REFUSED, 0, "refused", "NAME", "in: the topic or queue for refused messages"},
     {KEY_KAFKA_CONFIG, 0, "kafka-config", "FILE",
@@ -51,7 +54,9 @@ static const struct option_spec specs[] = {
     {KEY_FILE_SECONDS, 0, "file-seconds", "N",
      "finish a file this long after its first line (default 60)"},
     {KEY_WITHOUT_PERSONAL, 0, "without-personal", NULL,
-     "omit from files the values that order.forget would erase"},
+     "omit from files or tables the values that order.forget\nwould erase"},
+    {KEY_START_OVER, 0, "start-over", NULL,
+     "after a restore or a lost position, copy all orders to\nPostgreSQL again"},
     {KEY_ENDPOINTS, 'e', "endpoints", "HOST:PORT,...",
      "some or all nodes (default: QUORDER_ENDPOINTS,\nelse " ENDPOINTS_DEFAULT ")"},
     OPTION_CLUSTER(KEY_CLUSTER),
@@ -63,7 +68,7 @@ enum { SPECS_COUNT = sizeof specs / sizeof specs[0] };
 
 struct program {
     struct relay relay;
-    bool is_in;
+    bool is_in, may_start_over;
     const char *to, *from;
     struct endpoints endpoints;
     _Atomic bool has_ended; /* The worker has set `status`. */
@@ -73,18 +78,20 @@ struct program {
 static void
 print_relay_help(void)
 {
-    printf("quorder-relay: events of Quorder to Kafka, RabbitMQ or files, and commands from "
+    printf("quorder-relay: events of Quorder to brokers, PostgreSQL or files, and commands from "
            "brokers.\n\n"
            "Usage: quorder-relay out NAME --to kafka://HOST:PORT/TOPIC\n"
            "  or:  quorder-relay out NAME --to 'amqp://USER@HOST:PORT/VHOST?exchange=EXCHANGE'\n"
+           "  or:  quorder-relay out NAME --to postgres://USER@HOST:PORT/DATABASE\n"
            "  or:  quorder-relay out NAME --to dir:PATH\n"
            "  or:  quorder-relay in NAME --from kafka://HOST:PORT/TOPIC --refused TOPIC\n"
            "  or:  quorder-relay in NAME --from 'amqp://USER@HOST:PORT/VHOST?queue=QUEUE' "
            "--refused QUEUE\n\nOptions:\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
-    printf("\nNAME is the consumer whose events go to a broker, the hold of an archive, or the "
-           "Kafka\nconsumer group of `in`. An incoming message is one line of `quorderctl order "
-           "batch`.\nThe virtual host / is written %%2F. The relay reads its token from "
+    printf("\nNAME is the consumer whose events go to a broker, the hold of an archive, the schema "
+           "and\nthe hold of a copy in PostgreSQL, or the Kafka consumer group of `in`.\nAn "
+           "incoming message is one line of `quorderctl order batch`.\nThe virtual host / is "
+           "written %%2F. The relay reads its token from "
            "QUORDER_TOKEN_FILE.\n");
 }
 
@@ -111,6 +118,8 @@ read_relay_option(struct program *program, int key, const char *value)
         relay->file_seconds = (uint32_t)seconds;
     } else if (key == KEY_WITHOUT_PERSONAL) {
         relay->without_personal = true;
+    } else if (key == KEY_START_OVER) {
+        program->may_start_over = true;
     } else if (key == KEY_ENDPOINTS) {
         is_valid = endpoints_parse(value, &program->endpoints);
     } else if (key == KEY_CLUSTER) {
@@ -147,8 +156,11 @@ find_conflict(const struct program *program)
         {relay->password_file != NULL && address->kind != ADDRESS_AMQP,
          "--password-file is only for amqp:// and amqps://"},
         {relay->amqp_ca_file != NULL && !address->tls, "--amqp-ca-file is only for amqps://"},
-        {relay->without_personal && address->kind != ADDRESS_DIRECTORY,
-         "--without-personal is only for dir:"},
+        {relay->without_personal && address->kind != ADDRESS_DIRECTORY &&
+             address->kind != ADDRESS_POSTGRES,
+         "--without-personal is only for dir: and postgres://"},
+        {program->may_start_over && address->kind != ADDRESS_POSTGRES,
+         "--start-over is only for postgres://"},
         {relay->file_seconds != 0 && address->kind != ADDRESS_DIRECTORY,
          "--file-seconds is only for dir:"},
     };
@@ -185,6 +197,9 @@ read_arguments(struct program *program, char **words, int count)
         return false;
     }
     problem = find_conflict(program);
+    if (problem == NULL && program->relay.address.kind == ADDRESS_POSTGRES) {
+        problem = postgres_check_uri(address);
+    }
     if (problem != NULL) {
         relay_log("%s", problem);
     }
@@ -225,6 +240,8 @@ run_worker(void *context)
     bool is_kafka = relay->address.kind == ADDRESS_KAFKA;
     if (relay->address.kind == ADDRESS_DIRECTORY) {
         program->status = archive_run(relay);
+    } else if (relay->address.kind == ADDRESS_POSTGRES) {
+        program->status = postgres_run(relay, program->may_start_over);
     } else if (program->is_in) {
         program->status = in_run(relay, is_kafka ? &kafka_source : &amqp_source);
     } else {
@@ -283,6 +300,8 @@ print_route(const struct program *program)
     const struct address *address = &program->relay.address;
     if (address->kind == ADDRESS_DIRECTORY) {
         printf("quorder-relay: events to %s\n", address->path);
+    } else if (address->kind == ADDRESS_POSTGRES) {
+        printf("quorder-relay: orders and events to the schema '%s'\n", program->relay.name);
     } else {
         printf("quorder-relay: %s '%s' at %s\n", program->is_in ? "messages from" : "events to",
                address->name, address->brokers);

@@ -1,0 +1,1 @@
+target_sources(quorder-relay PRIVATE absent.c)

@@ -43,6 +43,23 @@ class Consumers(gate.GateTest):
         self.assertEqual((mail["name"], mail["lag"], mail["parked"]), ("mail", 0, 0))
         self.assertEqual(self.ask(200, "GET", "/consumers")["consumers"], [mail])
 
+    def test_iso_times_are_found_by_their_type(self):
+        self.create("timed-1")
+        self.ask(201, "PUT", "/consumers/timed", {"from_seq": 1})
+        self.ask(201, "PUT", "/consumers/matching", {"match": {"until": 5}})
+        lease = self.ask(200, "POST", "/consumers/timed/take", {"wait_ms": 60000})["lease"]
+        renewed = self.ask(200, "POST", "/consumers/timed/renew?times=iso",
+                           {"lease": lease, "pause_ms": 600000})
+        timed = self.ask(200, "GET", "/consumers/timed?times=iso")
+        batch = self.ask(200, "POST", "/batch?times=iso", {"atomic": False, "operations": [
+            {"op": "transition", "id": order, "event": "cancel"} for order in ("timed-1", "missing")]})
+        for time in (renewed["paused_until"], timed["paused_until"], timed["leases"][0]["until"],
+                     batch["results"][0]["receipt"]["at"]):
+            self.assertRegex(time, r"^\d{4}-\d\d-\d\dT")
+        self.assertEqual(self.ask(200, "GET", "/consumers/matching?times=iso")["match"], {"until": 5})
+        for name in ("timed", "matching"):
+            self.ask(200, "DELETE", f"/consumers/{name}")
+
     def test_operators_stop_and_reset(self):
         seq = self.create("print-1")
         self.ask(201, "PUT", "/consumers/print", {})

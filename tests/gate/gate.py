@@ -40,8 +40,9 @@ class Gate:
     """One process of quorder-gate. `port` is an offset from the first port of the test's
     cluster."""
 
-    def __init__(self, cluster, *options, port=10, environment=None, launcher=()):
+    def __init__(self, cluster, *options, port=10, environment=None, launcher=(), program=None):
         self.cluster = cluster
+        self.program = program or quorder.BUILD / "tools" / "gate" / "quorder-gate"
         self.port = cluster.base + port
         self.listen = f"127.0.0.1:{self.port}"
         self.options, self.launcher = options, launcher
@@ -54,8 +55,7 @@ class Gate:
         self.start()
 
     def start(self):
-        program = quorder.BUILD / "tools" / "gate" / "quorder-gate"
-        line = [*self.launcher, program, "--listen", self.listen,
+        line = [*self.launcher, self.program, "--listen", self.listen,
                 "--endpoints", ",".join(self.cluster.addresses()), *self.options]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(line, stdout=log, stderr=log, env=self.environment)

@@ -28,16 +28,6 @@ RARE_KEYS.add("Consumers.cursor")
 # This error needs a log that is long enough to be truncated.
 RARE_ERRORS = {("backup.log", "not_found")}
 
-# The functions of tools/common/results.c, each with the records that it writes and the keys that it omits.
-TOOLS = {
-    "json_of_receipt": (["Receipt"], set()),
-    "json_of_order": (["Order", "deadline"], {"applied_seq"}),
-    "json_of_event": (["Event"], {"attempt"}),
-    "json_of_machine": (["Machine"], {"source"}),
-    "json_of_status": (["Status", "member", "digest"], {
-        "level", "time_ahead_ms", "change", "version", "disk", "disk_reserve", "clock", "fetched", "fetching",
-        "fetch_rate"})}
-
 
 class Reference(unittest.TestCase):
     maxDiff = None
@@ -89,16 +79,6 @@ class Reference(unittest.TestCase):
             "order.get.colour is not described", "order.get.state is missing",
             "order.get.final has the wrong type: 0", "order.get.allowed[] has the wrong type: 1",
             "order.get.deadline.event is missing"])
-
-    def test_the_tools_write_the_described_keys(self):
-        source = (ROOT / "tools" / "common" / "results.c").read_text()
-        functions = dict(re.findall(r"^(\w+)\(.*?^{$(.*?)^}$", source, re.M | re.S))
-        functions["set_optional_keys"] += re.search(r"event_optional_keys\[\] = {(.*?)}", source, re.S)[1]
-        for name, (records, omitted) in TOOLS.items():
-            called = [functions[one] for one in re.findall(r"\b(set_\w+)\(", functions[name])]
-            written = set(re.findall(r'"(\w+)"', "".join([functions[name], *called])))
-            described = {key.name for one in records for key in self.description.records[one].keys}
-            self.assertEqual(written, described - omitted, name)
 
     def test_every_error_and_limit_is_explained(self):
         for page in ("errors.md", "limits.md"):

@@ -4,21 +4,22 @@
 qo_module(tools
     SOURCES
         base64.c endpoints.c files/csv.c files/input.c files/items.c files/values.c
-        json.c options.c signing.c table.c text.c times.c yaml.c yaml_read.c
+        json.c options.c print.c signing.c table.c text.c time_keys.c times.c yaml.c yaml_read.c
     HEADERS
         include/tools/base64.h include/tools/csv.h include/tools/endpoints.h
         include/tools/input.h include/tools/items.h include/tools/json.h include/tools/options.h
-        include/tools/signing.h include/tools/table.h include/tools/text.h include/tools/times.h include/tools/values.h include/tools/yaml.h
+        include/tools/print.h include/tools/signing.h include/tools/table.h include/tools/text.h
+        include/tools/times.h include/tools/values.h include/tools/yaml.h
     USES_IN_HEADERS common
     USES wire)
 target_link_libraries(qo_tools PUBLIC PkgConfig::JANSSON PRIVATE PkgConfig::YAML)
 # fopencookie(), pthread_cond_clockwait() and wcwidth() need more than _DEFAULT_SOURCE.
 set_source_files_properties(pending.c text.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 
-add_library(qo_tools_results STATIC notice.c schedule.c pending.c print.c results.c target.c)
+add_library(qo_tools_results STATIC notice.c schedule.c pending.c results.c target.c)
 target_sources(qo_tools_results PUBLIC
     FILE_SET HEADERS BASE_DIRS include
-    FILES include/tools/notice.h include/tools/pending.h include/tools/print.h
+    FILES include/tools/notice.h include/tools/pending.h
           include/tools/results.h include/tools/target.h)
 target_link_libraries(qo_tools_results PUBLIC qo_client qo_tools PRIVATE qo_flags)
 

@@ -1,19 +1,13 @@
 /* See tools/json.h. Thread: any. */
 #include "tools/json.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/assert.h"
-#include "common/limits.h"
+#include "tools/print.h"
 #include "tools/text.h"
-#include "wire/reader.h"
 #include "wire/writer.h"
-
-/* QO_NESTING_MAX limits the depth of one attribute's value. The result of consumer.take has the
- * most levels around it: the result, `events`, an event, `order` and `attributes`. */
-enum { DEPTH_MAX = QO_NESTING_MAX + 5 };
 
 json_t *
 json_text(const char *text)
@@ -48,7 +42,10 @@ json_add(json_t *array, json_t *value)
     QO_ASSERT(failed == 0);
 }
 
-char *
+/* Takes a result of json_dumps(), and replaces its control characters and invisible characters by
+ * \u escapes. This does not change the JSON value, because these characters occur only inside
+ * strings. Takes ownership of `text`. */
+static char *
 json_escape_hidden(char *text)
 {
     const char *ascii_end = text;
@@ -70,13 +67,7 @@ json_escape_hidden(char *text)
             buf_append(&out, bytes.data + begin, at - begin);
             continue;
         }
-        char escape[16];
-        uint32_t beyond = character - 0x10000;
-        int size = character < 0x10000
-                       ? snprintf(escape, sizeof escape, "\\u%04x", character)
-                       : snprintf(escape, sizeof escape, "\\u%04x\\u%04x", 0xd800 + (beyond >> 10),
-                                  0xdc00 + (beyond & 0x3ff));
-        buf_append(&out, escape, (size_t)size);
+        text_put_json_escape(&out, character);
     }
     if (out.size != bytes.size) {
         free(text);
@@ -125,88 +116,17 @@ json_print(json_t *value, size_t flags)
     return json_escape_hidden(text);
 }
 
-/* Returns the value of a token. For a list or a map, returns an empty container. Returns NULL if
- * JSON has no such value. */
-static json_t *
-json_of_token(const struct wire_token *token)
-{
-    switch (token->kind) {
-    case WIRE_NIL:
-        return json_null();
-    case WIRE_BOOLEAN:
-        return json_boolean(token->boolean);
-    case WIRE_INTEGER:
-        return json_integer(token->integer);
-    case WIRE_UNSIGNED:
-        return json_real((double)token->natural);
-    case WIRE_FLOAT:
-        return json_real(token->number); /* NULL for NaN. */
-    case WIRE_STR:
-    case WIRE_BIN:
-        return json_stringn((const char *)token->bytes.data, token->bytes.size);
-    case WIRE_ARRAY:
-        return json_array();
-    case WIRE_MAP:
-        return json_object();
-    case WIRE_EXTENSION:
-        break;
-    }
-    return NULL;
-}
-
-/* Adds a value to a list or an object. Takes ownership of the value, even on failure. */
-static bool
-add_to_container(json_t *container, struct bytes key, json_t *value)
-{
-    if (json_is_array(container)) {
-        return json_array_append_new(container, value) == 0;
-    }
-    return json_object_setn_new(container, (const char *)key.data, key.size, value) == 0;
-}
-
 json_t *
 json_of_messagepack(struct bytes object)
 {
-    struct {
-        json_t *container;
-        uint32_t left; /* Elements that have not been read. */
-    } levels[DEPTH_MAX];
-    struct wire_reader reader = wire_reader_of(object);
-    json_t *root = NULL;
-    uint32_t depth = 0;
-    bool is_valid = true;
-    do {
-        struct bytes key = bytes_text("");
-        if (depth > 0 && levels[depth - 1].left == 0) {
-            depth--;
-            continue;
-        }
-        if (depth > 0) {
-            levels[depth - 1].left--;
-            key = json_is_object(levels[depth - 1].container) ? wire_read_text(&reader) : key;
-        }
-        struct wire_token token = {.kind = WIRE_NIL};
-        json_t *value =
-            wire_next(&reader, &token) && key.data != NULL ? json_of_token(&token) : NULL;
-        bool is_container = token.kind == WIRE_ARRAY || token.kind == WIRE_MAP;
-        if (value == NULL || (is_container && depth == DEPTH_MAX)) {
-            json_decref(value);
-            is_valid = false;
-        } else if (depth == 0) {
-            root = value;
-        } else {
-            is_valid = add_to_container(levels[depth - 1].container, key, value);
-        }
-        if (is_valid && is_container) {
-            levels[depth].container = value;
-            levels[depth++].left = token.count;
-        }
-    } while (is_valid && depth > 0);
-    if (!is_valid || !wire_reader_done(&reader)) {
-        json_decref(root);
-        return NULL;
+    struct buf text = {0};
+    json_t *value = NULL;
+    if (print_messagepack(&text, object, (struct print_options){0})) {
+        value =
+            json_loadb((const char *)text.data, text.size, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     }
-    return root;
+    buf_free(&text);
+    return value;
 }
 
 /* Appends a value, or only the header of a list or an object. */
@@ -260,13 +180,13 @@ json_next(struct json_place *place, struct bytes *key_out)
 bool
 json_to_messagepack(json_t *value, struct buf *out)
 {
-    struct json_place levels[DEPTH_MAX];
+    struct json_place levels[PRINT_DEPTH_MAX];
     uint32_t depth = 0;
     size_t size_before = out->size;
     while (value != NULL) {
         put_value_header(value, out);
         if (json_is_array(value) || json_is_object(value)) {
-            if (depth == DEPTH_MAX) {
+            if (depth == PRINT_DEPTH_MAX) {
                 out->size = size_before;
                 return false;
             }

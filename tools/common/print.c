@@ -1,33 +1,41 @@
 /* See tools/print.h. Thread: any. */
 #include "tools/print.h"
 
-#include <stdbool.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bytes.h"
-#include "common/limits.h"
-#include "tools/json.h"
-#include "tools/results.h"
+#include "tools/text.h"
+#include "tools/times.h"
 #include "wire/reader.h"
 
-enum { USUAL_SIZE = 1000, DIGITS_MAX = 20 };
+enum { DIGITS_MAX = 20 };
+
+/* An open list or map. */
+struct level {
+    bool is_map, is_empty;
+    uint32_t left;              /* Elements or pairs that have not been read. */
+    const struct time_key *key; /* The key that has this list or map, or NULL if it has no times. */
+};
 
 struct printer {
-    struct buf out;
-    bool needs_tree;
-    bool is_ascii; /* No string has a character that json_escape_hidden() might replace. */
+    struct buf *out;
+    struct wire_reader reader;
+    struct print_options options;
+    bool is_exact; /* No value has been replaced. */
+    uint32_t depth;
+    struct level levels[PRINT_DEPTH_MAX];
 };
 
 static inline void
-print_raw(struct printer *printer, const char *json)
+print_raw(struct buf *out, const char *json)
 {
-    buf_append(&printer->out, json, strlen(json));
+    buf_append(out, json, strlen(json));
 }
 
 static void
-print_integer(struct printer *printer, int64_t value)
+print_integer(struct buf *out, int64_t value)
 {
     char digits[DIGITS_MAX];
     size_t first = sizeof digits;
@@ -39,289 +47,193 @@ print_integer(struct printer *printer, int64_t value)
     if (value < 0) {
         digits[--first] = '-';
     }
-    buf_append(&printer->out, digits + first, sizeof digits - first);
+    buf_append(out, digits + first, sizeof digits - first);
 }
 
-/* Prints the same number as json_natural(). */
+/* Spells the exponent as jansson does: 1e15 and 1e-5. */
 static void
-print_natural(struct printer *printer, uint64_t value)
-{
-    print_integer(printer, value > INT64_MAX ? INT64_MAX : (int64_t)value);
-}
-
-/* If one number needs more than 15 digits, json_print() prints all numbers with 17. */
-static void
-print_real(struct printer *printer, double value)
+print_real(struct buf *out, double value)
 {
     char text[2 * DIGITS_MAX];
     (void)snprintf(text, sizeof text, "%.15g", value);
-    printer->needs_tree |=
-        text[strspn(text, "-.0123456789")] != '\0' || strtod(text, NULL) != value;
-    print_raw(printer, text);
-    if (strchr(text, '.') == NULL) {
-        print_raw(printer, ".0");
+    if (strtod(text, NULL) != value) {
+        (void)snprintf(text, sizeof text, "%.17g", value);
+    }
+    size_t size = strcspn(text, "e");
+    buf_append(out, text, size);
+    if (text[size] == 'e') {
+        buf_put_u8(out, 'e');
+        print_integer(out, strtol(text + size + 1, NULL, 10));
+    } else if (strchr(text, '.') == NULL) {
+        print_raw(out, ".0");
     }
 }
 
+/* Writes the character at `*at`, and moves past it. */
 static void
+print_character(struct printer *printer, struct bytes text, size_t *at)
+{
+    static const char special[] = "\"\\\b\f\n\r\t", letters[] = "\"\\bfnrt";
+    size_t begin = *at;
+    bool is_hidden = false;
+    uint32_t character = text_next(text, at, &is_hidden);
+    const char *found = memchr(special, text.data[begin], sizeof special - 1);
+    if (found != NULL) {
+        buf_put_u8(printer->out, '\\');
+        buf_put_u8(printer->out, (uint8_t)letters[found - special]);
+    } else if (character == UINT32_MAX) {
+        printer->is_exact = false;
+        print_raw(printer->out, "\\ufffd");
+    } else if (is_hidden) {
+        text_put_json_escape(printer->out, character);
+    } else {
+        buf_append(printer->out, text.data + begin, *at - begin);
+    }
+}
+
+static inline bool
+is_plain(uint8_t byte)
+{
+    return byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\';
+}
+
+static inline void
 print_string(struct printer *printer, struct bytes text)
 {
-    uint8_t *begin = buf_reserve(&printer->out, (2 * text.size) + 2);
-    uint8_t *at = begin;
-    bool is_plain = true;
-    *at++ = '"';
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.data[i];
-        if (byte == '\n' || byte == '\t') {
-            *at++ = '\\';
-            byte = byte == '\n' ? 'n' : 't';
-        } else if (byte == '"' || byte == '\\') {
-            *at++ = '\\';
-        } else if (byte < ' ' || byte > '~') {
-            is_plain = false;
+    uint8_t *to = buf_reserve(printer->out, text.size + 1);
+    size_t at = 0;
+    *to++ = '"';
+    for (; at < text.size && is_plain(text.data[at]); at++) {
+        to[at] = text.data[at];
+    }
+    printer->out->size += at + 1;
+    while (at < text.size) {
+        if (is_plain(text.data[at])) {
+            buf_put_u8(printer->out, text.data[at++]);
+        } else {
+            print_character(printer, text, &at);
         }
-        *at++ = byte;
     }
-    *at++ = '"';
-    printer->out.size += (size_t)(at - begin);
-    if (!is_plain) {
-        printer->is_ascii = false;
-        printer->needs_tree |= !wire_is_text(bytes_make(begin, (size_t)(at - begin)));
-    }
+    buf_put_u8(printer->out, '"');
 }
 
 static void
-print_text(struct printer *printer, const char *text)
+print_time(struct printer *printer, int64_t us)
 {
-    if (text == NULL) {
-        print_raw(printer, "null");
+    if (printer->options.offsets != NULL) {
+        uint32_t offset = (uint32_t)printer->out->size;
+        buf_append(printer->options.offsets, &offset, sizeof offset);
+        print_integer(printer->out, us);
     } else {
+        char text[TIME_TEXT_SIZE];
+        time_to_text(us, text);
         print_string(printer, bytes_text(text));
     }
 }
 
+/* Writes a scalar, or opens a list or a map. `key` is NULL if the value has no times. */
 static void
-print_scalar(struct printer *printer, const struct wire_token *token)
+print_value(struct printer *printer, const struct time_key *key)
 {
-    if (token->kind == WIRE_STR) {
-        print_string(printer, token->bytes);
-    } else if (token->kind == WIRE_INTEGER) {
-        print_integer(printer, token->integer);
-    } else if (token->kind == WIRE_FLOAT) {
-        print_real(printer, token->number);
-    } else if (token->kind == WIRE_BOOLEAN) {
-        print_raw(printer, token->boolean ? "true" : "false");
-    } else if (token->kind == WIRE_NIL) {
-        print_raw(printer, "null");
+    struct buf *out = printer->out;
+    struct wire_token token = {.kind = WIRE_EXTENSION};
+    const struct wire_reader before = printer->reader;
+    (void)wire_next(&printer->reader, &token);
+    bool is_map = token.kind == WIRE_MAP;
+    if (token.kind == WIRE_STR || token.kind == WIRE_BIN) {
+        print_string(printer, token.bytes);
+    } else if (token.kind == WIRE_INTEGER && key != NULL && key->inside == NULL) {
+        print_time(printer, token.integer);
+    } else if (token.kind == WIRE_INTEGER) {
+        print_integer(out, token.integer);
+    } else if (token.kind == WIRE_NIL) {
+        print_raw(out, "null");
+    } else if (token.kind == WIRE_BOOLEAN) {
+        print_raw(out, token.boolean ? "true" : "false");
+    } else if ((is_map || token.kind == WIRE_ARRAY) && printer->depth < PRINT_DEPTH_MAX) {
+        buf_put_u8(out, is_map ? '{' : '[');
+        printer->levels[printer->depth++] =
+            (struct level){.is_map = is_map, .is_empty = true, .left = token.count, .key = key};
+    } else if (token.kind == WIRE_UNSIGNED) { /* Few parsers accept it as an integer. */
+        print_real(out, (double)token.natural);
+    } else if (token.kind == WIRE_FLOAT && isfinite(token.number)) {
+        print_real(out, token.number);
     } else {
-        printer->needs_tree = true;
+        printer->reader = before;
+        (void)wire_skip(&printer->reader, NULL);
+        printer->is_exact = false;
+        print_raw(out, "null");
     }
 }
 
-/* An open list or map. The keys and the values of a map count as separate items. */
-struct level {
-    bool is_map;
-    uint64_t items, done;
-};
-
-/* Prints a value that a node has sent. Its maps are canonical, so they have no duplicate keys. */
-static void
-print_value(struct printer *printer, const struct qo_value *value)
+static const struct time_key *
+find_time_key(const struct time_key *keys, struct bytes name)
 {
-    struct level levels[QO_NESTING_MAX + 1] = {{.items = 1}};
-    struct wire_reader reader = wire_reader_of(bytes_make(value->raw, value->raw_size));
-    uint32_t depth = 0;
-    while (!printer->needs_tree && (depth > 0 || levels[0].done == 0)) {
-        struct level *level = &levels[depth];
-        struct wire_token token;
-        if (level->done == level->items) {
-            buf_put_u8(&printer->out, level->is_map ? '}' : ']');
-            depth--;
-            continue;
-        }
-        bool is_key = level->is_map && level->done % 2 == 0;
-        if (level->done++ > 0) {
-            buf_put_u8(&printer->out, level->is_map && !is_key ? ':' : ',');
-        }
-        if (!wire_next(&reader, &token) || (is_key && token.kind != WIRE_STR)) {
-            printer->needs_tree = true;
-        } else if (token.kind == WIRE_MAP && depth < QO_NESTING_MAX) {
-            levels[++depth] = (struct level){.is_map = true, .items = (uint64_t)token.count * 2};
-            buf_put_u8(&printer->out, '{');
-        } else if (token.kind == WIRE_ARRAY && depth < QO_NESTING_MAX) {
-            levels[++depth] = (struct level){.items = token.count};
-            buf_put_u8(&printer->out, '[');
-        } else {
-            print_scalar(printer, &token);
-        }
+    while (keys != NULL && keys->name != NULL && !bytes_equal(name, bytes_text(keys->name))) {
+        keys++;
     }
+    return keys != NULL && keys->name != NULL ? keys : NULL;
 }
 
-/* Starts an object with the three keys that orders and receipts share. */
-static struct printer
-begin_object(const char *id, const char *machine, uint64_t machine_version)
+/* Writes what precedes the next value of the innermost list or map. Sets `key_out` for
+ * print_value(). Returns false if it has skipped the value. */
+static bool
+begin_element(struct printer *printer, struct level *level, const struct time_key **key_out)
 {
-    struct printer printer = {.is_ascii = true};
-    (void)buf_reserve(&printer.out, USUAL_SIZE);
-    print_raw(&printer, "{\"id\":");
-    print_text(&printer, id);
-    print_raw(&printer, ",\"machine\":");
-    print_text(&printer, machine);
-    print_raw(&printer, ",\"machine_version\":");
-    print_natural(&printer, machine_version);
-    return printer;
-}
-
-static char *
-end_object(struct printer *printer)
-{
-    if (printer->needs_tree) {
-        buf_free(&printer->out);
-        return NULL;
+    struct bytes name = level->is_map ? wire_read_text(&printer->reader) : BYTES_NONE;
+    const char *omitted = printer->options.omitted;
+    level->left--;
+    if (level->is_map && name.data == NULL) {
+        printer->reader.failed = true;
+        return false;
     }
-    buf_append(&printer->out, "}", sizeof "}");
-    char *text = (char *)printer->out.data;
-    return printer->is_ascii ? text : json_escape_hidden(text);
+    if (omitted != NULL && printer->depth == 1 && bytes_equal(name, bytes_text(omitted))) {
+        (void)wire_skip(&printer->reader, NULL);
+        return false;
+    }
+    if (!level->is_empty) {
+        buf_put_u8(printer->out, ',');
+    }
+    level->is_empty = false;
+    *key_out = level->key;
+    if (level->is_map) {
+        print_string(printer, name);
+        buf_put_u8(printer->out, ':');
+        *key_out = level->key != NULL ? find_time_key(level->key->inside, name) : NULL;
+    }
+    return true;
 }
 
-static void
-print_attributes(struct printer *printer, const struct qo_attribute *attributes, size_t count)
+bool
+print_messagepack(struct buf *out, struct bytes object, struct print_options options)
 {
-    print_raw(printer, ",\"attributes\":{");
-    for (size_t i = 0; i < count; i++) {
-        if (i > 0) {
-            print_raw(printer, ",");
+    const struct time_key root = {"", options.times};
+    const struct time_key *key = options.times != NULL ? &root : NULL;
+    struct printer printer = {
+        .out = out, .reader = wire_reader_of(object), .options = options, .is_exact = true};
+    (void)buf_reserve(out, 2 * object.size); /* Usually enough. */
+    bool has_value = true;
+    while (has_value || printer.depth > 0) {
+        if (has_value) {
+            print_value(&printer, key);
         }
-        print_text(printer, attributes[i].name);
-        print_raw(printer, ":");
-        print_value(printer, &attributes[i].value);
+        has_value = false;
+        struct level *level = printer.depth > 0 ? &printer.levels[printer.depth - 1] : NULL;
+        if (level != NULL && level->left > 0 && !printer.reader.failed) {
+            has_value = begin_element(&printer, level, &key);
+        } else if (level != NULL) {
+            buf_put_u8(out, level->is_map ? '}' : ']');
+            printer.depth--;
+        }
     }
-    print_raw(printer, "}");
+    return printer.is_exact && wire_reader_done(&printer.reader);
 }
 
 char *
-print_order(const struct qo_order *order, uint64_t applied_seq)
+print_to_string(struct bytes object, struct print_options options)
 {
-    struct printer printer = begin_object(order->id, order->machine, order->machine_version);
-    print_raw(&printer, ",\"state\":");
-    print_text(&printer, order->state);
-    print_raw(&printer, ",\"version\":");
-    print_natural(&printer, order->version);
-    print_attributes(&printer, order->attributes, order->attributes_count);
-    print_raw(&printer, ",\"created_at\":");
-    print_integer(&printer, order->created_at_us);
-    print_raw(&printer, ",\"updated_at\":");
-    print_integer(&printer, order->updated_at_us);
-    print_raw(&printer, ",\"entered_at\":");
-    print_integer(&printer, order->entered_at_us);
-    print_raw(&printer, ",\"seq\":");
-    print_natural(&printer, order->seq);
-    print_raw(&printer, order->is_final ? ",\"final\":true" : ",\"final\":false");
-    print_raw(&printer, ",\"allowed\":[");
-    for (size_t i = 0; i < order->allowed_count; i++) {
-        if (i > 0) {
-            print_raw(&printer, ",");
-        }
-        print_text(&printer, order->allowed[i]);
-    }
-    if (order->deadline_event == NULL) {
-        print_raw(&printer, "],\"deadline\":null");
-    } else {
-        print_raw(&printer, "],\"deadline\":{\"at\":");
-        print_integer(&printer, order->deadline_at_us);
-        print_raw(&printer, ",\"event\":");
-        print_text(&printer, order->deadline_event);
-        print_raw(&printer, "}");
-    }
-    print_raw(&printer, ",\"applied_seq\":");
-    print_natural(&printer, applied_seq);
-    return end_object(&printer);
-}
-
-char *
-print_receipt(const struct qo_receipt *receipt)
-{
-    struct printer printer = begin_object(receipt->id, receipt->machine, receipt->machine_version);
-    print_raw(&printer, ",\"event\":");
-    print_text(&printer, receipt->event);
-    print_raw(&printer, ",\"from\":");
-    print_text(&printer, receipt->from);
-    print_raw(&printer, ",\"to\":");
-    print_text(&printer, receipt->to);
-    print_raw(&printer, ",\"version\":");
-    print_natural(&printer, receipt->version);
-    print_raw(&printer, ",\"seq\":");
-    print_natural(&printer, receipt->seq);
-    print_raw(&printer, ",\"at\":");
-    print_integer(&printer, receipt->at_us);
-    print_raw(&printer, ",\"epoch\":");
-    print_natural(&printer, receipt->epoch);
-    print_raw(&printer, receipt->replayed ? ",\"replayed\":true" : ",\"replayed\":false");
-    if (receipt->chosen_value.type != QO_TYPE_NIL) {
-        print_raw(&printer, ",\"chosen\":");
-        print_value(&printer, &receipt->chosen_value);
-    }
-    return end_object(&printer);
-}
-
-static void
-print_optional_keys(struct printer *printer, const struct qo_event *event)
-{
-    for (const char *const *key = event_optional_keys; *key != NULL; key++) {
-        struct qo_value value;
-        if (qo_event_value(event, *key, &value)) {
-            print_raw(printer, ",");
-            print_text(printer, *key);
-            print_raw(printer, ":");
-            print_value(printer, &value);
-        }
-    }
-}
-
-char *
-print_event(const struct qo_event *event)
-{
-    struct printer printer = {.is_ascii = true};
-    (void)buf_reserve(&printer.out, USUAL_SIZE);
-    print_raw(&printer, "{\"seq\":");
-    print_natural(&printer, event->seq);
-    print_raw(&printer, ",\"kind\":");
-    print_text(&printer, event->kind);
-    print_raw(&printer, ",\"epoch\":");
-    print_natural(&printer, event->epoch);
-    print_raw(&printer, ",\"id\":");
-    print_text(&printer, event->id);
-    print_raw(&printer, ",\"machine\":");
-    print_text(&printer, event->machine);
-    print_raw(&printer, ",\"machine_version\":");
-    print_natural(&printer, event->machine_version);
-    print_raw(&printer, ",\"shard\":");
-    print_natural(&printer, event->shard);
-    print_raw(&printer, ",\"version\":");
-    print_natural(&printer, event->version);
-    print_raw(&printer, ",\"event\":");
-    print_text(&printer, event->event);
-    print_raw(&printer, ",\"from\":");
-    print_text(&printer, event->from);
-    print_raw(&printer, ",\"to\":");
-    print_text(&printer, event->to);
-    print_raw(&printer, ",\"at\":");
-    print_integer(&printer, event->at_us);
-    print_raw(&printer, ",\"actor\":");
-    print_text(&printer, event->actor);
-    print_raw(&printer, ",\"reason\":");
-    print_text(&printer, event->reason);
-    print_raw(&printer, ",\"request_id\":");
-    print_text(&printer, event->request_id);
-    print_raw(&printer, ",\"trace\":");
-    print_text(&printer, event->trace);
-    print_attributes(&printer, event->attributes, event->attributes_count);
-    print_optional_keys(&printer, event);
-    char *text = end_object(&printer);
-    if (text == NULL) {
-        json_t *tree = json_of_event(event);
-        text = json_print(tree, JSON_COMPACT);
-        json_decref(tree);
-    }
-    return text;
+    struct buf out = {0};
+    (void)print_messagepack(&out, object, options);
+    buf_put_u8(&out, '\0');
+    return (char *)out.data;
 }

@@ -4,6 +4,7 @@
 #include "common/bytes.h"
 #include "common/limits.h"
 #include "tools/json.h"
+#include "tools/print.h"
 
 static void
 set_text(json_t *object, const char *key, const char *text)
@@ -35,163 +36,68 @@ integer_of_key(const struct qo_result *result, const char *key)
     return value.integer;
 }
 
-json_t *
-json_of_receipt(const struct qo_receipt *receipt)
+struct bytes
+bytes_of_result(const struct qo_result *result)
 {
-    json_t *object = json_object();
-    json_set(object, "id", json_text(receipt->id));
-    json_set(object, "machine", json_text(receipt->machine));
-    json_set(object, "machine_version", json_natural(receipt->machine_version));
-    json_set(object, "event", json_text(receipt->event));
-    json_set(object, "from", json_text(receipt->from));
-    json_set(object, "to", json_text(receipt->to));
-    json_set(object, "version", json_natural(receipt->version));
-    json_set(object, "seq", json_natural(receipt->seq));
-    json_set(object, "at", json_integer(receipt->at_us));
-    json_set(object, "epoch", json_natural(receipt->epoch));
-    json_set(object, "replayed", json_boolean(receipt->replayed));
-    if (receipt->chosen_value.type != QO_TYPE_NIL) {
-        json_set(object, "chosen", json_of_value(&receipt->chosen_value));
-    }
-    return object;
+    struct qo_value map = {0};
+    (void)qo_result_value(result, NULL, &map);
+    return bytes_make(map.raw, map.raw_size);
 }
 
 json_t *
-json_of_attributes(const struct qo_attribute *attributes, size_t count)
+json_of_result(const struct qo_result *result)
 {
-    json_t *object = json_object();
-    for (size_t i = 0; i < count; i++) {
-        json_set(object, attributes[i].name, json_of_value(&attributes[i].value));
-    }
-    return object;
+    return json_of_key(result, NULL);
+}
+
+json_t *
+json_of_receipt(const struct qo_receipt *receipt)
+{
+    return json_of_value(&receipt->map);
+}
+
+json_t *
+json_of_attributes(const struct qo_order *order)
+{
+    struct qo_value map = {0};
+    (void)qo_order_value(order, "attributes", &map);
+    return json_of_value(&map);
 }
 
 json_t *
 json_of_order(const struct qo_order *order)
 {
-    if (order->id == NULL) {
-        return json_null();
-    }
-    json_t *object = json_object();
-    json_t *allowed = json_array();
-    for (size_t i = 0; i < order->allowed_count; i++) {
-        json_add(allowed, json_text(order->allowed[i]));
-    }
-    json_t *deadline = json_null();
-    if (order->deadline_event != NULL) {
-        deadline = json_object();
-        json_set(deadline, "at", json_integer(order->deadline_at_us));
-        json_set(deadline, "event", json_text(order->deadline_event));
-    }
-    json_set(object, "id", json_text(order->id));
-    json_set(object, "machine", json_text(order->machine));
-    json_set(object, "machine_version", json_natural(order->machine_version));
-    json_set(object, "state", json_text(order->state));
-    json_set(object, "version", json_natural(order->version));
-    json_set(object, "attributes", json_of_attributes(order->attributes, order->attributes_count));
-    json_set(object, "created_at", json_integer(order->created_at_us));
-    json_set(object, "updated_at", json_integer(order->updated_at_us));
-    json_set(object, "entered_at", json_integer(order->entered_at_us));
-    json_set(object, "seq", json_natural(order->seq));
-    json_set(object, "final", json_boolean(order->is_final));
-    json_set(object, "allowed", allowed);
-    json_set(object, "deadline", deadline);
+    struct qo_value map = {0};
+    (void)qo_order_value(order, NULL, &map);
+    json_t *object = json_of_value(&map);
+    (void)json_object_del(object, "applied_seq");
     return object;
 }
 
-/* An event has these keys only if it used resources, was caused by another order, had optional
- * effects that were refused, or was sent by a principal for another actor. `order` is for consumers
- * with `include`. */
-const char *const event_optional_keys[] = {"cause",     "resources", "not_done",
-                                           "principal", "order",     NULL};
-
-static void
-set_optional_keys(json_t *object, const struct qo_event *event)
+char *
+print_order(const struct qo_order *order)
 {
-    for (const char *const *key = event_optional_keys; *key != NULL; key++) {
-        struct qo_value value;
-        if (qo_event_value(event, *key, &value)) {
-            json_set(object, *key, json_of_value(&value));
-        }
-    }
+    struct qo_value map = {0};
+    (void)qo_order_value(order, NULL, &map);
+    return print_to_string(bytes_make(map.raw, map.raw_size),
+                           (struct print_options){.omitted = "applied_seq"});
 }
 
 json_t *
 json_of_event(const struct qo_event *event)
 {
-    json_t *object = json_object();
-    json_set(object, "seq", json_natural(event->seq));
-    json_set(object, "kind", json_text(event->kind));
-    json_set(object, "epoch", json_natural(event->epoch));
-    json_set(object, "id", json_text(event->id));
-    json_set(object, "machine", json_text(event->machine));
-    json_set(object, "machine_version", json_natural(event->machine_version));
-    json_set(object, "shard", json_natural(event->shard));
-    json_set(object, "version", json_natural(event->version));
-    json_set(object, "event", json_text(event->event));
-    json_set(object, "from", json_text(event->from));
-    json_set(object, "to", json_text(event->to));
-    json_set(object, "at", json_integer(event->at_us));
-    json_set(object, "actor", json_text(event->actor));
-    json_set(object, "reason", json_text(event->reason));
-    json_set(object, "request_id", json_text(event->request_id));
-    json_set(object, "trace", json_text(event->trace));
-    json_set(object, "attributes", json_of_attributes(event->attributes, event->attributes_count));
-    set_optional_keys(object, event);
-    return object;
+    struct qo_value map = {0};
+    (void)qo_event_value(event, NULL, &map);
+    return json_of_value(&map);
 }
 
-static json_t *
-json_of_number(struct qo_number number)
+char *
+print_event(const struct qo_event *event)
 {
-    return number.known ? json_natural(number.value) : json_null();
-}
-
-json_t *
-json_of_status(const struct qo_status *status)
-{
-    json_t *object = json_object();
-    json_t *members = json_array();
-    for (size_t i = 0; i < status->members_count; i++) {
-        const struct qo_member *member = &status->members[i];
-        json_t *one = json_object();
-        json_set(one, "id", json_natural(member->id));
-        json_set(one, "address", json_text(member->address));
-        json_set(one, "role", json_text(member->role));
-        json_set(one, "state", json_text(member->state));
-        json_set(one, "applied_index", json_of_number(member->applied_index));
-        json_set(one, "committed_index", json_of_number(member->committed_index));
-        json_set(one, "lag", json_of_number(member->lag));
-        json_add(members, one);
-    }
-    json_t *digest = json_object();
-    json_set(digest, "index", json_natural(status->digest_index));
-    json_set(digest, "value", json_text(status->digest_value));
-    json_t *store = json_object();
-    for (size_t i = 0; i < status->store_count; i++) {
-        json_set(store, status->store[i].name, json_natural(status->store[i].bytes));
-    }
-    json_set(object, "cluster_id", json_text(status->cluster_id));
-    json_set(object, "node_id", json_natural(status->node_id));
-    json_set(object, "leader", json_text(status->leader));
-    json_set(object, "term", json_natural(status->term));
-    json_set(object, "epoch", json_natural(status->epoch));
-    json_set(object, "shards", json_natural(status->shards));
-    json_set(object, "members", members);
-    json_set(object, "digest", digest);
-    json_set(object, "store", store);
-    json_set(object, "uptime_s", json_natural(status->uptime_s));
-    return object;
-}
-
-json_t *
-json_of_machine(const struct qo_machine *machine)
-{
-    json_t *object = json_object();
-    json_set(object, "machine", json_text(machine->machine));
-    json_set(object, "version", json_natural(machine->version));
-    json_set(object, "checksum", json_text(machine->checksum));
-    return object;
+    struct qo_value map = {0};
+    (void)qo_event_value(event, NULL, &map);
+    return print_to_string(bytes_make(map.raw, map.raw_size),
+                           (struct print_options){.omitted = "attempt"});
 }
 
 static void

@@ -99,6 +99,17 @@ put_escape(struct buf *out, uint32_t character)
     buf_append(out, escape, (size_t)size);
 }
 
+void
+text_put_json_escape(struct buf *out, uint32_t character)
+{
+    char escape[16];
+    uint32_t beyond = character - 0x10000;
+    int size = character < 0x10000 ? snprintf(escape, sizeof escape, "\\u%04x", character)
+                                   : snprintf(escape, sizeof escape, "\\u%04x\\u%04x",
+                                              0xd800 + (beyond >> 10), 0xdc00 + (beyond & 0x3ff));
+    buf_append(out, escape, (size_t)size);
+}
+
 /* Appends the character at `*at`, escaped if necessary, and moves past it. */
 static void
 show_next(struct buf *out, struct bytes text, size_t *at)

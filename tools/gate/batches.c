@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "gate.h"
+#include "http/named.h"
 #include "http/params.h"
 #include "http/problems.h"
 #include "tools/json.h"
@@ -141,12 +142,17 @@ answer_batch(struct exchange *exchange)
 {
     size_t count = 0;
     const struct qo_item *items = qo_result_items(exchange->result, &count);
+    bool has_errors = false;
     for (size_t i = 0; i < count; i++) {
+        has_errors = has_errors || items[i].receipt == NULL;
         if (items[i].receipt != NULL) {
             gate_note_event(exchange->gate, items[i].receipt->epoch, items[i].receipt->seq);
         }
     }
-    json_t *answer = json_object();
+    if (!has_errors) {
+        return named_answer(exchange);
+    }
+    json_t *answer = json_object(); /* libquorder has better messages than the node. */
     json_set(answer, "results", problems_results(items, count));
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }

@@ -99,19 +99,20 @@ is_leader(const struct qo_status *status)
 
 /* Chooses the most recent view of the cluster: the answer with the highest term. Among answers with
  * the same term, prefers the leader's. */
-static const struct qo_status *
-choose_status(const struct answers *answers, const struct qo_status *first)
+static const struct qo_result *
+choose_status(const struct answers *answers, const struct qo_result *first)
 {
-    const struct qo_status *best = first;
+    const struct qo_result *chosen = first;
     for (size_t i = 0; i < answers->count; i++) {
-        const struct qo_status *status = status_of(&answers->items[i]);
+        const struct qo_status *status = status_of(&answers->items[i]),
+                               *best = qo_result_status(chosen);
         if (status != NULL &&
             (status->term > best->term ||
              (status->term == best->term && is_leader(status) && !is_leader(best)))) {
-            best = status;
+            chosen = answers->items[i].result;
         }
     }
-    return best;
+    return chosen;
 }
 
 /* -- Merging --------------------------------------------------------------------------------- */
@@ -164,10 +165,11 @@ merge_member(const struct qo_member *member, const struct qo_status *own_status,
 }
 
 static json_t *
-merge_status(const struct answers *answers, const struct qo_status *first)
+merge_status(const struct answers *answers, const struct qo_result *first)
 {
-    const struct qo_status *best = choose_status(answers, first);
-    json_t *object = json_of_status(best);
+    const struct qo_result *chosen = choose_status(answers, first);
+    const struct qo_status *best = qo_result_status(chosen);
+    json_t *object = json_of_result(chosen);
     json_t *members = json_array();
     for (size_t i = 0; i < best->members_count; i++) {
         const struct qo_status *own = NULL;
@@ -191,7 +193,7 @@ read_status(const struct exchange *exchange)
     const struct qo_status *first = qo_result_status(exchange->result);
     struct answers answers = {.count = 0};
     ask_members(exchange->gate, client_of(exchange), first, &answers);
-    json_t *status = merge_status(&answers, first);
+    json_t *status = merge_status(&answers, exchange->result);
     for (size_t i = 0; i < answers.count; i++) {
         qo_result_free(answers.items[i].result);
     }

@@ -23,16 +23,8 @@ consumer_put(struct exchange *exchange)
 enum MHD_Result
 consumer_answer_put(struct exchange *exchange)
 {
-    json_t *answer = json_object();
-    json_t *created = json_of_key(exchange->result, "created");
-    bool is_new = json_is_true(created);
-    json_set(answer, "created", created);
-    json_set(answer, "changed", json_of_key(exchange->result, "changed"));
-    json_t *warnings = json_of_key(exchange->result, "warnings");
-    if (json_is_array(warnings)) {
-        json_set(answer, "warnings", json_incref(warnings));
-    }
-    json_decref(warnings);
+    json_t *answer = json_of_result(exchange->result);
+    bool is_new = json_is_true(json_object_get(answer, "created"));
     if (is_new && json_is_string(json_object_get(exchange->given, "url"))) {
         char secret[SIGNING_SECRET_SIZE];
         const char *name = json_string_value(json_object_get(exchange->given, "name"));

@@ -15,18 +15,10 @@
 enum MHD_Result
 counts_answer(struct exchange *exchange)
 {
-    static const char *const keys[] = {"total", "complete", "applied_seq"};
-    json_t *answer = json_object();
-    json_t *states = exchange->kept;
-    json_t *counted = json_of_key(exchange->result, "states");
-    exchange->kept = NULL;
-    (void)json_object_update(states, counted);
-    json_decref(counted);
-    json_set(answer, "machine", json_text(param_text(exchange, "machine")));
-    json_set(answer, "states", states);
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        json_set(answer, keys[i], json_of_key(exchange->result, keys[i]));
-    }
+    json_t *answer = json_pack("{s:s}", "machine", param_text(exchange, "machine"));
+    (void)json_object_update_new(answer, json_of_result(exchange->result));
+    (void)json_object_update(exchange->kept, json_object_get(answer, "states"));
+    json_set(answer, "states", json_incref(exchange->kept));
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }
 

@@ -58,7 +58,6 @@ struct gate {
     _Atomic uint64_t seen_epoch;   /* The epoch to which `seen_seq` belongs. */
 
     const struct route *routes;
-    json_t *schemas; /* The contents of schemas.json: schemas of answers, by name. Read-only. */
 
     struct webhooks *webhooks; /* NULL if this gateway delivers no webhooks. */
     struct streams *streams;

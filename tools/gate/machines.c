@@ -8,6 +8,7 @@
 
 #include "common/assert.h"
 #include "gate.h"
+#include "http/named.h"
 #include "http/params.h"
 #include "http/url.h"
 #include "machine/match.h"
@@ -420,20 +421,6 @@ machine_outline(const struct machine *machine)
 
 /* -- Requests -------------------------------------------------------------------------------- */
 
-static enum MHD_Result
-answer_put(struct exchange *exchange)
-{
-    size_t count = 0;
-    const struct qo_machine *machine = qo_result_machines(exchange->result, &count);
-    json_t *answer = json_of_machine(machine);
-    json_set(answer, "changed", json_boolean(machine->changed));
-    struct qo_value warnings;
-    if (qo_result_value(exchange->result, "warnings", &warnings)) {
-        json_set(answer, "warnings", json_of_value(&warnings));
-    }
-    return exchange_json(exchange, MHD_HTTP_OK, answer);
-}
-
 enum MHD_Result
 machines_call(struct exchange *exchange, exchange_fn answer)
 {
@@ -457,42 +444,14 @@ machine_put(struct exchange *exchange)
     struct qo_request request = {.method = QO_METHOD_MACHINE_PUT,
                                  .source = (const char *)exchange->body.data,
                                  .source_size = size};
-    return exchange_call(exchange, &request, answer_put);
-}
-
-enum MHD_Result
-machine_answer_list(struct exchange *exchange)
-{
-    size_t count = 0;
-    const struct qo_machine *machines = qo_result_machines(exchange->result, &count);
-    json_t *answer = json_object();
-    json_t *list = json_array();
-    json_t *versions = NULL;
-    for (size_t i = 0; i < count; i++) { /* All versions of a machine are adjacent. */
-        if (i == 0 || strcmp(machines[i].machine, machines[i - 1].machine) != 0) {
-            json_t *machine = json_object();
-            versions = json_array();
-            json_set(machine, "machine", json_text(machines[i].machine));
-            json_set(machine, "versions", versions);
-            json_add(list, machine);
-        }
-        json_t *version = json_of_machine(&machines[i]);
-        (void)json_object_del(version, "machine");
-        json_set(version, "at", json_integer(machines[i].at_us));
-        json_add(versions, version);
-    }
-    json_set(answer, "machines", list);
-    return exchange_json(exchange, MHD_HTTP_OK, answer);
+    return exchange_call(exchange, &request, named_answer);
 }
 
 static enum MHD_Result
 answer_machine(struct exchange *exchange)
 {
-    size_t count = 0;
-    const struct qo_machine *definition = qo_result_machines(exchange->result, &count);
     const struct machine *machine = machines_open(exchange->gate->machines, exchange->result);
-    json_t *answer = json_of_machine(definition);
-    json_set(answer, "source", json_bytes(bytes_make(definition->source, definition->source_size)));
+    json_t *answer = json_of_result(exchange->result);
     json_set(answer, "outline", machine != NULL ? machine_outline(machine) : json_null());
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }

@@ -47,6 +47,5 @@ bool machines_convert_values(struct exchange *exchange, struct param_error *erro
 enum MHD_Result machine_put(struct exchange *exchange);
 enum MHD_Result machine_get(struct exchange *exchange);
 enum MHD_Result machine_picture(struct exchange *exchange);
-enum MHD_Result machine_answer_list(struct exchange *exchange);
 
 #endif

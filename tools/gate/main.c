@@ -470,8 +470,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->machines = machines_new();
     gate->rates = line->requests_per_s > 0 ? rates_new(line->requests_per_s) : NULL;
     gate->routes = routes;
-    gate->schemas = openapi_load_schemas();
-    gate->openapi = openapi_make(routes, gate->schemas);
+    gate->openapi = openapi_make(routes);
     gate->page_policy = page_make_policy();
     if (!target_identify("quorder-gate", &line->endpoints) ||
         !open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
@@ -495,7 +494,6 @@ serve_until_signal(struct gate *gate, const struct line *line)
     machines_free(gate->machines);
     rates_free(gate->rates);
     free(gate->openapi);
-    json_decref(gate->schemas);
     mem_free(gate->page_policy);
     return EXIT_OK;
 }

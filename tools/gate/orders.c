@@ -15,30 +15,7 @@
 #include "ids.h"
 #include "machines.h"
 #include "tools/json.h"
-#include "tools/print.h"
 #include "tools/results.h"
-
-/* Reports whether the tree of an answer is needed. `printed` is the result of tools/print.h. */
-static bool
-needs_tree(const char *printed)
-{
-#if defined(QO_VERIFY_ON)
-    (void)printed;
-    return true; /* For the comparison in print_tree(). */
-#else
-    return printed == NULL;
-#endif
-}
-
-/* Takes ownership of both arguments. `printed` may be NULL. */
-static char *
-print_tree(const struct exchange *exchange, json_t *tree, char *printed)
-{
-    char *text = exchange_print(exchange, tree);
-    QO_ASSERT(printed == NULL || strcmp(printed, text) == 0);
-    free(printed);
-    return text;
-}
 
 /* -- Writes ---------------------------------------------------------------------------------- */
 
@@ -53,14 +30,10 @@ order_answer_receipt(struct exchange *exchange)
         url_encode(&location, receipt->id);
         buf_put_u8(&location, 0);
     }
-    char *text = exchange->iso ? NULL : print_receipt(receipt);
-    if (needs_tree(text)) {
-        text = print_tree(exchange, json_of_receipt(receipt), text);
-    }
     gate_note_event(exchange->gate, receipt->epoch, receipt->seq);
-    enum MHD_Result queued =
-        exchange_printed(exchange, route_status(exchange->route), text, receipt->version,
-                         created ? "Location" : NULL, (const char *)location.data);
+    enum MHD_Result queued = exchange_versioned(
+        exchange, route_status(exchange->route), bytes_of_result(exchange->result),
+        receipt->version, created ? "Location" : NULL, (const char *)location.data);
     buf_free(&location);
     return queued;
 }
@@ -98,46 +71,30 @@ order_answer(struct exchange *exchange)
 {
     size_t count = 0;
     const struct qo_order *order = qo_result_orders(exchange->result, &count);
-    const struct qo_page *page = qo_result_page(exchange->result);
-    /* Checks If-Match only for order.get. This function also responds to dry runs of order.amend,
-     * but for those the cluster has already checked the version. */
-    if (exchange->route->calls == WIRE_ORDER_GET && exchange->if_match &&
-        !etags_have(&exchange->versions, order->version)) {
+    if (exchange->if_match && !etags_have(&exchange->versions, order->version)) {
         return reject_version(exchange, order);
     }
-    uint64_t applied_seq = page != NULL ? page->applied_seq : 0;
-    char *text = exchange->iso ? NULL : print_order(order, applied_seq);
-    if (needs_tree(text)) {
-        json_t *answer = json_of_order(order);
-        json_set(answer, "applied_seq", json_natural(applied_seq));
-        text = print_tree(exchange, answer, text);
-    }
-    return exchange_printed(exchange, MHD_HTTP_OK, text, order->version, NULL, NULL);
-}
-
-enum MHD_Result
-order_answer_history(struct exchange *exchange)
-{
-    size_t count = 0;
-    const struct qo_event *events = qo_result_events(exchange->result, &count);
-    const struct qo_page *page = qo_result_page(exchange->result);
-    json_t *answer = json_object();
-    json_t *list = json_array();
-    for (size_t i = 0; i < count; i++) {
-        json_add(list, json_of_event(&events[i]));
-    }
-    json_set(answer, "events", list);
-    json_set(answer, "more", json_boolean(page->more));
-    json_set(answer, "applied_seq", json_natural(page->applied_seq));
-    return exchange_json(exchange, MHD_HTTP_OK, answer);
+    return exchange_versioned(exchange, MHD_HTTP_OK, bytes_of_result(exchange->result),
+                              order->version, NULL, NULL);
 }
 
 /* With `dry_run` the result is an order and not a receipt. */
 enum MHD_Result
 order_answer_amended(struct exchange *exchange)
 {
-    bool dry = json_is_true(json_object_get(exchange->given, "dry_run"));
-    return dry ? order_answer(exchange) : order_answer_receipt(exchange);
+    if (qo_result_receipt(exchange->result) != NULL) {
+        return order_answer_receipt(exchange);
+    }
+    struct buf packed = {0};
+    json_t *order = json_of_result(exchange->result);
+    json_set(order, "applied_seq", json_integer(0)); /* Released clients may require the key. */
+    (void)json_to_messagepack(order, &packed);
+    json_decref(order);
+    enum MHD_Result queued =
+        exchange_versioned(exchange, MHD_HTTP_OK, buf_bytes(&packed),
+                           (uint64_t)integer_of_key(exchange->result, "version"), NULL, NULL);
+    buf_free(&packed);
+    return queued;
 }
 
 /* -- Lists ----------------------------------------------------------------------------------- */

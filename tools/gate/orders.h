@@ -12,7 +12,6 @@ enum MHD_Result order_list(struct exchange *exchange);
 
 enum MHD_Result order_answer_receipt(struct exchange *exchange);
 enum MHD_Result order_answer(struct exchange *exchange);
-enum MHD_Result order_answer_history(struct exchange *exchange);
 enum MHD_Result order_answer_amended(struct exchange *exchange);
 
 #endif

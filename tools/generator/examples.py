@@ -12,10 +12,9 @@ from description import Description
 WIDTH = 100
 BINARY_SHOWN = 12  # Bytes.
 
-# The values of these keys depend on the time, the host or the release, or are random.
-VARYING = {"at", "created_at", "updated_at", "entered_at", "until", "oldest_at", "retry_at", "clock", "epoch",
-           "address", "leader", "members", "cluster_id", "server", "birth", "proof", "digest", "store",
-           "uptime_s", "time_ahead_ms", "term", "lease", "cursor", "index", "files", "size", "bytes"}
+# The values of these keys depend on the host or the release, or are random. Times vary too.
+VARYING = {"epoch", "address", "leader", "members", "cluster_id", "server", "birth", "proof", "digest",
+           "store", "uptime_s", "time_ahead_ms", "term", "lease", "cursor", "index", "files", "size", "bytes"}
 
 
 @dataclass
@@ -43,12 +42,12 @@ def as_json(value: Any, indent: str = "", used: int = 0) -> str:
     return f"{line[0]}\n{inner}" + f"\n{inner}".join(lines).rstrip(",") + f"\n{indent}{line[-1]}"
 
 
-def shape(value: Any) -> Any:
+def shape(value: Any, times: set[str]) -> Any:
     """Returns the part of a value that is the same in every run."""
     if isinstance(value, dict):
-        varying = VARYING | ({"name"} if "bytes" in value else set())  # The name of a file in a backup.
-        return {key: one is None if key in varying else shape(one) for key, one in value.items()}
-    return [shape(one) for one in value] if isinstance(value, list) else value
+        varying = VARYING | times | ({"name"} if "bytes" in value else set())  # A file in a backup.
+        return {key: one is None if key in varying else shape(one, times) for key, one in value.items()}
+    return [shape(one, times) for one in value] if isinstance(value, list) else value
 
 
 def example(description: Description, answer: Answer, present: str) -> str:
@@ -58,7 +57,9 @@ def example(description: Description, answer: Answer, present: str) -> str:
     result = {**answer.result, **{key: answer.result[key][:BINARY_SHOWN].hex() + "…" for key in binary}}
     old = [json.loads(one) for one in re.findall(r"^```json\n(.*?)^```$", present, re.M | re.S)]
     params = answer.params
-    if shape(old) == shape([params, result]):
+    times = {key.name for record in description.records.values() for key in record.keys
+             if "time" in key.type.names()}
+    if shape(old, times) == shape([params, result], times):
         if not description.check(answer.method, {**old[1], **dict.fromkeys(binary, b"")}):
             params, result = old
     return f"Example:\n\n```json\n{as_json(params)}\n```\n\nreturns\n\n```json\n{as_json(result)}\n```\n"

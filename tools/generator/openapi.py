@@ -6,7 +6,7 @@ import json
 import re
 from typing import Any
 
-from description import NIL, RESULTS, ROOT, Description, Record, Type
+from description import NIL, ROOT, Description, Record, Type
 
 GATE = ROOT / "tools" / "gate"
 Schema = dict[str, Any]
@@ -67,9 +67,8 @@ def dump(value: Any, indent: str) -> str:
     return f"{{\n{pairs}\n{indent}}}"
 
 
-def schemas() -> str:
+def schemas(description: Description) -> str:
     """Returns the schemas of the routes' responses, and those to which tools/gate/http/openapi.c refers."""
-    description = Description(RESULTS, GATE / "schemas.txt")
     used = set(re.findall(r'\.type = "([A-Z]\w+)"', (GATE / "routes.c").read_text()))
     used |= {"Attributes", "FirstOf", "Failure", "Problem"}
     return dump({record.name: of_record(description, record) for record in description.reachable(used)

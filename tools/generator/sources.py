@@ -6,15 +6,18 @@ import pathlib
 from typing import Any
 
 import openapi
+import time_keys
 import to_go
 import to_java
 import to_node
 import to_python
-from description import Description
+from description import RESULTS, Description
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    found = {openapi.GATE / "schemas.json": openapi.schemas()}
+    with_gateway = Description(RESULTS, openapi.GATE / "schemas.txt")
+    found = {openapi.GATE / "schemas.json": openapi.schemas(with_gateway),
+             time_keys.PATH: time_keys.source(with_gateway)}
     for language in (to_go.files, to_java.files, to_node.files, to_python.files):
         found.update(language(description, tables))
     return found

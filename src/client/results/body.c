@@ -99,6 +99,9 @@ body_value(const struct body *body, struct bytes map, const char *key, struct qo
 {
     struct wire_reader reader = wire_reader_of(map);
     uint32_t pairs = wire_read_map(&reader);
+    if (key == NULL) {
+        return !reader.failed && body_read(body, map, value_out);
+    }
     for (uint32_t i = 0; i < pairs && !reader.failed; i++) {
         struct bytes value;
         bool found = bytes_equal(wire_read_text(&reader), bytes_text(key));
@@ -112,7 +115,7 @@ body_value(const struct body *body, struct bytes map, const char *key, struct qo
 static bool
 part_value(const struct qo_attribute *attributes, const char *key, struct qo_value *value_out)
 {
-    QO_PRE(key != NULL && value_out != NULL);
+    QO_PRE(value_out != NULL);
     if (attributes == NULL) {
         return false; /* order.get_many: this order does not exist. */
     }

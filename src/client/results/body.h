@@ -34,8 +34,8 @@ const struct body *body_copy(struct arena *arena, struct bytes objects);
  * object has a MessagePack extension type. */
 bool body_read(const struct body *body, struct bytes raw, struct qo_value *value_out);
 
-/* Reads the value of `key` in `map`, which is in `body->raw`. Returns false and writes nothing if
- * there is no such key or `map` is not a map. */
+/* Reads the value of `key` in `map`, which is in `body->raw`, or all of `map` if `key` is NULL.
+ * Returns false and writes nothing if there is no such key or `map` is not a map. */
 bool body_value(const struct body *body, struct bytes map, const char *key,
                 struct qo_value *value_out);
 

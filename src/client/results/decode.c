@@ -51,6 +51,7 @@ struct qo_receipt *
 decode_receipt(struct arena *arena, const struct body *body, struct wire_reader *reader)
 {
     struct wire_receipt from;
+    const uint8_t *begin = reader->at;
     if (!wire_read_receipt(reader, &from) || from.id.data == NULL) {
         return NULL;
     }
@@ -73,6 +74,7 @@ decode_receipt(struct arena *arena, const struct body *body, struct wire_reader 
         .replayed = from.replayed,
         .chosen = chosen.text,
         .chosen_value = chosen,
+        .map = {.type = QO_TYPE_MAP, .raw = begin, .raw_size = (size_t)(reader->at - begin)},
     };
     return to;
 }

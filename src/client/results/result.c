@@ -434,7 +434,7 @@ qo_result_failure(const struct qo_result *result)
 bool
 qo_result_value(const struct qo_result *result, const char *key, struct qo_value *value_out)
 {
-    QO_PRE(key != NULL && value_out != NULL);
+    QO_PRE(value_out != NULL);
     return result->body != NULL && body_value(result->body, result->keys, key, value_out);
 }
 

@@ -6,6 +6,7 @@
 #include "support/test.h"
 
 #include "feed/filters.h"
+#include "frames.h"
 #include "tools/json.h"
 
 /* Adds a filter with `count` ids of orders, from `first` on. If `count` is 0, the filter has the
@@ -46,15 +47,9 @@ static void
 an_event_finds_its_filters(void **state)
 {
     struct filters *filters = mem_zalloc(sizeof *filters);
-    struct qo_event event = {.seq = 1,
-                             .kind = "order",
-                             .epoch = 1,
-                             .id = "o-7",
-                             .machine = "m",
-                             .event = "create",
-                             .to = "A",
-                             .shard = 3};
-    struct frame *frame = frame_make(&event);
+    struct frame *frame = frame_of_json(
+        json_pack("{s:i, s:s, s:i, s:s, s:s, s:s, s:i, s:{}}", "seq", 1, "kind", "order", "epoch",
+                  1, "id", "o-7", "machine", "m", "to", "A", "shard", 3, "attributes"));
     (void)state;
     for (uint32_t i = 0; i < 2 * GATE_FILTERS_MAX; i++) {
         assert_non_null(join(filters, i, 1));

@@ -9,10 +9,10 @@
 
 #include "common/limits.h"
 #include "generate.h"
-#include "http/print.h"
 #include "http/problems.h"
 #include "http/read_json.h"
-#include "http/times.h"
+#include "tools/json.h"
+#include "tools/print.h"
 
 enum { ROUNDS = SEED_ROUNDS(10000), DEPTH_MAX = 30 };
 
@@ -36,9 +36,9 @@ values_return_unchanged(void **state)
         buf_clear(&packed);
         if (json_to_messagepack(value, &packed)) {
             json_t *unpacked = json_of_messagepack(buf_bytes(&packed));
-            char *text = print_json(unpacked);
+            char *text = print_to_string(buf_bytes(&packed), (struct print_options){0});
             json_t *read = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-            assert_true(json_equal(read, value));
+            assert_true(json_equal(read, value) && json_equal(unpacked, value));
             assert_null(
                 json_of_messagepack(bytes_make(packed.data, seed_below(&prng, packed.size))));
             json_decref(read);
@@ -81,22 +81,6 @@ the_fast_parser_agrees_with_jansson(void **state)
 }
 
 static void
-only_times_are_converted_at_any_depth(void **state)
-{
-    (void)state;
-    for (uint32_t round = 0; round < ROUNDS / 10; round++) {
-        json_t *value = generate_json(&prng, draw_depth());
-        json_t *answer = json_pack("{so si}", "details", json_deep_copy(value), "at", 0);
-        times_to_iso(answer);
-        assert_true(json_equal(json_object_get(answer, "details"), value));
-        assert_string_equal(json_string_value(json_object_get(answer, "at")),
-                            "1970-01-01T00:00:00.000000Z");
-        json_decref(answer);
-        json_decref(value);
-    }
-}
-
-static void
 a_message_survives_a_cut_character(void **state)
 {
     struct buf text = {0};
@@ -122,7 +106,6 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_return_unchanged),
         cmocka_unit_test(the_fast_parser_agrees_with_jansson),
-        cmocka_unit_test(only_times_are_converted_at_any_depth),
         cmocka_unit_test(a_message_survives_a_cut_character),
     };
     prng = seed_init();

@@ -6,6 +6,7 @@
 #include "support/test.h"
 
 #include "feed/filters.h"
+#include "frames.h"
 #include "tools/json.h"
 
 static const char given[] = "{\"machine\": [\"ride\"], \"match\": {\"driver\": \"d-7\"}}";
@@ -13,28 +14,10 @@ static const char given[] = "{\"machine\": [\"ride\"], \"match\": {\"driver\": \
 static struct frame *
 make_frame(uint64_t seq, const char *id, const char *driver)
 {
-    uint8_t raw[8] = {0xc0}; /* nil */
-    size_t size = driver != NULL ? strlen(driver) : 0;
-    if (driver != NULL) {
-        raw[0] = (uint8_t)(0xa0 | size); /* A short string. */
-        memcpy(raw + 1, driver, size);
-    }
-    /* libquorder expects the encoded event in memory in front of the attributes (results/body.h).
-     * If that memory is all zeros, it reads as an event without further keys. */
-    struct {
-        uint8_t no_keys[64];
-        struct qo_attribute attribute;
-    } part = {.attribute = {.name = "driver", .value = {.raw = raw, .raw_size = size + 1}}};
-    struct qo_event event = {.seq = seq,
-                             .kind = "order",
-                             .epoch = 1,
-                             .id = id,
-                             .machine = "ride",
-                             .event = "assign",
-                             .to = "A",
-                             .attributes = &part.attribute,
-                             .attributes_count = 1};
-    return frame_make(&event);
+    return frame_of_json(json_pack("{s:I, s:s, s:i, s:s, s:s, s:s, s:s, s:{s:s?}}", "seq",
+                                   (json_int_t)seq, "kind", "order", "epoch", 1, "id", id,
+                                   "machine", "ride", "event", "assign", "to", "A", "attributes",
+                                   "driver", driver));
 }
 
 /* Reports whether a new event matches the filter. */

@@ -6,19 +6,16 @@
 #include "support/test.h"
 
 #include "feed/window.h"
+#include "frames.h"
 
 static void
 add(struct window *window, const char *id)
 {
-    struct qo_event event = {.seq = window->next_seq,
-                             .kind = "order",
-                             .epoch = 3,
-                             .id = id,
-                             .machine = "m",
-                             .event = "create",
-                             .to = "A",
-                             .at_us = 1767225600000000};
-    window_add(window, frame_make(&event));
+    json_t *event =
+        json_pack("{s:I, s:s, s:i, s:s, s:s, s:s, s:I, s:{s:i}}", "seq",
+                  (json_int_t)window->next_seq, "kind", "order", "epoch", 3, "id", id, "machine",
+                  "m", "to", "A", "at", (json_int_t)1767225600000000, "attributes", "at", 1);
+    window_add(window, frame_of_json(event));
 }
 
 static void
@@ -33,8 +30,8 @@ an_event_is_stored_as_a_server_sent_event(void **state)
     static const char head[] = "id: 3-7\nevent: order\ndata: {\"seq\":7,";
     assert_memory_equal(frame->text, head, sizeof head - 1);
     assert_memory_equal(frame->text + frame->size - 2, "\n\n", 2);
-    assert_memory_equal(frame->text + frame->at_begin, "1767225600000000,", 17);
-    assert_int_equal(frame->at_end - frame->at_begin, 16);
+    assert_memory_equal(frame->text + frame->time_offsets[0], "1767225600000000,", 17);
+    assert_int_equal(frame->times_count, 1);
     assert_null(memchr(frame->text + sizeof head, '\n', frame->size - sizeof head - 2));
     window_reset(window, 0);
     mem_free(window);

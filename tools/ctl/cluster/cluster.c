@@ -168,7 +168,7 @@ run_cluster_status(struct ctl *ctl)
     struct qo_result *result = ctl_call(ctl, &request);
     int exit_status = ctl_check_result(ctl, result);
     if (exit_status == EXIT_OK) {
-        json_t *first = view_answer(result);
+        json_t *first = json_of_result(result);
         json_t *answers = ctl->node == NULL ? view_ask_all(ctl, first) : json_pack("[O]", first);
         struct status status = {.first = first,
                                 .newest = view_newest(answers),

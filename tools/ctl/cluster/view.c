@@ -126,29 +126,6 @@ view_merge(json_t *answers)
 
 /* -- Asking ---------------------------------------------------------------------------------- */
 
-/* Copies the integers for which `struct qo_status` has no field from `result` to `answer`. Nodes
- * that run the first release of Quorder do not send them. */
-static void
-add_newer_keys(json_t *answer, const struct qo_result *result)
-{
-    static const char *const keys[] = {"level", "time_ahead_ms"};
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        struct qo_value value;
-        if (qo_result_value(result, keys[i], &value) && value.type == QO_TYPE_INTEGER) {
-            json_set(answer, keys[i], json_integer(value.integer));
-        }
-    }
-}
-
-json_t *
-view_answer(const struct qo_result *result)
-{
-    json_t *answer = json_of_status(qo_result_status(result));
-    json_set(answer, "members", json_of_key(result, "members"));
-    add_newer_keys(answer, result);
-    return answer;
-}
-
 static void
 add_addresses(struct endpoints *endpoints, json_t *answer)
 {
@@ -179,7 +156,7 @@ view_ask_all(struct ctl *ctl, json_t *first)
         }
         struct qo_result *result = ctl_call(ctl, &request);
         if (result != NULL && qo_result_status(result) != NULL) {
-            json_t *answer = view_answer(result);
+            json_t *answer = json_of_result(result);
             add_addresses(&endpoints, answer);
             json_add(answers, answer);
         }
@@ -192,7 +169,7 @@ view_ask_all(struct ctl *ctl, json_t *first)
 json_t *
 view_members(struct ctl *ctl, const struct qo_result *first)
 {
-    json_t *answer = view_answer(first);
+    json_t *answer = json_of_result(first);
     json_t *answers = view_ask_all(ctl, answer);
     json_t *members = json_incref(json_object_get(view_newest(answers), "members"));
     json_decref(answers);

@@ -13,8 +13,6 @@
 
 #include "ctl.h"
 
-/* Converts the result of cluster.status to JSON, with the keys of the protocol. */
-json_t *view_answer(const struct qo_result *result);
 /* Sends cluster.status to every configured endpoint, and to every member that is listed in one of
  * the answers. `first` is an answer that the caller already has. Returns all answers, including
  * `first`. */

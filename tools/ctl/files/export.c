@@ -161,7 +161,7 @@ put_order_row(struct export *export, const struct qo_order *order)
 {
     const struct machine *machine =
         machine_cache_get(&export->cache, order->machine, order->machine_version);
-    json_t *attributes = json_of_attributes(order->attributes, order->attributes_count);
+    json_t *attributes = json_of_attributes(order);
     const char *name = NULL;
     json_t *unused = NULL;
     put_string(&export->row, order->id);
@@ -191,14 +191,12 @@ put_order_row(struct export *export, const struct qo_order *order)
 static void
 put_order_json(struct export *export, const struct qo_order *order)
 {
-    json_t *object = json_of_order(order);
     bool is_in_list = export->ctl->format == FORMAT_JSON;
-    char *text = json_print(object, JSON_COMPACT);
+    char *text = print_order(order);
     buf_append(&export->row, export->written > 0 ? ",\n" : "[\n", is_in_list ? 2 : 0);
     buf_append(&export->row, text, strlen(text));
     buf_append(&export->row, "\n", is_in_list ? 0 : 1);
     free(text);
-    json_decref(object);
 }
 
 /* -- Pages ----------------------------------------------------------------------------------- */

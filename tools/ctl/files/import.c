@@ -334,7 +334,7 @@ static bool
 equals_order(const struct import *import, const struct record *record, const struct qo_order *order)
 {
     const struct machine *machine = import->plans.machine;
-    json_t *attributes = json_of_attributes(order->attributes, order->attributes_count);
+    json_t *attributes = json_of_attributes(order);
     bool equal = order->id != NULL &&
                  bytes_equal(bytes_text(order->machine), machine_name(machine)) &&
                  bytes_equal(bytes_text(order->state),

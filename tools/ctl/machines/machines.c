@@ -124,10 +124,7 @@ upload_definition(struct ctl *ctl, struct upload *const *files, int left, json_t
     }
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
-        size_t count = 0;
-        const struct qo_machine *machine = qo_result_machines(result, &count);
-        json_t *row = json_of_machine(machine);
-        json_set(row, "changed", json_boolean(machine->changed));
+        json_t *row = json_of_result(result);
         if (findings->warnings_count > 0) {
             json_set(row, "warnings", definition_warnings(findings));
         }
@@ -188,6 +185,24 @@ run_machine_put(struct ctl *ctl)
     return status;
 }
 
+/* Returns one row for each version in the result of machine.list. */
+static json_t *
+list_versions(const struct qo_result *result)
+{
+    json_t *machines = json_of_key(result, "machines"), *rows = json_array();
+    for (size_t i = 0; i < json_array_size(machines); i++) {
+        json_t *machine = json_array_get(machines, i),
+               *versions = json_object_get(machine, "versions");
+        for (size_t j = 0; j < json_array_size(versions); j++) {
+            json_t *row = json_pack("{s:O}", "machine", json_object_get(machine, "machine"));
+            (void)json_object_update(row, json_array_get(versions, j));
+            json_add(rows, row);
+        }
+    }
+    json_decref(machines);
+    return rows;
+}
+
 int
 run_machine_list(struct ctl *ctl)
 {
@@ -201,14 +216,7 @@ run_machine_list(struct ctl *ctl)
     struct qo_result *result = ctl_call(ctl, &request);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
-        size_t count = 0;
-        const struct qo_machine *machines = qo_result_machines(result, &count);
-        json_t *rows = json_array();
-        for (size_t i = 0; i < count; i++) {
-            json_t *row = json_of_machine(&machines[i]);
-            json_set(row, "at", json_integer(machines[i].at_us));
-            json_add(rows, row);
-        }
+        json_t *rows = list_versions(result);
         ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);
         json_decref(rows);
     }
@@ -253,8 +261,7 @@ run_machine_get(struct ctl *ctl)
     if (ctl->format == FORMAT_TABLE) {
         (void)fwrite(machine->source, 1, machine->source_size, stdout);
     } else {
-        json_t *object = json_of_machine(machine);
-        json_set(object, "source", json_bytes(bytes_make(machine->source, machine->source_size)));
+        json_t *object = json_of_result(result);
         ctl_print_json(ctl, object);
         json_decref(object);
     }

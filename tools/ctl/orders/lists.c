@@ -77,14 +77,12 @@ print_counts(const struct ctl *ctl, const struct qo_result *result)
 {
     static const struct table_column columns[] = {{"STATE", "state", TABLE_PLAIN},
                                                   {"ORDERS", "orders", TABLE_PLAIN}};
-    json_t *counts = json_of_key(result, "states");
-    json_t *total = json_of_key(result, "total");
-    json_t *object = json_object();
+    json_t *object = json_of_result(result), *counts = json_object_get(object, "states");
     if (ctl->format == FORMAT_TABLE) {
         json_t *rows = json_array();
         const char *state = NULL;
         json_t *orders = NULL;
-        json_object_set_new(counts, "total", total);
+        json_object_set(counts, "total", json_object_get(object, "total"));
         json_object_foreach(counts, state, orders)
         {
             json_t *row = json_object();
@@ -94,11 +92,8 @@ print_counts(const struct ctl *ctl, const struct qo_result *result)
         }
         ctl_print_rows(ctl, rows, columns, 2);
         json_decref(rows);
-        json_decref(counts);
     } else {
-        json_set(object, "states", counts);
-        json_set(object, "total", total);
-        json_set(object, "complete", json_of_key(result, "complete"));
+        (void)json_object_del(object, "applied_seq");
         ctl_print_json(ctl, object);
     }
     json_decref(object);

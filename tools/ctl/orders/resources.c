@@ -93,8 +93,7 @@ put_resource(struct ctl *ctl)
         json_t *object = json_object();
         json_set(object, "kind", json_text(resource.kind));
         json_set(object, "name", json_text(resource.name));
-        json_set(object, "capacity", json_of_key(result, "capacity"));
-        json_set(object, "held", json_of_key(result, "held"));
+        (void)json_object_update_new(object, json_of_result(result));
         ctl_print_object(ctl, object, columns, PUT_COLUMNS);
         json_decref(object);
     }

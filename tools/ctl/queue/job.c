@@ -133,8 +133,7 @@ job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
     int status = 0;
     QO_PRE(ctl->exec != NULL);
     (void)snprintf(program, sizeof program, "%s", ctl->exec);
-    json_t *object = json_of_order(order);
-    char *text = json_print(object, JSON_COMPACT);
+    char *text = print_order(order);
     FILE *input = program_make_input(bytes_text(text)), *output = tmpfile();
     int error =
         input == NULL || output == NULL ? errno : program_run(words, input, output, &status);
@@ -157,7 +156,6 @@ job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
         (void)fclose(output);
     }
     free(text);
-    json_decref(object);
 }
 
 void

@@ -78,18 +78,18 @@ put_rest(struct stream *stream, struct room *room)
 static void
 put_frame(struct stream *stream, struct room *room, const struct frame *frame)
 {
-    if (!stream->iso) {
-        put_text(stream, room, frame->text, frame->size);
-        return;
+    const char *rest = frame->text;
+    for (uint32_t i = 0; stream->iso && i < frame->times_count; i++) {
+        const char *number = frame->text + frame->time_offsets[i];
+        char time[TIME_TEXT_SIZE], *end = NULL;
+        time_to_text(strtoll(number, &end, 10), time);
+        put_text(stream, room, rest, (size_t)(number - rest));
+        put_text(stream, room, "\"", 1);
+        put_text(stream, room, time, strlen(time));
+        put_text(stream, room, "\"", 1);
+        rest = end;
     }
-    char time[TIME_TEXT_SIZE + 2];
-    time_to_text(frame->at_us, time + 1);
-    size_t size = strlen(time + 1) + 2;
-    time[0] = '"';
-    time[size - 1] = '"';
-    put_text(stream, room, frame->text, frame->at_begin);
-    put_text(stream, room, time, size);
-    put_text(stream, room, frame->text + frame->at_end, frame->size - frame->at_end);
+    put_text(stream, room, rest, (size_t)(frame->text + frame->size - rest));
 }
 
 /* Writes a keep-alive message in the format of server-sent events: a comment line, and an `id` line

@@ -5,8 +5,7 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
-#include "http/print.h"
-#include "tools/results.h"
+#include "tools/print.h"
 
 const struct frame frame_hidden = {.id = ""};
 
@@ -23,41 +22,37 @@ copy_text(char **at, const char *text)
 struct frame *
 frame_make(const struct qo_event *event)
 {
-    static const char at_key[] = "\"at\":";
-    json_t *json = json_of_event(event);
-    char *data = print_json(json);
     char head[128], shard[12];
-    json_decref(json);
+    struct buf text = {0}, offsets = {0};
+    struct qo_value map = {0};
     (void)snprintf(shard, sizeof shard, "%u", event->shard);
     int head_size = snprintf(
         head, sizeof head, "id: %llu-%llu\nevent: %.32s\ndata: ", (unsigned long long)event->epoch,
         (unsigned long long)event->seq, event->kind);
-    size_t data_size = strlen(data);
-    size_t size = (size_t)head_size + data_size + 2;
-    struct frame *frame = mem_alloc(sizeof *frame + size + strlen(event->id) +
+    buf_append(&text, head, (size_t)head_size);
+    (void)qo_event_value(event, NULL, &map);
+    (void)print_messagepack(
+        &text, bytes_make(map.raw, map.raw_size),
+        (struct print_options){.times = time_keys_of("Event"), .offsets = &offsets});
+    buf_append(&text, "\n\n", 2);
+    struct frame *frame = mem_alloc(sizeof *frame + offsets.size + text.size + strlen(event->id) +
                                     strlen(event->machine) + strlen(event->to) + strlen(shard) + 4);
-    char *text = (char *)(frame + 1);
-    memcpy(text, head, (size_t)head_size);
-    memcpy(text + head_size, data, data_size);
-    memcpy(text + head_size + data_size, "\n\n", 2);
-    /* The search cannot match inside a string value, because quotes are escaped there. */
-    const char *at = strstr(data, at_key);
-    QO_ASSERT(at != NULL);
-    uint32_t at_begin = (uint32_t)((size_t)head_size + (size_t)(at - data) + sizeof at_key - 1);
-    char *rest = text + size;
+    char *copy = (char *)frame->time_offsets + offsets.size, *rest = copy + text.size;
     *frame = (struct frame){
         .seq = event->seq,
-        .at_us = event->at_us,
-        .at_begin = at_begin,
-        .at_end = at_begin + (uint32_t)strspn(text + at_begin, "0123456789"),
-        .size = (uint32_t)size,
-        .text = text,
+        .size = (uint32_t)text.size,
+        .times_count = (uint32_t)(offsets.size / sizeof frame->time_offsets[0]),
+        .text = memcpy(copy, text.data, text.size),
         .id = copy_text(&rest, event->id),
         .machine = copy_text(&rest, event->machine),
         .to = copy_text(&rest, event->to),
         .shard = copy_text(&rest, shard),
     };
-    free(data);
+    if (offsets.size > 0) {
+        memcpy(frame->time_offsets, offsets.data, offsets.size);
+    }
+    buf_free(&offsets);
+    buf_free(&text);
     return frame;
 }
 

@@ -24,11 +24,11 @@
 /* An event as browsers receive it: the lines `id:`, `event:` and `data:`. */
 struct frame {
     uint64_t seq;
-    int64_t at_us;
-    uint32_t at_begin, at_end; /* Position of the event's time in the text. */
-    uint32_t size;             /* The length of `text`, in bytes. */
+    uint32_t size; /* The length of `text`, in bytes. */
+    uint32_t times_count;
     const char *text;
     const char *id, *machine, *to, *shard; /* Fields of the event that filters compare. */
+    uint32_t time_offsets[]; /* Where the times begin in `text`, for streams with `?times=iso`. */
 };
 
 /* Stands for an event that the token of the window may not see. */

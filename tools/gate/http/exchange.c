@@ -9,11 +9,10 @@
 #include "gate.h"
 #include "headers.h"
 #include "params.h"
-#include "print.h"
 #include "problems.h"
 #include "route.h"
-#include "times.h"
 #include "tools/json.h"
+#include "tools/print.h"
 #include "waiting.h"
 
 enum qo_code
@@ -158,13 +157,22 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     return queued;
 }
 
-char *
-exchange_print(const struct exchange *exchange, json_t *answer)
+static char *
+print_answer(const struct exchange *exchange, struct bytes answer)
 {
-    if (exchange->iso) {
-        times_to_iso(answer);
-    }
-    char *text = print_json(answer);
+    const struct time_key *times = exchange->iso ? time_keys_of(exchange->route->type) : NULL;
+    return print_to_string(answer, (struct print_options){.times = times});
+}
+
+/* Takes ownership of `answer`. */
+static char *
+print_tree(const struct exchange *exchange, json_t *answer)
+{
+    struct buf packed = {0};
+    bool fits = json_to_messagepack(answer, &packed);
+    QO_ASSERT(fits);
+    char *text = print_answer(exchange, buf_bytes(&packed));
+    buf_free(&packed);
     json_decref(answer);
     return text;
 }
@@ -209,23 +217,10 @@ has_version(const struct exchange *exchange, uint64_t version)
     return has;
 }
 
-enum MHD_Result
-exchange_json(struct exchange *exchange, unsigned status, json_t *answer)
-{
-    return exchange_versioned(exchange, status, answer, 0, NULL, NULL);
-}
-
-enum MHD_Result
-exchange_versioned(struct exchange *exchange, unsigned status, json_t *answer, uint64_t version,
-                   const char *header, const char *value)
-{
-    return exchange_printed(exchange, status, exchange_print(exchange, answer), version, header,
-                            value);
-}
-
-enum MHD_Result
-exchange_printed(struct exchange *exchange, unsigned status, char *text, uint64_t version,
-                 const char *header, const char *value)
+/* Takes ownership of `text`. */
+static enum MHD_Result
+respond_printed(struct exchange *exchange, unsigned status, char *text, uint64_t version,
+                const char *header, const char *value)
 {
     if (version > 0 && status == MHD_HTTP_OK && has_version(exchange, version)) {
         status = MHD_HTTP_NOT_MODIFIED;
@@ -242,6 +237,20 @@ exchange_printed(struct exchange *exchange, unsigned status, char *text, uint64_
         (void)MHD_add_response_header(response, header, value);
     }
     return exchange_respond(exchange, status, response);
+}
+
+enum MHD_Result
+exchange_json(struct exchange *exchange, unsigned status, json_t *answer)
+{
+    return respond_printed(exchange, status, print_tree(exchange, answer), 0, NULL, NULL);
+}
+
+enum MHD_Result
+exchange_versioned(struct exchange *exchange, unsigned status, struct bytes answer,
+                   uint64_t version, const char *header, const char *value)
+{
+    return respond_printed(exchange, status, print_answer(exchange, answer), version, header,
+                           value);
 }
 
 enum MHD_Result
@@ -263,7 +272,7 @@ exchange_respond_problem(struct exchange *exchange, unsigned status, json_t *pro
                          unsigned retry_after_s)
 {
     struct MHD_Response *response =
-        make_response(exchange_print(exchange, problem), "application/problem+json");
+        make_response(print_tree(exchange, problem), "application/problem+json");
     if (status == MHD_HTTP_UNAUTHORIZED) {
         (void)MHD_add_response_header(
             response, "WWW-Authenticate",

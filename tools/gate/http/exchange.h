@@ -92,15 +92,10 @@ void exchange_resume(struct exchange *exchange);
 
 /* Responds with JSON; takes ownership of `answer`. */
 enum MHD_Result exchange_json(struct exchange *exchange, unsigned status, json_t *answer);
-/* Like exchange_json(), but also sends `version`, the version of an order, as ETag (unless it is
- * 0), and one more header (unless `header` is NULL). */
-enum MHD_Result exchange_versioned(struct exchange *exchange, unsigned status, json_t *answer,
+/* Like exchange_json(), for an answer in MessagePack. Also sends `version`, the version of an
+ * order, as ETag (unless it is 0), and one more header (unless `header` is NULL). */
+enum MHD_Result exchange_versioned(struct exchange *exchange, unsigned status, struct bytes answer,
                                    uint64_t version, const char *header, const char *value);
-/* Like exchange_versioned(), for JSON that is already printed. Releases `text` with free(). */
-enum MHD_Result exchange_printed(struct exchange *exchange, unsigned status, char *text,
-                                 uint64_t version, const char *header, const char *value);
-/* Returns the body that exchange_json() would send; takes ownership of `answer`. */
-char *exchange_print(const struct exchange *exchange, json_t *answer);
 
 /* Responds with `text`, whose media type is `type`. Copies `text`. `policy` is the
  * Content-Security-Policy. If it is NULL, the response has a policy that allows no scripts and no

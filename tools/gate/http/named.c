@@ -135,25 +135,14 @@ put_link(struct buf *out, const struct exchange *exchange, const char *cursor)
 enum MHD_Result
 named_answer(struct exchange *exchange)
 {
-    const json_t *schema = json_object_get(exchange->gate->schemas, exchange->route->type);
     struct buf link = {0};
-    json_t *answer = json_object();
-    const char *key = NULL;
-    json_t *property = NULL;
-    QO_ASSERT(schema != NULL);
-    json_object_foreach(json_object_get(schema, "properties"), key, property)
-    {
-        struct qo_value value;
-        if (qo_result_value(exchange->result, key, &value)) {
-            json_set(answer, key, json_of_value(&value));
-        }
+    struct qo_value cursor = {0};
+    if (qo_result_value(exchange->result, "cursor", &cursor) && cursor.text != NULL) {
+        put_link(&link, exchange, cursor.text);
     }
-    const char *cursor = json_string_value(json_object_get(answer, "cursor"));
-    if (cursor != NULL) {
-        put_link(&link, exchange, cursor);
-    }
-    enum MHD_Result queued = exchange_versioned(
-        exchange, MHD_HTTP_OK, answer, 0, cursor != NULL ? "Link" : NULL, (const char *)link.data);
+    enum MHD_Result queued =
+        exchange_versioned(exchange, MHD_HTTP_OK, bytes_of_result(exchange->result), 0,
+                           cursor.text != NULL ? "Link" : NULL, (const char *)link.data);
     buf_free(&link);
     return queued;
 }

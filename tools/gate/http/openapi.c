@@ -246,17 +246,12 @@ add_route(json_t *paths, const struct route *route)
     json_set(path, method, operation);
 }
 
-json_t *
-openapi_load_schemas(void)
-{
-    return packed(json_loadb((const char *)builtin_schemas, sizeof builtin_schemas - 1, 0, NULL));
-}
-
 char *
-openapi_make(const struct route *routes, json_t *schemas)
+openapi_make(const struct route *routes)
 {
     json_t *paths = json_object();
-    json_t *all_schemas = json_copy(schemas);
+    json_t *all_schemas =
+        packed(json_loadb((const char *)builtin_schemas, sizeof builtin_schemas - 1, 0, NULL));
     json_set(all_schemas, "Operation", schema_of_operation());
     for (const struct route *route = routes; route->path != NULL; route++) {
         add_route(paths, route);

@@ -9,12 +9,9 @@
 
 #include "route.h"
 
-/* Returns the schemas of answers, by name. The caller releases them with json_decref(). */
-json_t *openapi_load_schemas(void);
-
 /* Returns the document, which the caller releases with free(). The array `routes` ends with an
  * element whose `path` is NULL. */
-char *openapi_make(const struct route *routes, json_t *schemas);
+char *openapi_make(const struct route *routes);
 
 /* Answers the request with gate->openapi. */
 enum MHD_Result openapi_get(struct exchange *exchange);

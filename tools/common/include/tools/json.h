@@ -15,8 +15,7 @@
 
 #include "common/bytes.h"
 
-/* Converts exactly one MessagePack object. Returns NULL if it is malformed, is nested deeper than
- * the protocol allows, or contains an extension, NaN or a string that is not UTF-8. */
+/* Returns the tree of the JSON that print_messagepack() (print.h) writes, or NULL if that fails. */
 json_t *json_of_messagepack(struct bytes object);
 
 /* Appends the value as one MessagePack object. Returns false and appends nothing if it is nested
@@ -34,10 +33,6 @@ json_t *json_natural(uint64_t value); /* INT64_MAX if the value is larger. */
  * precision that way, all are printed with 17. Control characters and invisible characters (text.h)
  * are escaped. */
 char *json_print(json_t *value, size_t flags);
-/* Takes a result of json_dumps(), and replaces its control characters and invisible characters by
- * \u escapes. This does not change the JSON value, because these characters occur only inside
- * strings. Takes ownership of `text`; free the result with free(). */
-char *json_escape_hidden(char *text);
 
 /* An iterator over a list or an object; to start, set `container` and zero the other fields. Code
  * that visits a tree keeps one iterator for each level instead of recursing. */

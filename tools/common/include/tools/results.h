@@ -1,6 +1,5 @@
 /*
- * results: converts the structures of libquorder to JSON with the same keys as in
- * src/wire/results.txt.
+ * results: converts the results of libquorder to JSON, with all keys that the node has sent.
  *
  * Thread: any. Memory: the caller owns each json_t that is returned.
  */
@@ -10,15 +9,25 @@
 #include <jansson.h>
 #include <stddef.h>
 
+#include "common/bytes.h"
 #include "quorder.h"
 
+/* Returns a whole result as MessagePack, for tools/print.h. It points into `result`. */
+struct bytes bytes_of_result(const struct qo_result *result);
+/* These return JSON, which the caller releases with free(). They omit the keys that describe the
+ * call and not the record: `applied_seq` and `attempt`. So a repeated delivery has the same body.
+ */
+char *print_order(const struct qo_order *order);
+char *print_event(const struct qo_event *event);
+
+json_t *json_of_result(const struct qo_result *result);
 json_t *json_of_receipt(const struct qo_receipt *receipt);
-json_t *json_of_order(const struct qo_order *order); /* JSON null if it has no id. */
+json_t *
+json_of_order(const struct qo_order *order); /* Like print_order(); JSON null without an id. */
+json_t *json_of_attributes(const struct qo_order *order);
 json_t *json_of_event(const struct qo_event *event);
-json_t *json_of_attributes(const struct qo_attribute *attributes, size_t count);
-json_t *json_of_status(const struct qo_status *status);
-json_t *json_of_machine(const struct qo_machine *machine); /* Without its definition. */
-/* Returns `code`, `message` and the details that the protocol defines for this error code. */
+/* Returns `code`, `message` and the details that the protocol defines for this error code. Reads
+ * the struct, because libquorder and the tools also make errors that no node has sent. */
 json_t *json_of_failure(const struct qo_failure *failure);
 
 json_t *json_of_value(const struct qo_value *value);
@@ -35,8 +44,5 @@ bool json_add_attribute(struct qo_attributes *attributes, const char *name, json
  * be a list of strings, or a map from names to counts. Returns false if `first_of` does not have
  * this form. */
 bool json_add_first_of(struct qo_attributes *attributes, json_t *first_of);
-
-/* The keys that json_of_event() adds if an event has them. The list ends with NULL. */
-extern const char *const event_optional_keys[];
 
 #endif

@@ -30,6 +30,8 @@ size_t text_width(struct bytes text);
 /* Returns the character at `*at` and moves past it. Returns UINT32_MAX for a byte that is not
  * UTF-8. Sets `*hidden_out` if the character must be escaped. */
 uint32_t text_next(struct bytes text, size_t *at, bool *hidden_out);
+/* Appends a character as the \u escape of JSON, or as two of them if it needs a surrogate pair. */
+void text_put_json_escape(struct buf *out, uint32_t character);
 
 /* Appends a formatted string, cut after 1,023 bytes. */
 void text_format(struct buf *out, const char *format, ...) __attribute__((format(printf, 2, 3)));

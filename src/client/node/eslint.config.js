@@ -19,4 +19,22 @@ export default tseslint.config(
       '@typescript-eslint/no-unsafe-return': 'off',
     },
   },
+  {
+    files: ['lib/*.js', 'lib/*.d.cts', 'test/*.cjs'],
+    rules: {
+      '@typescript-eslint/no-require-imports': 'off',
+      '@typescript-eslint/ban-ts-comment': ['error', { 'ts-ignore': 'allow-with-description' }],
+    },
+  },
+  {
+    files: ['lib/*.js'],
+    rules: {
+      // Tests of services replace these with fakes: see lib/system.js.
+      'no-restricted-globals': [
+        'error', 'clearInterval', 'clearTimeout', 'performance', 'queueMicrotask', 'setImmediate',
+        'setInterval', 'setTimeout',
+      ],
+      'no-restricted-properties': ['error', { object: 'process', property: 'nextTick' }],
+    },
+  },
 );

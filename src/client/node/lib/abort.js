@@ -1,5 +1,6 @@
 // Lets many calls share one listener on an AbortSignal. Node warns of a leak if a signal has more than ten
 // listeners, and adding a listener takes longer with each one that the signal already has.
+'use strict';
 
 /** @type {WeakMap<AbortSignal, Set<() => void>>} */
 const callbacks = new WeakMap();
@@ -14,7 +15,7 @@ function dispatch(event) {
  * @param {AbortSignal | undefined} signal
  * @param {() => void} callback
  */
-export function onAbort(signal, callback) {
+function onAbort(signal, callback) {
   if (!signal) return () => {};
   const waiting = callbacks.get(signal) ?? new Set();
   if (waiting.size === 0) {
@@ -26,3 +27,5 @@ export function onAbort(signal, callback) {
     if (waiting.delete(callback) && waiting.size === 0) signal.removeEventListener('abort', dispatch);
   };
 }
+
+module.exports = { onAbort };

@@ -1,12 +1,15 @@
 // The life cycle of one call. The call waits for a node, sends its request, and judges the answer. Then it
 // ends, or sends the request again if its deadline allows that. Each transmission is called a copy. A copy is
 // in doubt if its effect is unknown, and live while a node may still execute it. judge.js has the rules.
+'use strict';
 
-import { onAbort } from './abort.js';
-import * as errors from './errors.js';
-import { backoff, copyTimeout, judge, judgeAll, liveUntil } from './judge.js';
-import { REDIRECTS, RETRY, RETRY_AFTER } from './limits.js';
-import { fromWire, Message } from './values.js';
+const { onAbort } = require('./abort.js');
+const errors = require('./errors.js');
+const { errorOf, explain } = require('./explain.js');
+const { backoff, copyTimeout, judge, judgeAll, liveUntil } = require('./judge.js');
+const { REDIRECTS, RETRY, RETRY_AFTER } = require('./limits.js');
+const { clearTimeout, monotonic, setImmediate, setTimeout } = require('./system.js');
+const { fromWire, Message } = require('./values.js');
 
 /**
  * How a copy ended: with an answer of `node`, or with the loss of its connection (`lost`).
@@ -28,7 +31,7 @@ import { fromWire, Message } from './values.js';
  *   the next message of the connection is read, even if the call has already ended
  */
 
-export class Call {
+class Call {
   /** @type {(end?: End) => void} */
   resume = () => {}; // Ends the call's current wait.
   leave = () => {}; // Cancels that wait if the call ends first.
@@ -57,14 +60,14 @@ export class Call {
     this.frame = frame;
     this.params = params;
     this.message = new Message(method, params);
-    this.deadline = performance.now() + frame.deadlineMs;
+    this.deadline = monotonic() + frame.deadlineMs;
   }
 
   /** Returns the result. Throws an error with the `outcome` 'refused', 'failed' or 'unknown'. */
   async run() {
     const { cluster, frame } = this;
     this.#liveUntil = frame.isWrite ? cluster.late.until(frame.ids ?? []) : 0;
-    this.#doubt = this.#liveUntil > performance.now();
+    this.#doubt = this.#liveUntil > monotonic();
     cluster.admit(this);
     const unguard = this.#guard();
     try {
@@ -93,7 +96,7 @@ export class Call {
    * @param {number} msgid
    */
   copy(msgid) {
-    const now = performance.now();
+    const now = monotonic();
     const left = this.deadline - now;
     const { waitMs = 0, timeoutMs } = this.frame;
     // A node must not wait beyond the call's deadline: it could assign an order to a caller that has already
@@ -111,7 +114,7 @@ export class Call {
   doubt() {
     if (!this.frame.isWrite) return;
     this.#doubt = true;
-    this.#liveUntil = Math.max(this.#liveUntil, liveUntil(performance.now(), this.copyTimeoutMs));
+    this.#liveUntil = Math.max(this.#liveUntil, liveUntil(monotonic(), this.copyTimeoutMs));
   }
 
   /**
@@ -174,7 +177,7 @@ export class Call {
     // If the deadline comes before the next copy, the call ends now.
     if (until >= this.deadline) this.#over ??= () => this.#timeout();
     await this.#wait(() => {
-      const timer = setTimeout(() => this.resume(), Math.ceil(until - performance.now()));
+      const timer = setTimeout(() => this.resume(), Math.ceil(until - monotonic()));
       this.leave = () => clearTimeout(timer);
     });
   }
@@ -184,7 +187,7 @@ export class Call {
     const requested = Math.min(/** @type {any} */ (this.#last)?.retryAfterMs ?? 0, RETRY_AFTER);
     const wait = requested > 0 ? requested * (1 + Math.random() / 4) : backoff(this.#attempts, RETRY);
     this.#attempts += 1;
-    return performance.now() + wait;
+    return monotonic() + wait;
   }
 
   /**
@@ -198,7 +201,7 @@ export class Call {
       return 'again';
     }
     if (!error) return result.results ? this.#judgeBatch(fromWire(result.results)) : 'done';
-    const last = errors.explain(errors.errorOf(fromWire(error)), this.params);
+    const last = explain(errorOf(fromWire(error)), this.params);
     this.#last = Object.assign(last, { node: node.address });
     if (last.applied === null) this.doubt();
     if (last instanceof errors.PositionLost && !this.cluster.knowsEpoch()) return 'again';
@@ -220,7 +223,7 @@ export class Call {
     this.#results = answers.map(({ receipt, error: answer }, i) => {
       if (receipt) return { receipt };
       if (known && 'receipt' in known[i]) return known[i];
-      const error = errors.explain(errors.errorOf(answer), this.params, i);
+      const error = explain(errorOf(answer), this.params, i);
       error.outcome = error.number < 500 ? 'refused' : 'failed';
       if (error.applied === null) this.doubt();
       verdicts.push(judge(error, true, this.#sentLive, false, this.#doubt));
@@ -272,3 +275,5 @@ export class Call {
     return Object.assign(error, { outcome, requestId, requestIds, copies: this.copies });
   }
 }
+
+module.exports = { Call };

@@ -1,14 +1,15 @@
 // The methods of the client, which index.d.ts describes. Most of them call one method of the protocol.
+'use strict';
 
-import { randomUUID } from 'node:crypto';
-import { Call } from './call.js';
-import { Cluster } from './cluster.js';
-import { Worker } from './consume.js';
-import { follow } from './feed.js';
-import * as limits from './limits.js';
-import { kindOf, paramsOf } from './methods.js';
-import { addressesOf, checkNode, checkOptions, checkRange, settingsOf } from './options.js';
-import { fromWire, toParams } from './values.js';
+const { Call } = require('./call.js');
+const { Cluster } = require('./cluster.js');
+const { Worker } = require('./consume.js');
+const { follow } = require('./feed.js');
+const limits = require('./limits.js');
+const { kindOf, paramsOf } = require('./methods.js');
+const { addressesOf, checkNode, checkOptions, checkRange, settingsOf } = require('./options.js');
+const { randomUUID } = require('./system.js');
+const { fromWire, toParams } = require('./values.js');
 
 /**
  * An answer with several pages. `await` gives the first page, and `for await` gives the items of all pages.
@@ -44,7 +45,7 @@ class Pages {
   }
 }
 
-export class Client {
+class Client {
   #cluster;
 
   /**
@@ -445,3 +446,5 @@ export class Client {
     return Promise.resolve();
   }
 }
+
+module.exports = { Client };

@@ -4,12 +4,14 @@
 // If the program names no cluster, the first answer to hello selects it. With endpoints of two clusters, each
 // run of a program could then select another one. So the first request waits for the first hello of the other
 // endpoints, and if two ids differ, the client sends no request at all.
+'use strict';
 
-import { CLUSTER_ID_WAIT } from './limits.js';
+const { CLUSTER_ID_WAIT } = require('./limits.js');
+const { monotonic } = require('./system.js');
 
 /** @typedef {import('./node.js').Node} Node */
 
-export class ClusterId {
+class ClusterId {
   #value;
   #isExpected;
   #isSettled;
@@ -39,7 +41,7 @@ export class ClusterId {
     if (!this.#isExpected && !this.#source) {
       this.#value = reported;
       this.#source = node.address;
-      this.#waitUntil = performance.now() + CLUSTER_ID_WAIT;
+      this.#waitUntil = monotonic() + CLUSTER_ID_WAIT;
       this.#awaited = nodes.filter((one) => !one.learned && !members?.includes(one.address));
     }
     if (reported === this.#value) return '';
@@ -60,7 +62,7 @@ export class ClusterId {
   settle() {
     this.#isSettled ||=
       !this.#conflict &&
-      (performance.now() >= this.#waitUntil || this.#awaited.every((one) => one.ready || one.failures > 0));
+      (monotonic() >= this.#waitUntil || this.#awaited.every((one) => one.ready || one.failures > 0));
     return this.#isSettled;
   }
 
@@ -77,3 +79,5 @@ export class ClusterId {
     return `${first.address}: ${first.otherCluster}.`;
   }
 }
+
+module.exports = { ClusterId };

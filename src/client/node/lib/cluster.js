@@ -1,15 +1,17 @@
 // The nodes of one cluster, its leader, and the calls that wait for a node. A copy is one transmission of a
 // call's request.
+'use strict';
 
-import { ClusterId } from './cluster-id.js';
-import { Closed, LocalOverloaded, WrongCluster } from './errors.js';
-import { LateCopies } from './late.js';
-import { LEADERLESS, NODES, SUSPECT, TICK } from './limits.js';
-import { Node, parseAddress } from './node.js';
+const { ClusterId } = require('./cluster-id.js');
+const { Closed, LocalOverloaded, WrongCluster } = require('./errors.js');
+const { LateCopies } = require('./late.js');
+const { LEADERLESS, NODES, SUSPECT, TICK } = require('./limits.js');
+const { Node, parseAddress } = require('./node.js');
+const { clearInterval, monotonic, setInterval } = require('./system.js');
 
 /** @typedef {import('./call.js').Call} Call */
 
-export class Cluster {
+class Cluster {
   /** @type {Node | null} */
   leader = null;
   epoch = 0;
@@ -28,7 +30,7 @@ export class Cluster {
   #lacksLeader = false; // The missing leader was logged.
   isClosed = false;
   feeds = 0; // The number of open feeds.
-  #tickedAt = performance.now();
+  #tickedAt = monotonic();
   #skipped = false;
 
   /**
@@ -77,7 +79,7 @@ export class Cluster {
 
   /** Checks the connections. */
   #tick() {
-    const now = performance.now();
+    const now = monotonic();
     // If this tick is very late, the program has blocked the event loop, and answers of nodes may still be
     // unread. These nodes would wrongly count as unresponsive, so one check is skipped.
     this.#skipped = !this.#skipped && now - this.#tickedAt > 5 * TICK;
@@ -129,7 +131,7 @@ export class Cluster {
   /** @param {string | null | undefined} address */
   #learnLeader(address) {
     const node = address ? this.find(address, true) : null;
-    if (node && performance.now() >= node.suspectUntil) this.leader = node;
+    if (node && monotonic() >= node.suspectUntil) this.leader = node;
   }
 
   /**
@@ -137,7 +139,7 @@ export class Cluster {
    * @param {string | null} leader
    */
   #watchLeader(leader) {
-    const now = performance.now();
+    const now = monotonic();
     this.#leaderlessSince = leader || !this.isBusy ? Infinity : Math.min(this.#leaderlessSince, now);
     if (leader && this.#lacksLeader) {
       this.#lacksLeader = false;
@@ -154,7 +156,7 @@ export class Cluster {
    * @param {Node} node
    */
   suspect(node) {
-    node.suspectUntil = performance.now() + SUSPECT;
+    node.suspectUntil = monotonic() + SUSPECT;
     if (this.leader === node) this.leader = null;
   }
 
@@ -167,7 +169,7 @@ export class Cluster {
     this.trouble = other ? `${other.address}: ${other.otherCluster}.` : why;
     if (this.leader === node) this.leader = null;
     // The first request may be waiting for this node. The caller has yet to notify the node's own calls.
-    if (node.isUnreachable) queueMicrotask(() => this.dispatch());
+    if (node.isUnreachable) void Promise.resolve().then(() => this.dispatch());
     const isOutage = [...this.#nodes.values()].every((one) => one.isUnreachable);
     if (!isOutage || this.#hasOutage || this.isClosed) return;
     this.#hasOutage = true;
@@ -252,7 +254,7 @@ export class Cluster {
       if (leader.failures === 0) return null; // The client is still connecting to the leader.
     }
     const ready = [...this.#nodes.values()].filter((node) => node.ready);
-    const now = performance.now();
+    const now = monotonic();
     return ready.find((node) => now >= node.suspectUntil) ?? ready[0] ?? null;
   }
 
@@ -264,3 +266,5 @@ export class Cluster {
     for (const node of this.#nodes.values()) node.lose('the client was closed');
   }
 }
+
+module.exports = { Cluster };

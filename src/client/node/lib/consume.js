@@ -6,13 +6,13 @@
 // and, without waiting for the answer, requests the next lease.
 //
 // A handler may return operations on orders. The cluster executes them when it stores the results.
+'use strict';
 
-import { randomUUID } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
-import { BadRequest, Closed, WrongCluster } from './errors.js';
-import { CONSUMER_WAIT, ERROR_BYTES, LEASE_EVENTS, RETRY, STOPPED_PAUSE } from './limits.js';
-import { Schedule } from './schedule.js';
-import { toParams } from './values.js';
+const { BadRequest, Closed, WrongCluster } = require('./errors.js');
+const { CONSUMER_WAIT, ERROR_BYTES, LEASE_EVENTS, RETRY, STOPPED_PAUSE } = require('./limits.js');
+const { Schedule } = require('./schedule.js');
+const { clearInterval, monotonic, pause, randomUUID, setImmediate, setInterval } = require('./system.js');
+const { toParams } = require('./values.js');
 
 /**
  * @typedef {import('../index.js').ConsumerEvent} Event
@@ -68,7 +68,7 @@ function reportOf(steps) {
 }
 
 /** One call of consume(). */
-export class Worker {
+class Worker {
   #ask;
   #name;
   #handler;
@@ -137,8 +137,8 @@ export class Worker {
   /** Returns a lease with its events. Returns undefined after `waitMs` without events, or after an abort. */
   async #take(waitMs = Infinity) {
     const { limit = Math.max(LEASE_EVENTS, 2 * this.#concurrency), actor, signal } = this.#options;
-    const end = performance.now() + waitMs;
-    const left = () => Math.max(0, Math.ceil(end - performance.now()));
+    const end = monotonic() + waitMs;
+    const left = () => Math.max(0, Math.ceil(end - monotonic()));
     for (let requestId = randomUUID(); ; ) {
       const wait = Math.min(CONSUMER_WAIT, left());
       const params = { name: this.#name, limit, wait_ms: wait, request_id: requestId, actor };
@@ -252,3 +252,5 @@ export class Worker {
     }
   }
 }
+
+module.exports = { Worker };

@@ -1,18 +1,20 @@
 // Follows the feed through a subscription on one node. If the subscription is lost, a new one continues at
 // the same position, without a gap or a repeat.
+'use strict';
 
-import { onAbort } from './abort.js';
-import { Call } from './call.js';
-import { BadRequest, Closed } from './errors.js';
-import { CREDIT, FEEDS } from './limits.js';
-import { checkNode, checkOptions } from './options.js';
-import { fromWire } from './values.js';
+const { onAbort } = require('./abort.js');
+const { Call } = require('./call.js');
+const { BadRequest, Closed } = require('./errors.js');
+const { CREDIT, FEEDS } = require('./limits.js');
+const { checkNode, checkOptions } = require('./options.js');
+const { monotonic } = require('./system.js');
+const { fromWire } = require('./values.js');
 
 /**
  * The events of one subscription that the program has not taken yet. The credit limits their number: it is
  * the number of events that the node may send before the client gives it new credit.
  */
-export class Mailbox {
+class Mailbox {
   heardAt = 0; // When the node last sent a message for this subscription.
   /** @type {import('./node.js').Node | undefined} */
   #node;
@@ -43,7 +45,7 @@ export class Mailbox {
    * @param {any} answer
    */
   open(node, answer) {
-    this.heardAt = performance.now();
+    this.heardAt = monotonic();
     this.#node = node;
     this.#subscription = answer.subscription;
     node.subscriptions.set(this.#subscription, this);
@@ -56,7 +58,7 @@ export class Mailbox {
    * @returns {string | undefined} why the connection must be closed
    */
   put(page) {
-    this.heardAt = performance.now();
+    this.heardAt = monotonic();
     if (this.#left) return undefined;
     if (page.error) {
       // The next events no longer exist. iterate() subscribes again, gets the same error, and throws it.
@@ -149,7 +151,7 @@ async function prepare(cluster, options) {
  * @param {import('./cluster.js').Cluster} cluster
  * @param {import('../index.js').FeedOptions} options
  */
-export function follow(cluster, options) {
+function follow(cluster, options) {
   const prepared = prepare(cluster, options);
   prepared.catch(() => {}); // The first iteration reports the error.
   return iterate(cluster, prepared);
@@ -198,3 +200,5 @@ async function* iterate(cluster, prepared) {
     cluster.feeds -= 1;
   }
 }
+
+module.exports = { follow, Mailbox };

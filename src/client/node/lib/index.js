@@ -1,30 +1,7 @@
-export { Client } from './client.js';
-export {
-  AbortError,
-  AlreadyExists,
-  BadRequest,
-  Closed,
-  Forbidden,
-  Insufficient,
-  Internal,
-  InvalidAttribute,
-  InvalidMachine,
-  InvalidTransition,
-  LocalOverloaded,
-  NotFound,
-  NotLeader,
-  NotUnique,
-  Overloaded,
-  PositionLost,
-  QuorderError,
-  RequestIdReused,
-  ResourceTaken,
-  Timeout,
-  Unauthorized,
-  Unavailable,
-  UnknownMethod,
-  UnknownOutcome,
-  Unreachable,
-  VersionConflict,
-  WrongCluster,
-} from './errors.js';
+// The client is CommonJS, so that `require` and `import` get the same classes without a build step. Node.js
+// finds the names for `import` by reading the source, and understands only simple forms such as this one.
+'use strict';
+
+const { Client } = require('./client.js');
+
+module.exports = { Client, ...require('./errors.js') };

@@ -14,8 +14,9 @@
 // The cluster cannot recognise a repeat of a write without a request id, such as resource.put. If an earlier
 // copy of such a write is in doubt, a refusal proves nothing: the earlier copy may have had its effect, and
 // this effect may be the reason for the refusal.
+'use strict';
 
-import { LATE_MARGIN } from './limits.js';
+const { LATE_MARGIN } = require('./limits.js');
 
 /** @typedef {'done' | 'final' | 'redirected' | 'again' | 'again late' | 'unknown'} Verdict */
 
@@ -28,7 +29,7 @@ import { LATE_MARGIN } from './limits.js';
  * @param {boolean} [doubt] an earlier copy is in doubt
  * @returns {Verdict}
  */
-export function judge(error, isWrite, live, unrecognised = false, doubt = false) {
+function judge(error, isWrite, live, unrecognised = false, doubt = false) {
   if (error.number === 300 && error.leader) return 'redirected';
   const undecided = error.number >= 300 && error.number < 500;
   if (undecided || error.applied === null) return 'again';
@@ -46,7 +47,7 @@ const BY_REMAINING_WORK = ['done', 'final', 'again', 'again late', 'unknown'];
  * BY_REMAINING_WORK.
  * @param {Verdict[]} verdicts
  */
-export function judgeAll(verdicts) {
+function judgeAll(verdicts) {
   // If a single operation is redirected to the leader, the batch is simply repeated.
   const ranks = verdicts.map((v) => BY_REMAINING_WORK.indexOf(v === 'redirected' ? 'again' : v));
   return BY_REMAINING_WORK[Math.max(0, ...ranks)];
@@ -59,7 +60,7 @@ export function judgeAll(verdicts) {
  * @param {number} now
  * @param {number} timeoutMs the timeout with which the copy was sent
  */
-export function liveUntil(now, timeoutMs) {
+function liveUntil(now, timeoutMs) {
   return now + timeoutMs + LATE_MARGIN;
 }
 
@@ -69,7 +70,7 @@ export function liveUntil(now, timeoutMs) {
  * @param {number} timeoutMs
  * @param {number} left the time until the call's deadline
  */
-export function copyTimeout(timeoutMs, left) {
+function copyTimeout(timeoutMs, left) {
   return Math.max(1, Math.min(timeoutMs, Math.floor((left * 7) / 8)));
 }
 
@@ -78,7 +79,9 @@ export function copyTimeout(timeoutMs, left) {
  * @param {number} attempts
  * @param {{ min: number, max: number }} span
  */
-export function backoff(attempts, { min, max }) {
+function backoff(attempts, { min, max }) {
   const wait = Math.min(max, min * 2 ** Math.min(attempts, 16));
   return (wait * (1 + Math.random())) / 2;
 }
+
+module.exports = { backoff, copyTimeout, judge, judgeAll, liveUntil };

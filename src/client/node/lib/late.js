@@ -2,10 +2,11 @@
 // class remembers the request ids of calls that ended while a copy was live. If a program repeats such a call
 // and the cluster refuses it, an old copy may still succeed afterwards. So the refusal is not final until the
 // old copies have ceased to be live.
+'use strict';
 
-import { LATE_IDS } from './limits.js';
+const { LATE_IDS } = require('./limits.js');
 
-export class LateCopies {
+class LateCopies {
   /** @type {Map<string, number>} For each request id, the time when its copies cease to be live. */
   #until = new Map();
   // When the map is full, its oldest ids are dropped. This is the latest of their times. It applies to every
@@ -39,3 +40,5 @@ export class LateCopies {
     return Math.max(this.#dropped, ...ids.map((id) => this.#until.get(id) ?? 0));
   }
 }
+
+module.exports = { LateCopies };

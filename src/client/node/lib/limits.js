@@ -1,54 +1,55 @@
 // All limits of this client. Some are limits of the protocol (see the manual). The others are the
 // same as in libquorder, the C client (src/client/README.md). A copy is one transmission of a request. Times
 // are in milliseconds.
+'use strict';
 
-export const MESSAGE_BYTES = 1_048_576;
-export const OPERATIONS = 1_024;
-export const IDS = 256;
+exports.MESSAGE_BYTES = 1_048_576;
+exports.OPERATIONS = 1_024;
+exports.IDS = 256;
 // The depth of nested lists and maps in a request. Attributes may have a depth of only 16, but the client
 // leaves that check to the node, whose error names the attribute.
-export const NESTING = 32;
-export const TIMEOUT = 60_000; // The longest time for one copy of a request.
-export const FEEDS = 64;
-export const CREDIT = 100_000;
+exports.NESTING = 32;
+exports.TIMEOUT = 60_000; // The longest time for one copy of a request.
+exports.FEEDS = 64;
+exports.CREDIT = 100_000;
 
-export const NODES = 16; // Configured endpoints, plus addresses that the client has learned from nodes.
-export const CALLS = 65_536;
-export const CALL_BYTES = 64 * 1_048_576; // Encoded requests of all calls in progress.
+exports.NODES = 16; // Configured endpoints, plus addresses that the client has learned from nodes.
+exports.CALLS = 65_536;
+exports.CALL_BYTES = 64 * 1_048_576; // Encoded requests of all calls in progress.
 // The protocol allows 1,024 pending requests on a connection; up to 130 are reserved for feeds and hello.
-export const CONNECTION_CALLS = 894;
-export const UNSENT_BYTES = 4 * 1_048_576; // Bytes that one socket has not accepted yet.
-export const DEADLINE = 24 * 3_600_000; // The longest time for one call.
-export const LATE_IDS = 1_024; // Request ids that are remembered after an unknown outcome (late.js).
-export const REDIRECTS = 2; // Consecutive redirects that are followed without a pause.
+exports.CONNECTION_CALLS = 894;
+exports.UNSENT_BYTES = 4 * 1_048_576; // Bytes that one socket has not accepted yet.
+exports.DEADLINE = 24 * 3_600_000; // The longest time for one call.
+exports.LATE_IDS = 1_024; // Request ids that are remembered after an unknown outcome (late.js).
+exports.REDIRECTS = 2; // Consecutive redirects that are followed without a pause.
 
-export const TICK = 100; // How often the connections are checked.
-export const LATE_MARGIN = 100; // Added to a lost copy's timeout, because clocks differ in speed.
+exports.TICK = 100; // How often the connections are checked.
+exports.LATE_MARGIN = 100; // Added to a lost copy's timeout, because clocks differ in speed.
 // A node counts as stuck if it still has not answered a copy this long after the copy's timeout.
-export const ANSWER_GRACE = 1_000;
-export const HELLO_BUSY = 500; // The interval between hellos to a node while there are calls or feeds.
-export const HELLO_IDLE = 10_000; // The interval while there are no calls or feeds.
-export const SILENCE = 3_000; // A node that sends nothing for this time after a hello counts as lost.
-export const DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows that another node leads.
+exports.ANSWER_GRACE = 1_000;
+exports.HELLO_BUSY = 500; // The interval between hellos to a node while there are calls or feeds.
+exports.HELLO_IDLE = 10_000; // The interval while there are no calls or feeds.
+exports.SILENCE = 3_000; // A node that sends nothing for this time after a hello counts as lost.
+exports.DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows that another node leads.
 // A node counts as cut off from the other members if it has known no leader for this time, although the
 // client is connected to the leader.
-export const ALONE = 3_000;
+exports.ALONE = 3_000;
 // After a node has failed to act as the leader, the client does not accept it as the leader for this time.
-export const SUSPECT = 1_000;
-export const CLUSTER_ID_WAIT = 250; // An endpoint that hangs delays the first request by this time.
-export const LEADERLESS = 2_000; // A missing leader is logged after this time. Most elections take less.
+exports.SUSPECT = 1_000;
+exports.CLUSTER_ID_WAIT = 250; // An endpoint that hangs delays the first request by this time.
+exports.LEADERLESS = 2_000; // A missing leader is logged after this time. Most elections take less.
 // A feed that has received no message for this time has failed. Nodes send one at least every 10 seconds.
-export const FEED_SILENCE = 30_000;
-export const RETRY = { min: 20, max: 1_000 }; // A call's back-off. It doubles each time, with jitter.
-export const RETRY_AFTER = 10_000; // The longest pause that a node can request.
-export const RECONNECT = { min: 50, max: 2_000 }; // Back-off of a connection.
+exports.FEED_SILENCE = 30_000;
+exports.RETRY = { min: 20, max: 1_000 }; // A call's back-off. It doubles each time, with jitter.
+exports.RETRY_AFTER = 10_000; // The longest pause that a node can request.
+exports.RECONNECT = { min: 50, max: 2_000 }; // Back-off of a connection.
 
-export const CONSUMER_WAIT = 5_000; // How long one consumer.take waits on the node if there are no events.
-export const STOPPED_PAUSE = 1_000; // A worker's pause between requests while the consumer is stopped.
+exports.CONSUMER_WAIT = 5_000; // How long one consumer.take waits on the node if there are no events.
+exports.STOPPED_PAUSE = 1_000; // A worker's pause between requests while the consumer is stopped.
 // After handling the events of a lease for this time, a worker reports its results and releases the remaining
 // events. This limits how many handled events are delivered twice if the process dies before it has reported
 // them.
-export const BATCH_TIME = 1_000;
-export const ERROR_BYTES = 256; // The longest error message that is reported for a failed event.
+exports.BATCH_TIME = 1_000;
+exports.ERROR_BYTES = 256; // The longest error message that is reported for a failed event.
 /** The events of a lease, unless the consumer's `concurrency` needs more. */
-export const LEASE_EVENTS = 100;
+exports.LEASE_EVENTS = 100;

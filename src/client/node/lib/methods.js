@@ -1,8 +1,9 @@
 // Decides how Client.call() sends a method of the protocol: to which node, and with which request id.
+'use strict';
 
-import { randomUUID } from 'node:crypto';
-import { BadRequest } from './errors.js';
-import { toParams } from './values.js';
+const { BadRequest } = require('./errors.js');
+const { randomUUID } = require('./system.js');
+const { toParams } = require('./values.js');
 
 // generated: methods read (tests/reference/update)
 const READ = new Set([
@@ -29,7 +30,7 @@ const WITH_REQUEST_ID = new Set([
  * @param {object} given
  * @returns {Record<string, any>}
  */
-export function paramsOf(method, given) {
+function paramsOf(method, given) {
   if (SUBSCRIPTIONS.has(method) || method.startsWith('peer.')) {
     throw new BadRequest(`call() cannot send \`${method}\`; feed() follows events.`, { field: 'method' });
   }
@@ -67,7 +68,7 @@ function addRequestIds(method, params) {
  * @param {string} method
  * @param {Record<string, any>} params
  */
-export function kindOf(method, params) {
+function kindOf(method, params) {
   const isWrite = !READ.has(method) && !LOCAL.has(method) && !params.dry_run;
   return {
     isWrite,
@@ -77,3 +78,5 @@ export function kindOf(method, params) {
     waitMs: Number(params.wait_ms ?? 0),
   };
 }
+
+module.exports = { kindOf, paramsOf };

@@ -1,9 +1,10 @@
 // Manages the connection to one node: connects, sends hello, sends requests, reads answers, and reconnects.
+'use strict';
 
-import { connect } from 'node:net';
-import { backoff } from './judge.js';
-import * as limits from './limits.js';
-import { decodeMessages, encodeNotification, Message } from './values.js';
+const { backoff } = require('./judge.js');
+const limits = require('./limits.js');
+const { monotonic, net, setImmediate } = require('./system.js');
+const { decodeMessages, encodeNotification, Message } = require('./values.js');
 
 /**
  * A request that the node has not answered yet, found by its msgid.
@@ -17,7 +18,7 @@ import { decodeMessages, encodeNotification, Message } from './values.js';
 const MALFORMED = 'the node sent an invalid message';
 
 /** @param {string} address "host:port", IPv6 as "[::1]:7401" */
-export function parseAddress(address) {
+function parseAddress(address) {
   const [, host, port] = /^(\[[^\]]+\]|[^:[\]]+):(\d{1,5})$/.exec(address) ?? [];
   if (!host || Number(port) < 1 || Number(port) > 65_535) return null;
   return { host: host.replace(/^\[|\]$/g, ''), port: Number(port) };
@@ -26,13 +27,13 @@ export function parseAddress(address) {
 /**
  * Returns the message of a socket's error. If all addresses of a name have failed, the error itself has no
  * message, but a list of errors.
- * @param {Error} error
+ * @param {Error & { errors?: Error[] }} error
  */
 function reasonOf(error) {
-  return error instanceof AggregateError ? error.errors.map((one) => one.message).join(', ') : error.message;
+  return error.errors?.map((one) => one.message).join(', ') ?? error.message;
 }
 
-export class Node {
+class Node {
   ready = false; // Connected, and the node has answered hello.
   suspectUntil = 0; // Until this time, the client does not accept this node as the leader.
   /** @type {Map<number, import('./feed.js').Mailbox>} */
@@ -90,17 +91,17 @@ export class Node {
   isAlone() {
     const { leader } = this.cluster;
     const since = this.#aloneSince;
-    return since > 0 && !!leader?.ready && leader !== this && performance.now() - since > limits.ALONE;
+    return since > 0 && !!leader?.ready && leader !== this && monotonic() - since > limits.ALONE;
   }
 
   connect() {
     const to = /** @type {{ host: string, port: number }} */ (parseAddress(this.address));
     // autoSelectFamily makes Node.js try all addresses of the name.
-    const socket = connect({ ...to, noDelay: true, autoSelectFamily: true });
+    const socket = net.connect({ ...to, noDelay: true, autoSelectFamily: true });
     this.#socket = this.#transport = socket;
     this.#slots = new Map();
     this.subscriptions = new Map();
-    this.#connectBy = performance.now() + this.cluster.options.connectTimeoutMs;
+    this.#connectBy = monotonic() + this.cluster.options.connectTimeoutMs;
     this.#bytesRead = 0;
     this.#aloneSince = 0;
     socket.on('error', (error) => {
@@ -143,7 +144,7 @@ export class Node {
     } catch (error) {
       // The error is reported later, because the constructor may still be running, and then the cluster does
       // not know this node yet.
-      process.nextTick(() => this.#loseIf(socket, /** @type {Error} */ (error).message));
+      setImmediate(() => this.#loseIf(socket, /** @type {Error} */ (error).message));
     }
   }
 
@@ -200,7 +201,7 @@ export class Node {
     // All requests of one turn of the event loop are written together.
     if (socket.writableCorked === 0) {
       socket.cork();
-      process.nextTick(() => socket.uncork());
+      setImmediate(() => socket.uncork());
     }
     socket.write(encode(this.#msgid));
   }
@@ -234,7 +235,7 @@ export class Node {
     };
     this.#send((msgid) => call.copy(msgid), slot);
     slot.deadline =
-      performance.now() + call.copyTimeoutMs + (call.frame.waitMs ?? 0) + limits.ANSWER_GRACE;
+      monotonic() + call.copyTimeoutMs + (call.frame.waitMs ?? 0) + limits.ANSWER_GRACE;
   }
 
   /**
@@ -244,7 +245,7 @@ export class Node {
    * @param {() => void} answered
    */
   request(method, params, answered) {
-    const deadline = performance.now() + this.cluster.options.timeoutMs + limits.ANSWER_GRACE;
+    const deadline = monotonic() + this.cluster.options.timeoutMs + limits.ANSWER_GRACE;
     const message = new Message(method, params);
     this.#send((msgid) => message.copy(msgid, this.cluster.options.timeoutMs), {
       deadline,
@@ -267,7 +268,7 @@ export class Node {
     const { options } = this.cluster;
     const message = new Message('hello', { protocol: 1, client: options.name, ...(token && { token }) });
     this.#showsToken = token !== '';
-    this.#askedAt = performance.now();
+    this.#askedAt = monotonic();
     this.#asking = true;
     this.#send((msgid) => message.copy(msgid, options.timeoutMs), {
       deadline: Infinity,
@@ -294,7 +295,7 @@ export class Node {
     const why = this.cluster.greeted(this, hello);
     if (why) return why;
     if (hello.leader) this.#aloneSince = 0;
-    else this.#aloneSince ||= performance.now();
+    else this.#aloneSince ||= monotonic();
     if (!this.ready) {
       this.ready = true;
       this.isUnreachable = false;
@@ -375,7 +376,7 @@ export class Node {
     // unknown either way.
     if (socket !== transport || transport.connecting) socket.destroy();
     else transport.resetAndDestroy();
-    this.#retryAt = performance.now() + backoff(this.failures, limits.RECONNECT);
+    this.#retryAt = monotonic() + backoff(this.failures, limits.RECONNECT);
     this.failures += 1;
     const message = `${this.address}: ${why}.`;
     this.cluster.lost(this, message);
@@ -383,3 +384,5 @@ export class Node {
     for (const slot of this.#slots.values()) slot.lose?.(message);
   }
 }
+
+module.exports = { Node, parseAddress };

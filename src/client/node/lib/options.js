@@ -1,9 +1,10 @@
 // The options of the client and of its methods, with their defaults and limits.
+'use strict';
 
-import { BadRequest } from './errors.js';
-import * as limits from './limits.js';
-import { parseAddress } from './node.js';
-import { Security } from './security.js';
+const { BadRequest } = require('./errors.js');
+const limits = require('./limits.js');
+const { parseAddress } = require('./node.js');
+const { Security } = require('./security.js');
 
 /** @typedef {import('../index.js').ClientOptions} ClientOptions */
 /** @typedef {Required<Omit<ClientOptions, keyof import('./security.js').SecurityOptions>>} OwnSettings */
@@ -75,7 +76,7 @@ const toCamelCase = (key) => key.replace(/_(\w)/g, (_, letter) => letter.toUpper
  * @param {object} options
  * @returns {any} the options that are set, in camelCase
  */
-export function checkOptions(method, options) {
+function checkOptions(method, options) {
   const known = OPTIONS[method] ?? CALL;
   /** @type {Record<string, unknown>} */
   const checked = {};
@@ -96,14 +97,14 @@ export function checkOptions(method, options) {
  * @param {unknown} value
  * @param {number} limit
  */
-export function checkRange(field, value, limit) {
+function checkRange(field, value, limit) {
   if (!Number.isInteger(value) || Number(value) < 1 || Number(value) > limit) {
     throw new BadRequest(`\`${field}\` must be an integer from 1 to ${limit}.`, { field, limit });
   }
 }
 
 /** Checks the option `node` of a call or a feed. @param {string | undefined} node */
-export function checkNode(node) {
+function checkNode(node) {
   if (node !== undefined && !parseAddress(node)) {
     throw new BadRequest('`node` must be "host:port".', { field: 'node' });
   }
@@ -114,7 +115,7 @@ export function checkNode(node) {
  * @param {import('../index.js').ClientOptions} given
  * @returns {Settings}
  */
-export function settingsOf({ name = 'quorder for Node.js', log = warn, cluster, ...options }) {
+function settingsOf({ name = 'quorder for Node.js', log = warn, cluster, ...options }) {
   const { token, tokenFile, caFile, certFile, keyFile, serverName, ...given } = options;
   const texts = { token, tokenFile, caFile, certFile, keyFile, serverName };
   for (const [key, value] of Object.entries(given)) {
@@ -157,7 +158,7 @@ function warn(message, level) {
  * file.
  * @param {string | readonly string[] | null | undefined} endpoints
  */
-export function addressesOf(endpoints) {
+function addressesOf(endpoints) {
   const split = (/** @type {string} */ text) => text.split(/[,\s]+/).filter(Boolean);
   const configured = split(process.env.QUORDER_ENDPOINTS ?? '');
   const given = endpoints ?? (configured.length > 0 ? configured : '127.0.0.1:7401');
@@ -169,3 +170,5 @@ export function addressesOf(endpoints) {
   }
   return addresses;
 }
+
+module.exports = { addressesOf, checkNode, checkOptions, checkRange, settingsOf };

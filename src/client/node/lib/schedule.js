@@ -1,6 +1,8 @@
 // Decides which events of a lease a worker may handle now. Each waits for the previous event of its order.
+'use strict';
 
-import { BATCH_TIME } from './limits.js';
+const { BATCH_TIME } = require('./limits.js');
+const { monotonic } = require('./system.js');
 
 /**
  * @typedef {import('../index.js').ConsumerEvent} Event
@@ -12,11 +14,11 @@ import { BATCH_TIME } from './limits.js';
  * @property {Step} [next] the next event of its order in the lease
  */
 
-export class Schedule {
+class Schedule {
   /** @type {Step[]} */
   #steps = [];
   #begun = -1; // The highest index that has begun.
-  #end = performance.now() + BATCH_TIME;
+  #end = monotonic() + BATCH_TIME;
 
   /** @param {Event[]} events */
   constructor(events) {
@@ -38,7 +40,7 @@ export class Schedule {
    */
   begin() {
     const index = this.#steps.findIndex(({ state }) => state === 'ready');
-    const isLate = this.#begun >= 0 && index > this.#begun && performance.now() >= this.#end;
+    const isLate = this.#begun >= 0 && index > this.#begun && monotonic() >= this.#end;
     if (index < 0 || isLate) return undefined;
     this.#begun = Math.max(this.#begun, index);
     this.#steps[index].state = 'running';
@@ -62,3 +64,5 @@ export class Schedule {
     return index < 0 ? this.#steps : this.#steps.slice(0, index);
   }
 }
+
+module.exports = { Schedule };

@@ -1,7 +1,7 @@
 // Identifies the program to the nodes, and verifies the nodes: tokens and TLS.
+'use strict';
 
-import { readFileSync } from 'node:fs';
-import { checkServerIdentity, connect } from 'node:tls';
+const { readFileSync, tls } = require('./system.js');
 
 /**
  * @typedef {object} SecurityOptions
@@ -14,7 +14,7 @@ import { checkServerIdentity, connect } from 'node:tls';
  */
 
 /** Holds the options for tokens and TLS. Files are read for each connection, so changes need no restart. */
-export class Security {
+class Security {
   #token;
   #tokenFile;
   #caFile;
@@ -71,7 +71,7 @@ export class Security {
    */
   secure(socket, host) {
     const expected = this.#serverName || host;
-    return connect({
+    return tls.connect({
       socket,
       ca: readFileSync(this.#caFile),
       // The file need not have the root, as in curl. Needs Node.js 20.18 or 22.9; the types of 18 lack it.
@@ -79,7 +79,9 @@ export class Security {
       cert: this.#certFile ? readFileSync(this.#certFile) : undefined,
       key: this.#keyFile ? readFileSync(this.#keyFile) : undefined,
       minVersion: 'TLSv1.3',
-      checkServerIdentity: (_, certificate) => checkServerIdentity(expected, certificate),
+      checkServerIdentity: (_, certificate) => tls.checkServerIdentity(expected, certificate),
     });
   }
 }
+
+module.exports = { Security };

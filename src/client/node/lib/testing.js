@@ -1,8 +1,9 @@
 // Starts a node for the tests of a service. testing.d.ts describes the interface.
+'use strict';
 
-import { spawn } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
-import { Client } from './client.js';
+const { Client } = require('./client.js');
+const { clearTimeout, readFileSync, setTimeout, spawn } = require('./system.js');
+const { isDate } = require('./values.js');
 
 /** @typedef {import('../testing.js').TestNode} TestNode */
 /** @typedef {import('../testing.js').NodeOptions} NodeOptions */
@@ -40,7 +41,7 @@ function readAddress(child) {
 /** @param {Client} client @param {string | URL} file */
 async function putFile(client, file) {
   try {
-    await client.putMachine(await readFile(file, 'utf8'));
+    await client.putMachine(readFileSync(file, 'utf8'));
   } catch (error) {
     if (error instanceof Error && error.name === 'InvalidMachine') {
       error.message = `${String(file)}: ${error.message}`;
@@ -53,10 +54,11 @@ async function putFile(client, file) {
  * @param {(string | URL | NodeOptions)[]} parameters
  * @returns {Promise<TestNode>}
  */
-export async function startNode(...parameters) {
+async function startNode(...parameters) {
   const [first] = parameters;
-  const hasOptions = typeof first === 'object' && !(first instanceof URL);
-  const clock = (hasOptions && first.clock) || new Date(Math.floor(Date.now() / 1000) * 1000);
+  const hasOptions = typeof first === 'object' && !('href' in first);
+  // A fake `Date` often starts at 0, which the node rejects.
+  const clock = (hasOptions && first.clock) || new Date(Math.max(1, Math.floor(Date.now() / 1000)) * 1000);
   const files = /** @type {(string | URL)[]} */ (parameters.slice(hasOptions ? 1 : 0));
   const words = ['--dev', '--temporary', '--listen', '127.0.0.1:0', '--clock', clock.toISOString()];
   const child = spawn(process.env.QUORDERD || 'quorderd', [...words, '--log-level', 'warn']);
@@ -78,8 +80,7 @@ export async function startNode(...parameters) {
     return {
       client,
       address,
-      advance: (time) =>
-        control.call('clock.advance', time instanceof Date ? { to: BigInt(time.getTime()) * 1000n } : { byMs: time }),
+      advance: (time) => control.call('clock.advance', isDate(time) ? { to: time } : { byMs: time }),
       now: async () => new Date(Number((await control.call('ping')).at) / 1000),
       fault: async (next) => void (await control.call('test.fault', { next })),
       stop,
@@ -90,3 +91,5 @@ export async function startNode(...parameters) {
     throw error;
   }
 }
+
+module.exports = { startNode };

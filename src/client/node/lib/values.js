@@ -1,13 +1,21 @@
 // Converts JavaScript values to MessagePack and back without loss. Integers beyond 2^53 are BigInt,
 // `undefined` never becomes nil, and values without an exact MessagePack form are rejected.
+'use strict';
 
-import { Decoder, Encoder } from '@msgpack/msgpack';
-import { BadRequest } from './errors.js';
-import { MESSAGE_BYTES, NESTING } from './limits.js';
+const { Decoder, Encoder } = require('@msgpack/msgpack');
+const { BadRequest } = require('./errors.js');
+const { MESSAGE_BYTES, NESTING } = require('./limits.js');
+const { types } = require('./system.js');
 
 // With `useBigInt64` the encoder writes a number beyond 32 bits as a float, so toWire() makes it a BigInt.
 const encoder = new Encoder({ useBigInt64: true });
 const LONE_SURROGATE = /\p{Surrogate}/u; // Half a character; UTF-8 would silently replace it.
+
+// `instanceof` is not enough: Jest runs each test with its own classes, and its fake timers replace `Date`.
+/** @param {unknown} value @returns {value is Date} */
+const isDate = (value) => value instanceof Date || types.isDate(value);
+/** @param {unknown} value @returns {value is Uint8Array} */
+const isBytes = (value) => ArrayBuffer.isView(value);
 
 /**
  * @param {string} field
@@ -71,7 +79,7 @@ function toMicroseconds(time, field) {
  */
 function objectToWire(value, field, depth) {
   if (depth > NESTING) rejectValue(field, 'is nested too deep');
-  if (value instanceof Date) return toMicroseconds(value, field);
+  if (isDate(value)) return toMicroseconds(value, field);
   if (Array.isArray(value)) {
     return Array.from(value, (item, i) => toWire(item, `${field}[${i}]`, depth));
   }
@@ -91,7 +99,7 @@ function objectToWire(value, field, depth) {
 /**
  * A request, encoded once. Its copies (transmissions) differ only in the msgid, the timeout and `wait_ms`.
  */
-export class Message {
+class Message {
   /**
    * @param {string} method
    * @param {object} params with the protocol's names; `undefined` is omitted
@@ -127,7 +135,7 @@ export class Message {
  * @param {string} method
  * @param {object} params
  */
-export function encodeNotification(method, params) {
+function encodeNotification(method, params) {
   return encoder.encode([2, method, [params]]);
 }
 
@@ -155,7 +163,7 @@ const keyDecoder = {
  */
 function decodeStrings(value) {
   if (value === null || typeof value !== 'object') return value;
-  if (value instanceof Uint8Array) return utf8.decode(value);
+  if (isBytes(value)) return utf8.decode(value);
   if (Array.isArray(value)) return value.map(decodeStrings);
   for (const key of Object.keys(value)) value[key] = decodeStrings(value[key]);
   return value;
@@ -166,7 +174,7 @@ function decodeStrings(value) {
  * @param {AsyncIterable<Uint8Array>} stream
  * @returns {AsyncIterable<unknown>}
  */
-export async function* decodeMessages(stream) {
+async function* decodeMessages(stream) {
   const decoder = new Decoder({
     useBigInt64: true,
     rawStrings: true,
@@ -180,7 +188,7 @@ export async function* decodeMessages(stream) {
   for await (const message of decoder.decodeStream(stream)) {
     // The decoder returns strings and binary values alike. Only the key `bytes` of a result can be binary.
     const result = /** @type {any} */ (message)?.[3];
-    const bytes = result?.bytes instanceof Uint8Array ? Buffer.from(result.bytes) : undefined;
+    const bytes = isBytes(result?.bytes) ? Buffer.from(result.bytes) : undefined;
     if (bytes) delete result.bytes;
     const decoded = decodeStrings(message);
     if (bytes) result.bytes = bytes;
@@ -218,12 +226,12 @@ function toCamelCase(key) {
  * @param {boolean} [isNamed] the keys are data (see hasNames()) and are not converted
  * @returns {any}
  */
-export function fromWire(value, isNamed = false) {
+function fromWire(value, isNamed = false) {
   if (typeof value === 'bigint') {
     const number = Number(value);
     return Number.isSafeInteger(number) ? number : value;
   }
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return value;
+  if (value === null || typeof value !== 'object' || isBytes(value)) return value;
   if (Array.isArray(value)) return value.map((item) => fromWire(item, isNamed));
   /** @type {Record<string, unknown>} */
   const made = {};
@@ -243,7 +251,7 @@ const TIMES = new Set(['asOf', 'enteredAfter', 'enteredBefore', 'since']);
  * Converts options in camelCase to parameters of the protocol.
  * @param {object} options
  */
-export function toParams(options) {
+function toParams(options) {
   /** @type {Record<string, unknown>} */
   const params = {};
   for (const [key, value] of Object.entries(options)) {
@@ -253,3 +261,5 @@ export function toParams(options) {
   }
   return params;
 }
+
+module.exports = { decodeMessages, encodeNotification, fromWire, isDate, Message, toParams };

@@ -3,14 +3,7 @@
 // request. That test runs the faulty client like this:
 //     node --import ./test/believing.js test/player.js ...
 
-import { register } from 'node:module';
+import rules from '../lib/judge.js';
 
-const hooks = `
-export async function load(url, context, next) {
-  const loaded = await next(url, context);
-  if (!url.endsWith('/lib/judge.js')) return loaded;
-  const source = String(loaded.source).replace("isWrite && live ? 'again late' : 'final'", "'final'");
-  if (source === String(loaded.source)) throw new Error('judge.js has no such rule');
-  return { ...loaded, source };
-}`;
-register(`data:text/javascript,${encodeURIComponent(hooks)}`);
+const { judge } = rules;
+rules.judge = (error, isWrite, _, ...more) => judge(error, isWrite, false, ...more);

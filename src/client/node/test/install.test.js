@@ -14,6 +14,10 @@ import { Client } from 'quorder';
 import { root, TestCluster } from './cluster.js';
 
 const run = promisify(execFile);
+// Older releases of Node.js cannot require() an ES module, and do not know this option.
+const withoutEsm = ['--no-experimental-require-module'].filter((one) =>
+  process.allowedNodeEnvironmentFlags.has(one),
+);
 const git = ['-c', 'user.name=test', '-c', 'user.email=test@localhost', '-c', 'commit.gpgsign=false'];
 
 /** Copies the package into a new git repository. @param {string} copy */
@@ -58,6 +62,20 @@ async function checkCopiedExamples(project, endpoints) {
   }
 }
 
+/** Checks that the declarations serve both module systems. @param {string} project */
+async function checkTypes(project) {
+  const program = `import { Client, type Order } from 'quorder';
+    import { startNode } from 'quorder/testing';
+    export const order: Promise<Order> = startNode().then(({ client }) => client.get('o-1'));
+    // @ts-expect-error
+    new Client(7401);`;
+  const files = ['required.cts', 'imported.mts'];
+  for (const name of files) await writeFile(join(project, name), program);
+  const modules = join(root, 'src/client/node/node_modules');
+  const options = ['--strict', '--noEmit', '--module', 'node16', '--target', 'es2022', '--skipDefaultLibCheck'];
+  await run(process.execPath, [join(modules, 'typescript/bin/tsc'), ...options, ...files], { cwd: project });
+}
+
 test('npm installs it from a folder and from a git address', async (t) => {
   const cluster = new TestCluster();
   t.after(() => cluster.end());
@@ -85,7 +103,9 @@ test('npm installs it from a folder and from a git address', async (t) => {
       const { stdout } = await run(process.execPath, ['pay.mjs'], { cwd: project });
       assert.equal(stdout, 'paid, at version 2\nis PAID now and accepts cancel, correct, ship\n', time);
     }
+    await run(process.execPath, [...withoutEsm, '-e', 'require("quorder/testing")'], { cwd: project });
   }
+  await checkTypes(join(place, 'copied'));
   await checkCopiedExamples(join(place, 'copied'), cluster.addresses.join());
 });
 

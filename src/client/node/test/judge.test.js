@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { decode } from '@msgpack/msgpack';
 import { Call } from '../lib/call.js';
-import { errorOf } from '../lib/errors.js';
+import { errorOf } from '../lib/explain.js';
 import { backoff, copyTimeout, judge, judgeAll, liveUntil } from '../lib/judge.js';
 import { LateCopies } from '../lib/late.js';
 

@@ -1,15 +1,44 @@
 // `quorder/testing`, as the tests of a service use it.
 
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
+import * as quorder from 'quorder';
 import { startNode } from 'quorder/testing';
 import { root } from './cluster.js';
 
 const ORDER = join(root, 'cluster/machines/order.yaml');
 const QUORDERD = resolve(root, process.env.QUORDER_BUILD ?? 'build/release', 'src/server/quorderd');
+
+const require = createRequire(import.meta.url);
+
+test('import and require get the same classes', () => {
+  for (const [name, value] of Object.entries(require('quorder'))) {
+    assert.equal(/** @type {any} */ (quorder)[name], value, name);
+  }
+  assert.equal(require('quorder/testing').startNode, startNode);
+});
+
+test('a service tests itself with Jest', async (t) => {
+  const cacheDirectory = await mkdtemp(join(tmpdir(), 'quorder-jest-'));
+  t.after(() => rm(cacheDirectory, { recursive: true }));
+  const config = {
+    rootDir: join(root, 'src/client/node/test'),
+    testMatch: ['**/*.jest.cjs'],
+    testTimeout: 60_000,
+    fakeTimers: { enableGlobally: true },
+    cacheDirectory,
+  };
+  const words = [require.resolve('jest/bin/jest'), '--runInBand', '--config', JSON.stringify(config)];
+  const env = { ...process.env, QUORDERD };
+  const { stderr } = await promisify(execFile)(process.execPath, words, { env, timeout: 240_000 });
+  assert.match(stderr, /3 passed/);
+});
 
 test('a node for tests has a clock and faults, and leaves nothing behind', async (t) => {
   const place = await mkdtemp(join(tmpdir(), 'quorder-testing-'));

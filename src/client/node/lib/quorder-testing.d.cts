@@ -1,0 +1,3 @@
+// The types of require('quorder/testing').
+// @ts-ignore See quorder.d.cts.
+export * from '../testing.js';

@@ -74,13 +74,10 @@ def typescript_results(description: Description, methods: list[str]) -> str:
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    def names(kind: str, _: str) -> str:
-        found = " ".join(f"'{one['name']}'," for one in tables["methods"] if one["kind"] == kind)
-        return f"const {kind.upper()} = new Set([\n" + wrapped(found, "  ", "  ") + "]);\n"
-
+    rows = "".join(f"  ['{one['name']}', ['{one['kind']}', '{one['repeat']}']],\n" for one in tables["methods"])
     subscriptions = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
     callable_methods = [one for one in description.methods if one not in subscriptions]
     generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
         NODE / "index.d.ts": {"results": lambda *_: typescript_results(description, callable_methods)},
-        NODE / "lib" / "methods.js": {"methods": names}}
+        NODE / "lib" / "methods.js": {"methods": lambda *_: rows}}
     return {path: blocks.filled(path.read_text(), one) for path, one in generators.items()}

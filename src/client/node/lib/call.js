@@ -20,8 +20,8 @@ const { fromWire, Message } = require('./values.js');
  * @typedef {object} Frame the settings of a call, apart from its method and parameters
  * @property {boolean} isWrite
  * @property {boolean} wantsLeader
- * @property {string[]} [ids] its request ids: one, or those of a batch's operations
- * @property {boolean} [isRecognised] the cluster recognises a repeat, although there are no ids
+ * @property {import('./late.js').ScopedId[]} [ids] its request id; in a batch, one for each operation
+ * @property {boolean} [isIdempotent] a repeat succeeds and changes nothing more, so it needs no id
  * @property {string} [node] "host:port": send to this node only
  * @property {number} timeoutMs for one copy
  * @property {number} deadlineMs for the call
@@ -52,7 +52,7 @@ class Call {
   /**
    * @param {import('./cluster.js').Cluster} cluster
    * @param {string} method
-   * @param {object} params
+   * @param {Record<string, any>} params
    * @param {Frame} frame
    */
   constructor(cluster, method, params, frame) {
@@ -205,7 +205,7 @@ class Call {
     this.#last = Object.assign(last, { node: node.address });
     if (last.applied === null) this.doubt();
     if (last instanceof errors.PositionLost && !this.cluster.knowsEpoch()) return 'again';
-    const unrecognised = this.#doubt && !this.frame.ids?.length && !this.frame.isRecognised;
+    const unrecognised = this.#doubt && !this.frame.ids?.length && !this.frame.isIdempotent;
     const verdict = judge(last, this.frame.isWrite, this.#sentLive, unrecognised, this.#doubt);
     // An earlier answer had receipts for some operations, so this refusal is not the outcome of the batch.
     return verdict === 'final' && this.#isDoneInPart() ? 'again' : verdict;
@@ -269,8 +269,9 @@ class Call {
    * @param {errors.QuorderError['outcome']} outcome
    */
   #describe(error, outcome) {
-    const { ids, isWrite } = this.frame;
-    const requestIds = isWrite ? ids : undefined;
+    const { ids } = this.frame;
+    const all = ids?.length ? ids.map(([, id]) => id) : undefined;
+    const requestIds = this.params.atomic ? all?.slice(0, 1) : all;
     const requestId = requestIds?.length === 1 ? requestIds[0] : undefined;
     return Object.assign(error, { outcome, requestId, requestIds, copies: this.copies });
   }

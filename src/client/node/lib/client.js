@@ -8,7 +8,6 @@ const { follow } = require('./feed.js');
 const limits = require('./limits.js');
 const { kindOf, paramsOf } = require('./methods.js');
 const { addressesOf, checkNode, checkOptions, checkRange, settingsOf } = require('./options.js');
-const { randomUUID } = require('./system.js');
 const { fromWire, toParams } = require('./values.js');
 
 /**
@@ -60,49 +59,26 @@ class Client {
    * @param {string} method
    * @param {object} params
    * @param {import('../index.js').CallOptions} options may also contain parameters of `method`
-   * @param {{ isWrite?: boolean, wantsLeader?: boolean, ids?: string[], isRecognised?: boolean,
-   *   waitMs?: number, accept?: import('./call.js').Frame['accept'] }} [kind]
+   * @param {Pick<import('./call.js').Frame, 'accept'>} [own] further settings, for the client's own use
    * @returns {Promise<any>}
    */
-  async #call(method, params, options, { isWrite = false, wantsLeader = isWrite, ...kind } = {}) {
+  async #call(method, params, options, own) {
     const { timeoutMs, deadlineMs, node, signal, ...more } = checkOptions(method, options);
     const { options: settings } = this.#cluster;
     if (timeoutMs !== undefined) checkRange('timeoutMs', timeoutMs, limits.TIMEOUT);
     if (deadlineMs !== undefined) checkRange('deadlineMs', deadlineMs, limits.DEADLINE);
     checkNode(node);
-    const waitMs = kind.waitMs ?? more.waitMs ?? 0;
+    const all = { ...params, ...toParams(more) };
+    const kind = kindOf(method, all);
     const frame = {
-      isWrite,
-      wantsLeader,
       ...kind,
-      waitMs,
+      ...own,
       node,
       signal,
       timeoutMs: timeoutMs ?? settings.timeoutMs,
-      deadlineMs: deadlineMs ?? settings.deadlineMs + waitMs,
+      deadlineMs: deadlineMs ?? settings.deadlineMs + kind.waitMs,
     };
-    return new Call(this.#cluster, method, { ...params, ...toParams(more) }, frame).run();
-  }
-
-  /**
-   * @param {string} method
-   * @param {object} params
-   * @param {import('../index.js').WriteOptions} given
-   */
-  async #write(method, params, given) {
-    const { requestId: chosen, ...options } = checkOptions(method, given);
-    const requestId = chosen ?? randomUUID();
-    const kind = { isWrite: true, ids: [requestId] };
-    return this.#call(method, { ...params, request_id: requestId }, options, kind);
-  }
-
-  /**
-   * @param {string} method
-   * @param {object} params
-   * @param {import('../index.js').ReadOptions} options
-   */
-  #read(method, params, options) {
-    return this.#call(method, params, options, { wantsLeader: options.consistency !== 'local' });
+    return new Call(this.#cluster, method, all, frame).run();
   }
 
   /**
@@ -111,24 +87,12 @@ class Client {
    * @param {import('../index.js').CallOptions} [options]
    */
   async call(method, given = {}, options = {}) {
-    const params = paramsOf(method, given);
     /** @type {unknown} */
     let last;
     const accept = (/** @type {unknown} */ _, /** @type {unknown} */ answer) => void (last = answer);
-    const kind = { ...kindOf(method, params), accept };
-    const result = await this.#call(method, params, checkOptions('call', options), kind);
+    const result = await this.#call(method, paramsOf(method, given), checkOptions('call', options), { accept });
     // For a result with the key `results`, the call returns only that list, with its errors as objects.
     return Array.isArray(result) ? { ...fromWire(last), results: result } : result;
-  }
-
-  /**
-   * Sends a write that has no request id.
-   * @param {string} method
-   * @param {object} params
-   * @param {import('../index.js').CallOptions} options
-   */
-  #change(method, params, options) {
-    return this.#call(method, params, options, { isWrite: true });
   }
 
   /**
@@ -139,7 +103,7 @@ class Client {
    */
   #listing(method, params, options, items) {
     return new Pages(
-      (more) => this.#read(method, params, { ...options, ...more }),
+      (more) => this.#call(method, params, { ...options, ...more }),
       items,
       ({ cursor }) => (cursor ? { cursor } : null),
     );
@@ -149,12 +113,12 @@ class Client {
 
   /** @type {import('../index.js').Client['create']} */
   create(id, machine, attributes, options = {}) {
-    return this.#write('order.create', { id, machine, attributes }, options);
+    return this.#call('order.create', { id, machine, attributes }, options);
   }
 
   /** @type {import('../index.js').Client['send']} */
   send(id, event, attributes, options = {}) {
-    return this.#write('order.transition', { id, event, attributes }, options);
+    return this.#call('order.transition', { id, event, attributes }, options);
   }
 
   /**
@@ -164,27 +128,17 @@ class Client {
    * @param {import('../index.js').AmendOptions & { dryRun?: boolean }} [options]
    */
   amend(id, reason, attributes, options = {}) {
-    const params = { id, reason, attributes };
-    return options.dryRun
-      ? this.#call('order.amend', params, options, { wantsLeader: true })
-      : this.#write('order.amend', params, options);
+    return this.#call('order.amend', { id, reason, attributes }, options);
   }
 
   /** @type {import('../index.js').Client['batch']} */
-  async batch(operations, { atomic = false, requestId, ...options } = {}) {
-    if (atomic) {
-      const params = { atomic, operations: operations.map(toParams) };
-      return this.#write('order.batch', params, { requestId, ...options });
-    }
-    const named = operations.map(toParams);
-    const ids = named.map((one) => /** @type {string} */ (one.request_id ??= randomUUID()));
-    const params = { atomic, operations: named, request_id: requestId };
-    return this.#call('order.batch', params, options, { isWrite: true, ids });
+  async batch(operations, { atomic = false, ...options } = {}) {
+    return this.#call('order.batch', { atomic, operations: operations.map(toParams) }, options);
   }
 
   /** @type {import('../index.js').Client['get']} */
   get(id, options = {}) {
-    return this.#read('order.get', { id }, options);
+    return this.#call('order.get', { id }, options);
   }
 
   /** @type {import('../index.js').Client['getMany']} */
@@ -192,7 +146,7 @@ class Client {
     const orders = [];
     while (orders.length < ids.length) {
       const some = ids.slice(orders.length, orders.length + limits.IDS);
-      const page = await this.#read('order.get_many', { ids: some }, options);
+      const page = await this.#call('order.get_many', { ids: some }, options);
       orders.push(...page.orders);
     }
     return orders;
@@ -202,7 +156,7 @@ class Client {
   history(id, options = {}) {
     const step = options.descending ? -1 : 1;
     return new Pages(
-      (more) => this.#read('order.history', { id }, { ...options, ...more }),
+      (more) => this.#call('order.history', { id }, { ...options, ...more }),
       'events',
       ({ more, events }) => (more ? { fromVersion: events.at(-1).version + step } : null),
     );
@@ -215,13 +169,12 @@ class Client {
 
   /** @type {import('../index.js').Client['count']} */
   count(machine, options = {}) {
-    return this.#read('order.count', { machine }, options);
+    return this.#call('order.count', { machine }, options);
   }
 
   /** @type {import('../index.js').Client['take']} */
   async take(machine, state, event, attributes, options = {}) {
-    const kind = { isWrite: true };
-    return (await this.#call('order.take', { machine, state, event, attributes }, options, kind)).orders;
+    return (await this.#call('order.take', { machine, state, event, attributes }, options)).orders;
   }
 
   /** @type {import('../index.js').Client['listRefusals']} */
@@ -233,7 +186,7 @@ class Client {
 
   /** @type {import('../index.js').Client['putResource']} */
   putResource(kind, name, capacity, options = {}) {
-    return this.#change('resource.put', { kind, name, capacity }, options);
+    return this.#call('resource.put', { kind, name, capacity }, options);
   }
 
   /** @type {import('../index.js').Client['getResources']} */
@@ -241,7 +194,7 @@ class Client {
     const resources = [];
     while (resources.length < names.length) {
       const some = names.slice(resources.length, resources.length + limits.IDS);
-      const page = await this.#read('resource.get', { kind, names: some }, options);
+      const page = await this.#call('resource.get', { kind, names: some }, options);
       resources.push(...page.resources);
     }
     return resources;
@@ -285,7 +238,7 @@ class Client {
   /** @type {import('../index.js').Client['consume']} */
   async consume(name, handler, options = {}) {
     /** @type {import('./consume.js').Ask} */
-    const ask = (method, params, { signal, ...kind } = {}) => this.#call(method, params, { signal }, kind);
+    const ask = (method, params, { signal, accept } = {}) => this.#call(method, params, { signal }, { accept });
     const { log } = this.#cluster.options;
     const isClosed = () => this.#cluster.isClosed;
     await new Worker(ask, name, handler, checkOptions('consume', options), log, isClosed).run();
@@ -295,20 +248,20 @@ class Client {
 
   /** @type {import('../index.js').Client['putConsumer']} */
   putConsumer(name, options = {}) {
-    return this.#change('consumer.put', { name }, options);
+    return this.#call('consumer.put', { name }, options);
   }
 
   /** @type {import('../index.js').Client['getConsumer']} */
   async getConsumer(name, options = {}) {
-    return (await this.#read('consumer.list', { name }, options)).consumers[0];
+    return (await this.#call('consumer.list', { name }, options)).consumers[0];
   }
 
   /** @type {import('../index.js').Client['listConsumers']} */
   async listConsumers(options = {}) {
-    let page = await this.#read('consumer.list', {}, options);
+    let page = await this.#call('consumer.list', {}, options);
     const { consumers } = page;
     while (page.cursor) {
-      page = await this.#read('consumer.list', { cursor: page.cursor }, options);
+      page = await this.#call('consumer.list', { cursor: page.cursor }, options);
       consumers.push(...page.consumers);
     }
     return consumers;
@@ -321,33 +274,33 @@ class Client {
 
   /** @type {import('../index.js').Client['retryEvents']} */
   async retryEvents(name, seqs, options = {}) {
-    return (await this.#change('consumer.retry', { name, seqs }, options)).count;
+    return (await this.#call('consumer.retry', { name, seqs }, options)).count;
   }
 
   /** @type {import('../index.js').Client['skipEvents']} */
   async skipEvents(name, seqs, options = {}) {
-    return (await this.#change('consumer.skip', { name, seqs }, options)).count;
+    return (await this.#call('consumer.skip', { name, seqs }, options)).count;
   }
 
   /** @type {import('../index.js').Client['resetConsumer']} */
   async resetConsumer(name, fromSeq, options = {}) {
-    const { warnings = [] } = await this.#change('consumer.reset', { name, from_seq: fromSeq }, options);
+    const { warnings = [] } = await this.#call('consumer.reset', { name, from_seq: fromSeq }, options);
     for (const warning of warnings) this.#cluster.options.log(`${name}: ${warning}`, 'warn');
   }
 
   /** @type {import('../index.js').Client['stopConsumer']} */
   async stopConsumer(name, options = {}) {
-    await this.#change('consumer.stop', { name }, options);
+    await this.#call('consumer.stop', { name }, options);
   }
 
   /** @type {import('../index.js').Client['startConsumer']} */
   async startConsumer(name, options = {}) {
-    await this.#change('consumer.start', { name }, options);
+    await this.#call('consumer.start', { name }, options);
   }
 
   /** @type {import('../index.js').Client['removeConsumer']} */
   async removeConsumer(name, options = {}) {
-    await this.#change('consumer.remove', { name }, options);
+    await this.#call('consumer.remove', { name }, options);
   }
 
   // -- Personal data and retention -------------------------------------------------------------------
@@ -358,9 +311,8 @@ class Client {
    */
   async #forget(params, given) {
     const { dryRun, ...options } = checkOptions('order.forget', given);
-    const kind = { isWrite: !dryRun, wantsLeader: true };
     // A cluster below level 6 rejects `dry_run`, even if it is false.
-    return this.#call('order.forget', { ...params, dry_run: dryRun || undefined }, options, kind);
+    return this.#call('order.forget', { ...params, dry_run: dryRun || undefined }, options);
   }
 
   /** @type {import('../index.js').Client['forget']} */
@@ -392,37 +344,34 @@ class Client {
 
   /** @type {import('../index.js').Client['putHold']} */
   async putHold(name, options = {}) {
-    return (await this.#change('keep.hold', { name }, options)).seq;
+    return (await this.#call('keep.hold', { name }, options)).seq;
   }
 
   /** @type {import('../index.js').Client['releaseHold']} */
   async releaseHold(name, options = {}) {
-    await this.#change('keep.release', { name }, options);
+    await this.#call('keep.release', { name }, options);
   }
 
   /** @type {import('../index.js').Client['retention']} */
   retention(options = {}) {
-    return this.#call('keep.status', {}, options, { wantsLeader: true });
+    return this.#call('keep.status', {}, options);
   }
 
   // -- Machines and the cluster ----------------------------------------------------------------------
 
   /** @type {import('../index.js').Client['putMachine']} */
   putMachine(source, options = {}) {
-    // `isRecognised` means that the call can be repeated safely although it has no request id: the cluster
-    // accepts a definition that it already has.
-    const kind = { isWrite: true, isRecognised: true };
-    return this.#call('machine.put', { source: String(source) }, options, kind);
+    return this.#call('machine.put', { source: String(source) }, options);
   }
 
   /** @type {import('../index.js').Client['getMachine']} */
   getMachine(machine, options = {}) {
-    return this.#call('machine.get', { machine }, options, { wantsLeader: true });
+    return this.#call('machine.get', { machine }, options);
   }
 
   /** @type {import('../index.js').Client['listMachines']} */
   async listMachines(options = {}) {
-    return (await this.#call('machine.list', {}, options, { wantsLeader: true })).machines;
+    return (await this.#call('machine.list', {}, options)).machines;
   }
 
   /** @type {import('../index.js').Client['status']} */

@@ -17,9 +17,8 @@ const { toParams } = require('./values.js');
 /**
  * @typedef {import('../index.js').ConsumerEvent} Event
  * @typedef {import('./schedule.js').Step} Step
- * @typedef {(method: string, params: object, kind?: { signal?: AbortSignal, isWrite?: boolean,
- *   wantsLeader?: boolean, ids?: string[], isRecognised?: boolean, waitMs?: number,
- *   accept?: import('./call.js').Frame['accept'] }) => Promise<any>} Ask calls one method
+ * @typedef {Pick<import('./call.js').Frame, 'signal' | 'accept'>} Settings
+ * @typedef {(method: string, params: object, settings?: Settings) => Promise<any>} Ask calls one method
  */
 
 /** @param {unknown} error */
@@ -128,8 +127,8 @@ class Worker {
   }
 
   async #readLeaseTime() {
-    const kind = { wantsLeader: true, signal: this.#options.signal };
-    const { consumers } = await this.#ask('consumer.list', { name: this.#name }, kind);
+    const { signal } = this.#options;
+    const { consumers } = await this.#ask('consumer.list', { name: this.#name }, { signal });
     this.#leaseMs = consumers[0].leaseMs;
     this.#concurrency = consumers[0].concurrency ?? 1;
   }
@@ -142,8 +141,8 @@ class Worker {
     for (let requestId = randomUUID(); ; ) {
       const wait = Math.min(CONSUMER_WAIT, left());
       const params = { name: this.#name, limit, wait_ms: wait, request_id: requestId, actor };
-      const kind = { isWrite: true, ids: [requestId], waitMs: wait, accept: this.#releaseIfAborted };
-      const taken = await this.#ask('consumer.take', params, { ...kind, signal }).catch((error) => {
+      const settings = { signal, accept: this.#releaseIfAborted };
+      const taken = await this.#ask('consumer.take', params, settings).catch((error) => {
         const isOutage = !isRejected(error) && !(error instanceof Closed || error instanceof WrongCluster);
         if (!signal?.aborted && (!isOutage || left() === 0)) throw error;
       });
@@ -168,7 +167,7 @@ class Worker {
   #releaseIfAborted = (_, { lease }) => {
     if (!lease || !this.#options.signal?.aborted) return;
     const params = { name: this.#name, lease, count: 0 };
-    this.#ask('consumer.done', params, { isWrite: true, ids: [lease] }).catch(() => {});
+    this.#ask('consumer.done', params).catch(() => {});
   };
 
   /**
@@ -208,7 +207,7 @@ class Worker {
     const renew = async () => {
       const params = { name: this.#name, lease };
       try {
-        await this.#ask('consumer.renew', params, { isWrite: true, isRecognised: true });
+        await this.#ask('consumer.renew', params);
       } catch (/** @type {any} */ error) {
         // Only not_found means that the lease is lost. After any other error, renewing continues, because
         // the lease stays valid until another worker gets the shard.
@@ -232,7 +231,7 @@ class Worker {
       const { failed, operations, owners } = reportOf(steps);
       const params = { name: this.#name, lease, count: steps.length, failed, operations };
       try {
-        await this.#ask('consumer.done', params, { isWrite: true, ids: [lease] });
+        await this.#ask('consumer.done', params);
         return;
       } catch (/** @type {any} */ error) {
         if (!isRejected(error)) {

@@ -6,6 +6,11 @@
 
 const { LATE_IDS } = require('./limits.js');
 
+/** @typedef {[scope: string, id: string]} ScopedId A request id, and the order or consumer that it belongs to. */
+
+/** No string of the protocol contains U+0000. @param {ScopedId} pair */
+const keyOf = ([scope, id]) => `${scope}\0${id}`;
+
 class LateCopies {
   /** @type {Map<string, number>} For each request id, the time when its copies cease to be live. */
   #until = new Map();
@@ -14,11 +19,11 @@ class LateCopies {
   #dropped = 0;
 
   /**
-   * @param {string[]} ids
+   * @param {ScopedId[]} ids
    * @param {number} until
    */
   remember(ids, until) {
-    for (const id of ids) {
+    for (const id of ids.map(keyOf)) {
       const known = this.#until.get(id) ?? 0; // A concurrent call may have had the same id.
       this.#until.delete(id); // Makes it the newest entry.
       this.#until.set(id, Math.max(known, until));
@@ -33,11 +38,11 @@ class LateCopies {
   /**
    * Returns the time until which a copy with one of these ids may be live. If that time has passed, none is
    * live.
-   * @param {string[]} ids
+   * @param {ScopedId[]} ids
    */
   until(ids) {
     if (ids.length === 0) return 0; // A call without a request id is never a repeat.
-    return Math.max(this.#dropped, ...ids.map((id) => this.#until.get(id) ?? 0));
+    return Math.max(this.#dropped, ...ids.map((id) => this.#until.get(keyOf(id)) ?? 0));
   }
 }
 

@@ -1,28 +1,79 @@
-// Decides how Client.call() sends a method of the protocol: to which node, and with which request id.
+// Decides how the client sends a method of the protocol: to which node, and with which request id.
 'use strict';
 
 const { BadRequest } = require('./errors.js');
 const { randomUUID } = require('./system.js');
 const { toParams } = require('./values.js');
 
-// generated: methods read (tests/reference/update)
-const READ = new Set([
-  'order.get', 'order.get_many', 'order.history', 'order.list', 'order.count', 'order.refusals',
-  'order.forgotten', 'machine.get', 'machine.list', 'resource.get', 'resource.list', 'keep.status',
-  'consumer.list', 'consumer.parked', 'access.list', 'audit.read', 'backup.point',
-]);
+/**
+ * The kind of each method, and how the cluster recognises its repeat (enum wire_repeat in wire/methods.h).
+ * @type {Map<string, ['local' | 'read' | 'write', Repeat]>}
+ * @typedef {'none' | 'order_request' | 'batch_request' | 'consumer_request' | 'lease' | 'idempotent'} Repeat
+ */
+const METHODS = new Map([
+// generated: methods (tools/generator/update)
+  ['hello', ['local', 'none']],
+  ['ping', ['local', 'none']],
+  ['order.create', ['write', 'order_request']],
+  ['order.transition', ['write', 'order_request']],
+  ['order.get', ['read', 'none']],
+  ['order.get_many', ['read', 'none']],
+  ['order.history', ['read', 'none']],
+  ['order.list', ['read', 'none']],
+  ['order.count', ['read', 'none']],
+  ['order.take', ['write', 'none']],
+  ['order.amend', ['write', 'order_request']],
+  ['order.refusals', ['read', 'none']],
+  ['order.forget', ['write', 'none']],
+  ['order.forgotten', ['read', 'none']],
+  ['order.batch', ['write', 'batch_request']],
+  ['feed.read', ['local', 'none']],
+  ['feed.subscribe', ['local', 'none']],
+  ['feed.credit', ['local', 'none']],
+  ['feed.unsubscribe', ['local', 'none']],
+  ['machine.put', ['write', 'idempotent']],
+  ['machine.get', ['read', 'none']],
+  ['machine.list', ['read', 'none']],
+  ['resource.put', ['write', 'none']],
+  ['resource.get', ['read', 'none']],
+  ['resource.list', ['read', 'none']],
+  ['keep.status', ['read', 'none']],
+  ['keep.hold', ['write', 'none']],
+  ['keep.release', ['write', 'none']],
+  ['keep.clean', ['local', 'none']],
+  ['consumer.put', ['write', 'none']],
+  ['consumer.list', ['read', 'none']],
+  ['consumer.take', ['write', 'consumer_request']],
+  ['consumer.renew', ['write', 'idempotent']],
+  ['consumer.done', ['write', 'lease']],
+  ['consumer.parked', ['read', 'none']],
+  ['consumer.retry', ['write', 'none']],
+  ['consumer.skip', ['write', 'none']],
+  ['consumer.reset', ['write', 'none']],
+  ['consumer.stop', ['write', 'none']],
+  ['consumer.start', ['write', 'none']],
+  ['consumer.remove', ['write', 'none']],
+  ['cluster.status', ['local', 'none']],
+  ['cluster.upgrade', ['write', 'none']],
+  ['member.change', ['write', 'none']],
+  ['member.join', ['write', 'none']],
+  ['leader.transfer', ['write', 'none']],
+  ['access.put', ['write', 'none']],
+  ['access.remove', ['write', 'none']],
+  ['access.list', ['read', 'none']],
+  ['access.set', ['write', 'none']],
+  ['audit.read', ['read', 'none']],
+  ['backup.point', ['read', 'none']],
+  ['backup.begin', ['local', 'none']],
+  ['backup.read', ['local', 'none']],
+  ['backup.end', ['local', 'none']],
+  ['backup.log', ['local', 'none']],
+  ['clock.advance', ['write', 'none']],
+  ['test.fault', ['local', 'none']],
 // end
-// generated: methods local (tests/reference/update)
-const LOCAL = new Set([
-  'hello', 'ping', 'feed.read', 'feed.subscribe', 'feed.credit', 'feed.unsubscribe', 'keep.clean',
-  'cluster.status', 'backup.begin', 'backup.read', 'backup.end', 'backup.log', 'test.fault',
 ]);
-// end
 
 const SUBSCRIPTIONS = new Set(['feed.subscribe', 'feed.credit', 'feed.unsubscribe']);
-const WITH_REQUEST_ID = new Set([
-  'order.create', 'order.transition', 'order.amend', 'order.batch', 'consumer.take',
-]);
 
 /**
  * Converts parameters to the protocol's names, also inside the lists whose maps are parameters too.
@@ -47,19 +98,29 @@ function paramsOf(method, given) {
 
 /**
  * Adds the missing request ids of a write to `params`. Returns the ids by which the cluster recognises a
- * repeat.
- * @param {string} method
+ * repeat, each with its scope: the order or the consumer to which it belongs.
+ * @param {Repeat | undefined} repeat undefined if this client does not know the method
  * @param {Record<string, any>} params
- * @returns {string[]}
+ * @returns {import('./late.js').ScopedId[]}
  */
-function addRequestIds(method, params) {
-  if (method === 'order.batch' && !params.atomic) {
-    const operations = /** @type {any[]} */ (Array.isArray(params.operations) ? params.operations : []);
-    return operations.map((one) => (one.request_id ??= randomUUID()));
+function addRequestIds(repeat, params) {
+  const idOf = (/** @type {Record<string, any>} */ request) => (request.request_id ??= randomUUID());
+  switch (repeat) {
+    case 'order_request':
+      return [[params.id, idOf(params)]];
+    case 'batch_request': {
+      const operations = Array.isArray(params.operations) ? params.operations : [];
+      return operations.map((one) => [one.id, idOf(params.atomic ? params : one)]);
+    }
+    case 'consumer_request':
+      return [[params.name, idOf(params)]];
+    case 'lease':
+      return params.lease ? [[params.name, params.lease]] : [];
+    case undefined:
+      return params.request_id ? [[params.id ?? params.name, params.request_id]] : [];
+    default:
+      return [];
   }
-  if (WITH_REQUEST_ID.has(method)) params.request_id ??= randomUUID();
-  const id = method === 'consumer.done' ? params.lease : params.request_id;
-  return id ? [id] : [];
 }
 
 /**
@@ -69,12 +130,13 @@ function addRequestIds(method, params) {
  * @param {Record<string, any>} params
  */
 function kindOf(method, params) {
-  const isWrite = !READ.has(method) && !LOCAL.has(method) && !params.dry_run;
+  const [kind = 'write', repeat] = METHODS.get(method) ?? [];
+  const isWrite = kind === 'write' && !params.dry_run;
   return {
     isWrite,
-    wantsLeader: isWrite || (!LOCAL.has(method) && params.consistency !== 'local'),
-    ids: isWrite ? addRequestIds(method, params) : undefined,
-    isRecognised: method === 'machine.put',
+    wantsLeader: isWrite || (kind !== 'local' && params.consistency !== 'local'),
+    ids: isWrite ? addRequestIds(repeat, params) : [],
+    isIdempotent: repeat === 'idempotent',
     waitMs: Number(params.wait_ms ?? 0),
   };
 }

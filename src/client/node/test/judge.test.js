@@ -84,14 +84,17 @@ test('times are within their limits', () => {
 
 test('late copies are remembered, including dropped ones', () => {
   const late = new LateCopies();
-  late.remember(['a', 'b'], 100);
-  late.remember(['b'], 50);
-  assert.equal(late.until(['b', 'c']), 100);
-  assert.equal(late.until(['c']), 0);
+  /** @returns {import('../lib/late.js').ScopedId[]} */
+  const ids = (/** @type {string[]} */ ...names) => names.map((name) => ['o-1', name]);
+  late.remember(ids('a', 'b'), 100);
+  late.remember(ids('b'), 50);
+  assert.equal(late.until(ids('b', 'c')), 100);
+  assert.equal(late.until(ids('c')), 0);
+  assert.equal(late.until([['o-2', 'a']]), 0, 'an id belongs to its order');
   // Only 1,024 ids are kept, so these push out `a`. From then on, every id counts as live at least until the
   // time that was stored for `a` (100).
-  late.remember(Array.from({ length: 1023 }, (_, i) => `later-${i}`), 200);
-  assert.equal(late.until(['c']), 100, 'any id may be the dropped one');
+  late.remember(ids(...Array.from({ length: 1023 }, (_, i) => `later-${i}`)), 200);
+  assert.equal(late.until(ids('c')), 100, 'any id may be the dropped one');
   assert.equal(late.until([]), 0, 'a call without an id is no repeat');
-  assert.equal(late.until(['later-7']), 200);
+  assert.equal(late.until(ids('later-7')), 200);
 });

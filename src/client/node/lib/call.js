@@ -22,6 +22,7 @@ const { fromWire, Message } = require('./values.js');
  * @property {boolean} wantsLeader
  * @property {import('./late.js').ScopedId[]} [ids] its request id; in a batch, one for each operation
  * @property {boolean} [isIdempotent] a repeat succeeds and changes nothing more, so it needs no id
+ * @property {boolean} [isOwn] a call of a feed or a worker, to which `callsMax` and `bytesMax` do not apply
  * @property {string} [node] "host:port": send to this node only
  * @property {number} timeoutMs for one copy
  * @property {number} deadlineMs for the call

@@ -4,6 +4,7 @@
 const { Call } = require('./call.js');
 const { Cluster } = require('./cluster.js');
 const { Worker } = require('./consume.js');
+const { BadRequest } = require('./errors.js');
 const { follow } = require('./feed.js');
 const limits = require('./limits.js');
 const { kindOf, paramsOf } = require('./methods.js');
@@ -59,7 +60,7 @@ class Client {
    * @param {string} method
    * @param {object} params
    * @param {import('../index.js').CallOptions} options may also contain parameters of `method`
-   * @param {Pick<import('./call.js').Frame, 'accept'>} [own] further settings, for the client's own use
+   * @param {Pick<import('./call.js').Frame, 'accept' | 'isOwn'>} [own] further settings, for the client's own use
    * @returns {Promise<any>}
    */
   async #call(method, params, options, own) {
@@ -238,7 +239,8 @@ class Client {
   /** @type {import('../index.js').Client['consume']} */
   async consume(name, handler, options = {}) {
     /** @type {import('./consume.js').Ask} */
-    const ask = (method, params, { signal, accept } = {}) => this.#call(method, params, { signal }, { accept });
+    const ask = (method, params, { signal, accept } = {}) =>
+      this.#call(method, params, { signal }, { accept, isOwn: true });
     const { log } = this.#cluster.options;
     const isClosed = () => this.#cluster.isClosed;
     await new Worker(ask, name, handler, checkOptions('consume', options), log, isClosed).run();
@@ -322,6 +324,12 @@ class Client {
 
   /** @type {import('../index.js').Client['forgetMatching']} */
   async forgetMatching(machine, match, reason, options = {}) {
+    // As everywhere, `undefined` would be omitted. Here that would erase the data of other persons.
+    const missing = Object.entries(match ?? {}).find(([, value]) => value === undefined);
+    if (missing) {
+      const field = `match.${missing[0]}`;
+      throw new BadRequest(`\`${field}\` is undefined; give it a value, or omit it.`, { field });
+    }
     const params = { machine, match, reason };
     const total = await this.#forget(params, options);
     while (total.cursor) {
@@ -361,7 +369,8 @@ class Client {
 
   /** @type {import('../index.js').Client['putMachine']} */
   putMachine(source, options = {}) {
-    return this.#call('machine.put', { source: String(source) }, options);
+    const text = ArrayBuffer.isView(source) ? Buffer.from(source) : source;
+    return this.#call('machine.put', { source: String(text) }, options);
   }
 
   /** @type {import('../index.js').Client['getMachine']} */

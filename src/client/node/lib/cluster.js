@@ -195,7 +195,10 @@ class Cluster {
     const { callsMax, bytesMax } = this.options;
     if (this.isClosed) throw new Closed('The client is closed.');
     const bytes = this.#bytes + call.message.bytes.length;
-    if (this.#calls.size >= callsMax || (this.#bytes > 0 && bytes > bytesMax)) {
+    const isFull = this.#calls.size >= callsMax || (this.#bytes > 0 && bytes > bytesMax);
+    // During an outage, the program's calls fill the limits. Feeds and workers must outlast that, and each
+    // has only a few calls at a time.
+    if (isFull && !call.frame.isOwn) {
       throw new LocalOverloaded(
         `${this.#calls.size} calls with ${this.#bytes} bytes are in progress; wait for some of them.`,
       );

@@ -8,11 +8,11 @@
 // A handler may return operations on orders. The cluster executes them when it stores the results.
 'use strict';
 
-const { BadRequest, Closed, WrongCluster } = require('./errors.js');
+const { BadRequest, Closed, QuorderError, WrongCluster } = require('./errors.js');
 const { CONSUMER_WAIT, ERROR_BYTES, LEASE_EVENTS, RETRY, STOPPED_PAUSE } = require('./limits.js');
 const { Schedule } = require('./schedule.js');
 const { clearInterval, monotonic, pause, randomUUID, setImmediate, setInterval } = require('./system.js');
-const { toParams } = require('./values.js');
+const { copyOperations } = require('./values.js');
 
 /**
  * @typedef {import('../index.js').ConsumerEvent} Event
@@ -21,9 +21,21 @@ const { toParams } = require('./values.js');
  * @typedef {(method: string, params: object, settings?: Settings) => Promise<any>} Ask calls one method
  */
 
+const OPERATIONS = new Set(['create', 'transition']);
+const NO_LIST = 'the operation that the handler has returned is ignored; return it in an array.';
+
+/** A handler can throw any value, even one that String() rejects. @param {unknown} error */
+function textOf(error) {
+  try {
+    return String(error);
+  } catch {
+    return 'a value that has no text';
+  }
+}
+
 /** @param {unknown} error */
 function describe(error) {
-  const allowed = [...String(error)].filter((one) => one >= ' ' || one === '\n' || one === '\t').join('');
+  const allowed = [...textOf(error)].filter((one) => one >= ' ' || one === '\n' || one === '\t').join('');
   const bytes = Buffer.from(allowed).subarray(0, ERROR_BYTES);
   // `stream` omits an incomplete character at the end.
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes, { stream: true });
@@ -35,6 +47,12 @@ function describe(error) {
  */
 function isRejected(error) {
   return error.outcome === 'refused' || error instanceof BadRequest;
+}
+
+/** Whether a repeat of the request may succeed later. @param {unknown} error */
+function isOutage(error) {
+  const isFinal = error instanceof Closed || error instanceof WrongCluster || isRejected(error);
+  return error instanceof QuorderError && !isFinal;
 }
 
 /**
@@ -95,9 +113,8 @@ class Worker {
   }
 
   async run() {
-    await this.#readLeaseTime().catch((error) => {
-      if (!this.#options.signal?.aborted) throw error;
-    });
+    const end = monotonic() + (this.#options.waitMs ?? Infinity);
+    await this.#outlast(() => this.#readLeaseTime(), end);
     /** @type {Promise<void> | undefined} */
     let reporting;
     /** @type {Error | undefined} */
@@ -138,24 +155,33 @@ class Worker {
     const { limit = Math.max(LEASE_EVENTS, 2 * this.#concurrency), actor, signal } = this.#options;
     const end = monotonic() + waitMs;
     const left = () => Math.max(0, Math.ceil(end - monotonic()));
-    for (let requestId = randomUUID(); ; ) {
-      const wait = Math.min(CONSUMER_WAIT, left());
-      const params = { name: this.#name, limit, wait_ms: wait, request_id: requestId, actor };
+    for (;;) {
+      // A repeat with the same id returns the same lease.
+      const params = { name: this.#name, limit, request_id: randomUUID(), actor };
       const settings = { signal, accept: this.#releaseIfAborted };
-      const taken = await this.#ask('consumer.take', params, settings).catch((error) => {
-        const isOutage = !isRejected(error) && !(error instanceof Closed || error instanceof WrongCluster);
-        if (!signal?.aborted && (!isOutage || left() === 0)) throw error;
-      });
-      if (signal?.aborted && !taken?.lease) return undefined;
-      if (!taken) {
-        // LocalOverloaded is thrown at once, so a repeat without a pause would block the event loop.
-        await pause(RETRY.min);
-        continue; // A repeat with the same id returns the same lease.
-      }
-      if (taken.lease !== null) return taken;
-      if (left() === 0) return undefined;
+      const take = () =>
+        this.#ask('consumer.take', { ...params, wait_ms: Math.min(CONSUMER_WAIT, left()) }, settings);
+      const taken = await this.#outlast(take, end);
+      if (taken?.lease) return taken;
+      if (signal?.aborted || left() === 0) return undefined;
       if (taken.stopped !== null) await pause(Math.min(STOPPED_PAUSE, left()));
-      requestId = randomUUID();
+    }
+  }
+
+  /**
+   * Repeats a call during an outage, until the time `end`. Returns undefined after an abort.
+   * @param {() => Promise<any>} call
+   * @param {number} end
+   */
+  async #outlast(call, end) {
+    for (;;) {
+      try {
+        return await call();
+      } catch (error) {
+        if (this.#options.signal?.aborted) return undefined;
+        if (!isOutage(error) || monotonic() >= end) throw error;
+      }
+      await pause(RETRY.min);
     }
   }
 
@@ -189,14 +215,26 @@ class Worker {
       if (!step) return;
       const { event } = step;
       try {
-        const result = await this.#handler(event);
-        if (Array.isArray(result)) step.operations = result.map(toParams);
+        const result = /** @type {any} */ (await this.#handler(event));
+        if (Array.isArray(result)) step.operations = copyOperations(result);
+        else if (OPERATIONS.has(result?.op)) this.#log(`${this.#name}: ${NO_LIST}`, 'warn');
       } catch (error) {
-        this.#log(`${this.#name}: event ${event.seq} of order ${event.id} failed: ${String(error)}`, 'warn');
+        if (this.#isShutdown(error)) return; // The event has no result, so it is delivered again.
+        this.#log(`${this.#name}: event ${event.seq} of order ${event.id} failed: ${textOf(error)}`, 'warn');
         step.error = describe(error);
       }
       schedule.finish(step);
     }
+  }
+
+  /** Whether a handler has thrown because the worker is stopping. @param {any} error */
+  #isShutdown(error) {
+    const { signal } = this.#options;
+    if (this.#isClosed()) return true;
+    if (!signal?.aborted) return false;
+    return [error, error?.cause].some(
+      (one) => one === signal.reason || one?.name === 'AbortError' || one instanceof Closed,
+    );
   }
 
   /**

@@ -135,7 +135,8 @@ async function prepare(cluster, options) {
   }
   checkNode(node);
   const { timeoutMs } = cluster.options;
-  const frame = { isWrite: false, wantsLeader: false, node, timeoutMs, deadlineMs: Infinity, signal };
+  const kind = { isWrite: false, wantsLeader: false, isOwn: true };
+  const frame = { ...kind, node, timeoutMs, deadlineMs: Infinity, signal };
   const feed = { frame, filter, credit, epoch };
   if (fromSeq !== undefined && fromSeq !== null) {
     return { ...feed, nextSeq: Math.max(1, Number(fromSeq)), first: null };

@@ -131,7 +131,7 @@ function settingsOf({ name = 'quorder for Node.js', log = warn, cluster, ...opti
     given[/** @type {keyof typeof given} */ (key)] ?? otherwise,
   ]);
   const security = new Security(texts);
-  return { name, log, cluster: clusterOf(cluster), security, ...Object.fromEntries(numbers) };
+  return { name, log: guarded(log), cluster: clusterOf(cluster), security, ...Object.fromEntries(numbers) };
 }
 
 /** Returns the id of the expected cluster, or ''. @param {string | undefined} given */
@@ -150,6 +150,21 @@ function clusterOf(given) {
  */
 function warn(message, level) {
   if (level === 'warn') process.emitWarning(message, 'QuorderWarning');
+}
+
+/**
+ * The client logs while it changes its state, so an exception of the program's logger must not interrupt it.
+ * @param {Settings['log']} log
+ * @returns {Settings['log']}
+ */
+function guarded(log) {
+  return (message, level) => {
+    try {
+      log(message, level);
+    } catch {
+      warn(`The option \`log\` has thrown an exception for this message: ${message}`, 'warn');
+    }
+  };
 }
 
 /**

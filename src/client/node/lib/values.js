@@ -10,6 +10,8 @@ const { types } = require('./system.js');
 // With `useBigInt64` the encoder writes a number beyond 32 bits as a float, so toWire() makes it a BigInt.
 const encoder = new Encoder({ useBigInt64: true });
 const LONE_SURROGATE = /\p{Surrogate}/u; // Half a character; UTF-8 would silently replace it.
+const HALF_CHARACTER = 'half of a character; cut strings between characters, or use toWellFormed()';
+const CONVERT = 'convert it to a string, a number, an array or a plain object';
 
 // `instanceof` is not enough: Jest runs each test with its own classes, and its fake timers replace `Date`.
 /** @param {unknown} value @returns {value is Date} */
@@ -38,17 +40,17 @@ function toWire(value, field, depth) {
     case 'boolean':
       return value;
     case 'string':
-      return LONE_SURROGATE.test(value) ? rejectValue(field, 'is not a well-formed string') : value;
+      return LONE_SURROGATE.test(value) ? rejectValue(field, `has ${HALF_CHARACTER}`) : value;
     case 'number':
       if (!Number.isFinite(value)) rejectValue(field, 'must be a finite number');
       return Number.isSafeInteger(value) && Math.abs(value) > 0x7fffffff ? BigInt(value) : value;
     case 'bigint':
-      if (value < -(2n ** 63n) || value >= 2n ** 64n) rejectValue(field, 'has more than 64 bits');
+      if (value < -(2n ** 63n) || value >= 2n ** 64n) rejectValue(field, 'has more than 64 bits; send it as a string');
       return value;
     case 'object':
       return value === null ? null : objectToWire(value, field, depth + 1);
     default:
-      return rejectValue(field, `cannot be ${typeof value}`);
+      return rejectValue(field, `cannot be ${typeof value}; omit it, or use null`);
   }
 }
 
@@ -85,12 +87,16 @@ function objectToWire(value, field, depth) {
   }
   const kind = Object.getPrototypeOf(value);
   if (kind !== null && Object.getPrototypeOf(kind) !== null) {
-    rejectValue(field, `cannot be a ${value.constructor.name}`);
+    rejectValue(field, `cannot be a ${value.constructor?.name || 'derived object'}; ${CONVERT}`);
+  }
+  if (typeof /** @type {any} */ (value).toJSON === 'function') {
+    rejectValue(field, `has a method toJSON(), which the client does not call; ${CONVERT}`);
   }
   /** @type {Record<string, unknown>} */
   const made = {};
   for (const [key, item] of Object.entries(value)) {
     if (item === undefined) continue;
+    if (LONE_SURROGATE.test(key)) rejectValue(field, `has a key with ${HALF_CHARACTER}`);
     setOwn(made, key, toWire(item, field ? `${field}.${key}` : key, depth));
   }
   return made;
@@ -262,4 +268,12 @@ function toParams(options) {
   return params;
 }
 
-module.exports = { decodeMessages, encodeNotification, fromWire, isDate, Message, toParams };
+/**
+ * Converts operations that are sent later. Returns copies, because the program may reuse its objects.
+ * @param {object[]} operations
+ */
+function copyOperations(operations) {
+  return /** @type {object[]} */ (toWire(operations.map(toParams), 'operations', 1));
+}
+
+module.exports = { copyOperations, decodeMessages, encodeNotification, fromWire, isDate, Message, toParams };

@@ -107,6 +107,10 @@ test('values without an exact form are rejected by name', async () => {
     ['attributes.note', { note: 'half a \ud83d' }],
     ['attributes.extra', { extra: new Map([['a', 1]]) }],
     ['attributes.note', { note: () => 'text' }],
+    ['attributes.extra', { extra: { [`${'x'.repeat(60)}\ud83d`]: 1 } }],
+    ['attributes.extra', { extra: Object.defineProperty({ cents: 1 }, 'toJSON', { value: () => '0.01' }) }],
+    ['attributes.extra', { extra: Object.create(Object.create(Object.create(null))) }],
+    ['attributes.many[0]', { many: [Buffer.from('a')] }],
   ];
   const id = await order();
   for (const [field, attributes] of wrong) {

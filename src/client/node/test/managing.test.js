@@ -24,7 +24,7 @@ let q;
 before(async () => {
   await cluster.start();
   q = new Client(cluster.addresses);
-  await q.putMachine(LETTER);
+  await q.putMachine(new TextEncoder().encode(LETTER));
 });
 after(async () => {
   await q.close();
@@ -116,6 +116,27 @@ test('a program manages a consumer', async () => {
   await assert.rejects(q.getConsumer('mail'), NotFound);
 });
 
+test('any value that a handler throws fails its event, but a shutdown does not', async (t) => {
+  const worker = new Client(cluster.addresses, { log: () => {} });
+  t.after(() => worker.close());
+  await q.putConsumer('odd', { retryMs: [3_600_000] });
+  const thrown = [Object.create(null), undefined, Symbol('odd'), ''];
+  for (const i of thrown.keys()) await q.create(`thrown-${i}`, 'letter');
+  const fail = (/** @type {{ id: string }} */ { id }) => {
+    throw thrown[Number(id.at(-1))];
+  };
+  await worker.consume('odd', fail, { waitMs: 0 });
+  await q.create('stopped', 'letter');
+  const stop = new AbortController();
+  const { signal } = stop;
+  await worker.consume('odd', () => (stop.abort(), q.ping({ signal })), { signal });
+  assert.equal((await q.getConsumer('odd')).parked, thrown.length);
+  const handler = t.mock.fn((/** @type {import('quorder').ConsumerEvent} */ event) => event.attempt);
+  await worker.consume('odd', handler, { waitMs: 0 });
+  assert.deepEqual(handler.mock.calls.map((call) => call.result), [1]);
+  await q.removeConsumer('odd');
+});
+
 test('the caller chooses among spellings', async () => {
   await q.putMachine(LETTER.replace('letter', 'card').replace('indexed: true', 'indexed: loose'));
   for (let n = 0; n <= 100; n++) await q.create(`s-${n}`, 'card', { customer_id: n < 100 ? 'eva' : 'e-va' });
@@ -148,6 +169,8 @@ test('forgetting covers all pages', async () => {
   const attributes = { customer_id: 'c-7' };
   await q.batch(ids.map((id) => ({ op: 'create', id, machine: 'letter', attributes })), { atomic: true });
   await q.batch(ended.map((id) => ({ op: 'transition', id, event: 'send' })), { atomic: true });
+  const wider = /** @type {any} */ ({ ...attributes, email: undefined });
+  await assert.rejects(q.forgetMatching('letter', wider, 'a mistake'), { field: 'match.email' });
   const tried = await q.forgetMatching('letter', attributes, 'a test', { dryRun: true });
   assert.deepEqual([tried.forgotten, tried.dryRun], [248, true]);
   assert.equal((await q.forget('f-1', 'request 1', { actor: 'anna' })).forgotten, 1);

@@ -231,14 +231,51 @@ test('consume() throws if an option cannot be sent', async (t) => {
   await assert.rejects(client.consume('mail', () => {}, { limit: NaN }), { field: 'limit' });
 });
 
-test('consume() lets other calls end while the client is at its limit', async (t) => {
-  const lease = { lease: 'l-1', events: [{ seq: 1, id: 'o-1' }] };
-  const { client } = await start(t, consumerWith(lease, lease), { callsMax: 1 });
+test('workers and feeds continue while other calls fill the limit', { timeout: 30_000 }, async (t) => {
+  const consumer = consumerWith({ lease: 'l-1', events: [{ seq: 1, id: 'o-1' }] });
+  /** @type {import('./peer.js').Answer} */
+  const answer = (params, request) => {
+    if (request.method === 'ping') return new Promise(() => {});
+    if (request.method === 'feed.read') return { result: { events: [], next_seq: 7 } };
+    return consumer(params, request);
+  };
+  const { peer, client } = await start(t, answer, { callsMax: 1 });
+  client.ping().catch(() => {});
+  await assert.rejects(client.ping(), { name: 'LocalOverloaded' });
+  await client.consume('mail', () => {}, { waitMs: 0 });
+  assert.ok(peer.requests.some(({ method }) => method === 'consumer.done'));
+  assert.equal((await client.feedBatches().next()).value?.nextSeq, 7);
+});
+
+test('a worker that starts during an outage waits, unless it has a time limit', async (t) => {
+  const consumer = consumerWith({ lease: 'l-1', events: [{ seq: 1, id: 'o-1' }] });
+  let failures = 3;
+  /** @type {import('./peer.js').Answer} */
+  const answer = (params, request) => {
+    // The pause exceeds the deadline, so each of these answers ends its call.
+    const details = { code: 'unavailable', applied: false, retry_after_ms: 10_000 };
+    return failures-- > 0 ? { error: [301, 'There is no leader.', details] } : consumer(params, request);
+  };
+  const { client } = await start(t, answer, { deadlineMs: 9_000 });
+  await assert.rejects(client.consume('mail', () => {}, { waitMs: 0 }), { name: 'Unavailable' });
   const stop = new AbortController();
-  let handled = 0;
-  // The report of the first lease is the one allowed call, so the client rejects the second consumer.take.
-  await client.consume('mail', () => ++handled === 2 && stop.abort(), { signal: stop.signal });
-  assert.equal(handled, 2);
+  await client.consume('mail', () => stop.abort(), { signal: stop.signal });
+});
+
+test('a handler may reuse its objects, and learns of an operation outside an array', async (t) => {
+  const events = [1, 2, 3].map((seq) => ({ seq, id: `o-${seq}` }));
+  const log = t.mock.fn((/** @type {string} */ message) => assert.fail(`a broken logger: ${message}`));
+  const { peer, client } = await start(t, consumerWith({ lease: 'l-1', events }), { log });
+  const operation = { op: 'transition', id: 'total', event: 'count', attributes: { seq: 0 } };
+  const handler = (/** @type {{ seq: number }} */ { seq }) => {
+    operation.attributes.seq = seq;
+    return seq < 3 ? [operation] : operation;
+  };
+  await client.consume('mail', handler, { waitMs: 0 });
+  const { params } = /** @type {Request} */ (peer.requests.find(({ method }) => method === 'consumer.done'));
+  assert.deepEqual(params.operations.map((/** @type {any} */ one) => one.attributes.seq), [1, 2]);
+  assert.deepEqual(params.failed, []);
+  assert.match(log.mock.calls[0].arguments[0], /return it in an array/);
 });
 
 test('an event fails if the operations of its handler cannot be sent', async (t) => {

@@ -2,11 +2,10 @@
 // built-in classes, and fakes clocks. Method: testing.test.js runs this file with fake timers enabled in the
 // configuration, so they are active before the client is loaded. Any use of a fake timer would hang.
 
-const { join } = require('node:path');
 const { runInNewContext } = require('node:vm');
 const { afterEach, expect, jest: mocks, test } = require('@jest/globals');
 
-const ORDER = join(__dirname, '../../../../cluster/machines/order.yaml');
+const ORDER = `${__dirname}/../../../../cluster/machines/order.yaml`;
 const attributes = { customer_id: 'c', total_cents: 1, currency: 'EUR' };
 const RealDate = runInNewContext('Date');
 

@@ -45,6 +45,18 @@ try {
   await awkward.create(client, 'a-1', { ['__proto__']: 'x', 'order-no': 'y' });
   const { attributes } = await awkward.getOrder(client, 'a-1');
   assert.deepEqual([attributes['__proto__'], attributes['order-no'], attributes.toString], ['x', 'y', undefined]);
+
+  const checkout = (expectVersion: number) => client.batch([
+    parcel.createOperation('p-3', { recipient: 'Ida', cents: 1, due: new Date(5) }, { machineVersion: 1 }),
+    parcel.shipOperation('p-3', { tracking: 't-3' }, { expectVersion }),
+    awkward.createOperation('a-2', { ['__proto__']: 'x' }),
+  ], { atomic: true });
+  await assert.rejects(checkout(7), { name: 'VersionConflict', index: 1 });
+  await client.putConsumer('returns', { machines: ['parcel'], enters: ['SENT'] });
+  assert.deepEqual((await checkout(1)).map(({ receipt }) => receipt?.machine), ['parcel', 'parcel', 'awkward']);
+  await client.consume('returns', ({ id }) => [parcel.expireOperation(id, { reason: 'lost' })], { waitMs: 0 });
+  const expired = await parcel.getOrder(client, 'p-3');
+  assert.deepEqual([expired.state, expired.attributes.due], ['EXPIRED', 5000]);
 } finally {
   await node.stop();
 }

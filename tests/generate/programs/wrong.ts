@@ -10,6 +10,12 @@ export function calls(client: Client, order: parcel.Order) {
   parcel.remind(client, 'p-1'); // wrong: only for timeouts
   parcel.note(client, 'p-1', { reason: 'a', tracking: 't-1' }); // wrong: not accepted
   parcel.create(client, 'p-1', { recipient: 'Ida', cents: 1, size: 'HUGE' }); // wrong: not in the enum
+  client.batch([parcel.expireOperation('p-1'), parcel.shipOperation('p-2', { tracking: 't-2' })]);
+  parcel.shipOperation('p-1', {}); // wrong: a missing attribute
+  parcel.createOperation('p-1', { recipient: 'Ida', cents: '1' }); // wrong: another type
+  parcel.remindOperation('p-1'); // wrong: only for timeouts
+  parcel.noteOperation('p-1', {}, { timeoutMs: 1 }); // wrong: an option of the whole batch
+  client.batch([parcel.expire(client, 'p-1')]); // wrong: a call instead of an operation
   if (order.state === 'NEW') order.attributes.recipient.trim();
   if (order.state === 'NEW') order.attributes.tracking.trim(); // wrong: may be absent
   if (order.state === 'EXPIRED') order.attributes.recipient.trim(); // wrong: may be forgotten

@@ -88,7 +88,7 @@ static const char reading[] =
 struct module {
     struct writer *writer;
     const struct model *model;
-    const char **states, **enums, **functions;
+    const char **states, **enums, **functions, **builders;
 };
 
 static void
@@ -167,26 +167,59 @@ emit_attributes_parameter(const struct module *module, const struct model_functi
     return needs_cast;
 }
 
+/* Writes the parameters `id` and `attributes`. Returns the expression for the attributes, or NULL
+ * if the function has none. */
+static const char *
+emit_parameters(const struct module *module, const struct model_function *function)
+{
+    emit(module->writer, "  id: string,\n");
+    if (!function->has_mandatory && !function->has_optional) {
+        return NULL;
+    }
+    return emit_attributes_parameter(module, function) ? "attributes as quorder.Attributes"
+                                                       : "attributes";
+}
+
 static void
-emit_function(const struct module *module, const struct model_function *function, const char *name)
+emit_function(const struct module *module, uint32_t i)
 {
     struct writer *writer = module->writer;
-    const char *attributes = "null";
+    const struct model_function *function = &module->model->functions[i];
     emit(writer, "\n/** %c%s */\n", toupper(function->summary[0]), function->summary + 1);
-    emit(writer, "export function %s(\n  client: quorder.Client,\n  id: string,\n", name);
-    if (function->has_mandatory || function->has_optional) {
-        attributes = emit_attributes_parameter(module, function)
-                         ? "attributes as quorder.Attributes"
-                         : "attributes";
-    }
+    emit(writer, "export function %s(\n  client: quorder.Client,\n", module->functions[i]);
+    const char *attributes = emit_parameters(module, function);
     emit(writer, "  options?: quorder.%sOptions,\n): Promise<quorder.Receipt> {\n",
          function->event == NULL ? "Create" : "Send");
     if (function->event == NULL) {
-        emit(writer, "  return client.create(id, MACHINE, %s, options);\n}\n", attributes);
+        emit(writer, "  return client.create(id, MACHINE");
     } else {
-        emit(writer, "  return client.send(id, '%s', %s, options);\n}\n", function->event,
-             attributes);
+        emit(writer, "  return client.send(id, '%s'", function->event);
     }
+    emit(writer, ", %s, options);\n}\n", attributes != NULL ? attributes : "null");
+}
+
+static void
+emit_builder(const struct module *module, uint32_t i)
+{
+    struct writer *writer = module->writer;
+    const struct model_function *function = &module->model->functions[i];
+    emit(writer, "\n/** Like `%s`, but returns an operation for a batch or a consumer. */\n",
+         module->functions[i]);
+    emit(writer, "export function %s(\n", module->builders[i]);
+    const char *attributes = emit_parameters(module, function);
+    emit(writer,
+         "  options?: Omit<quorder.%sOptions, keyof quorder.CallOptions>,\n"
+         "): quorder.Operation {\n  return { ...options, ",
+         function->event == NULL ? "Create" : "Send");
+    if (function->event == NULL) {
+        emit(writer, "op: 'create', id, machine: MACHINE");
+    } else {
+        emit(writer, "op: 'transition', id, event: '%s'", function->event);
+    }
+    if (attributes != NULL) {
+        emit(writer, ", attributes: %s", attributes);
+    }
+    emit(writer, " };\n}\n");
 }
 
 static void
@@ -226,6 +259,10 @@ emit_module(struct writer *writer, const struct model *model)
     module.states = scope_add_all(&type_scope, pascal, model->state_names, model->states_count);
     module.enums = scope_add_all(&type_scope, pascal, model->enum_names, model->attributes_count);
     module.functions = scope_add_all(&values, camel, model->function_names, model->functions_count);
+    /* These come last, so that an event such as `ship_operation` keeps its name. */
+    const struct name_form builder = {.style = STYLE_CAMEL, .suffix = "Operation"};
+    module.builders =
+        scope_add_all(&values, builder, model->function_names, model->functions_count);
 
     emit_heading(writer, model);
     emit(writer,
@@ -237,7 +274,8 @@ emit_module(struct writer *writer, const struct model *model)
     emit_attribute_types(&module);
     emit_state_types(&module);
     for (uint32_t i = 0; i < model->functions_count; i++) {
-        emit_function(&module, &model->functions[i], module.functions[i]);
+        emit_function(&module, i);
+        emit_builder(&module, i);
     }
     emit(writer, "%s", reading);
     emit_tables(&module);

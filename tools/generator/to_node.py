@@ -74,7 +74,7 @@ def typescript_results(description: Description, methods: list[str]) -> str:
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    rows = "".join(f"  ['{one['name']}', ['{one['kind']}', '{one['repeat']}']],\n" for one in tables["methods"])
+    rows = "".join("  ['{name}', ['{kind}', '{repeat}']],\n".format(**one) for one in tables["methods"])
     subscriptions = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
     callable_methods = [one for one in description.methods if one not in subscriptions]
     generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {

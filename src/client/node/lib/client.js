@@ -91,7 +91,8 @@ class Client {
     /** @type {unknown} */
     let last;
     const accept = (/** @type {unknown} */ _, /** @type {unknown} */ answer) => void (last = answer);
-    const result = await this.#call(method, paramsOf(method, given), checkOptions('call', options), { accept });
+    const params = paramsOf(method, given);
+    const result = await this.#call(method, params, checkOptions('call', options), { accept });
     // For a result with the key `results`, the call returns only that list, with its errors as objects.
     return Array.isArray(result) ? { ...fromWire(last), results: result } : result;
   }

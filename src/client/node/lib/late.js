@@ -6,7 +6,7 @@
 
 const { LATE_IDS } = require('./limits.js');
 
-/** @typedef {[scope: string, id: string]} ScopedId A request id, and the order or consumer that it belongs to. */
+/** @typedef {[scope: string, id: string]} ScopedId A request id, with its order or consumer. */
 
 /** No string of the protocol contains U+0000. @param {ScopedId} pair */
 const keyOf = ([scope, id]) => `${scope}\0${id}`;

@@ -45,8 +45,8 @@ function toWire(value, field, depth) {
       if (!Number.isFinite(value)) rejectValue(field, 'must be a finite number');
       return Number.isSafeInteger(value) && Math.abs(value) > 0x7fffffff ? BigInt(value) : value;
     case 'bigint':
-      if (value < -(2n ** 63n) || value >= 2n ** 64n) rejectValue(field, 'has more than 64 bits; send it as a string');
-      return value;
+      if (value >= -(2n ** 63n) && value < 2n ** 64n) return value;
+      return rejectValue(field, 'has more than 64 bits; send it as a string');
     case 'object':
       return value === null ? null : objectToWire(value, field, depth + 1);
     default:

@@ -176,7 +176,8 @@ class World:
 
         self.core.begin(core.Call(Request("order.batch", {"atomic": False, "operations": operations}),
                                   to=core.LEADER, done=done, copy_timeout=1.0, deadline=deadline,
-                                  is_write=True, request_ids=ids))
+                                  is_write=True, request_ids=ids,
+                                  scoped_ids=[(one["id"], one["request_id"]) for one in operations]))
 
     def disturb(self):
         """Ends a connection, changes the leader, or changes the state of an order as another client would."""

@@ -1,14 +1,21 @@
 #!/usr/bin/python3
 """
 Goal: batch() and consume() of the Python client behave as client.py describes, also with unusual arguments
-and when the program stops a worker.
+and when the program stops a worker. Values keep their meaning, and callbacks cannot block the client.
 Method: call them on a real cluster, or on a simulated node if an answer must be missing.
 """
 
 import asyncio
 import concurrent.futures
+import decimal
+import enum
+import itertools
 import sys
 import threading
+import types
+import uuid
+from datetime import date, datetime, timedelta, timezone
+from unittest import mock
 
 import msgpack
 
@@ -19,6 +26,11 @@ sys.path.insert(0, str(ROOT / "src" / "client" / "python"))
 import quorder  # noqa: E402  pylint: disable=wrong-import-position
 
 HANG_S = 30
+BOX = """{machine: box, version: 1, initial: OPEN, states: {OPEN: {}, DONE: {final: true}},
+attributes: {size: {type: string, indexed: true}, grace: {type: integer, indexed: true}, notes: {type: map}},
+events: {close: {from: OPEN, to: DONE}}}"""
+Size = enum.Enum("Size", {"X_LARGE": "x-large"}, type=str)
+Colour = enum.Enum("Colour", "RED")
 
 
 def in_thread(call, *args):
@@ -61,7 +73,7 @@ async def unanswered_batch(operations):
 
 
 class Library(integration.Test):
-    machines = (integration.TOGGLE,)
+    machines = (integration.TOGGLE, BOX)
     flags = integration.CALM
 
     def setUp(self):
@@ -140,6 +152,87 @@ class Library(integration.Test):
         self.add_consumer("async", events=1)
         with self.assertRaisesRegex(TypeError, "use AsyncClient"):
             self.q.consume("async", asyncio.Queue().put, wait=0)
+
+    def test_values_keep_their_meaning(self):
+        wanted = types.MappingProxyType({"size": Size.X_LARGE, "grace": timedelta(minutes=30)})
+        notes = {Size.X_LARGE: (None, b"a", True, 2**63 - 1, datetime.fromtimestamp(1, timezone.utc))}
+        self.q.create("v-1", "box", wanted, notes=notes)
+        self.q.batch([{"op": "create", "id": "v-2", "machine": "box", "attributes": wanted}], atomic=True)
+        self.assertEqual(self.q.get("v-1").attributes, {
+            "size": "x-large", "grace": 1_800_000_000,
+            "notes": {"x-large": [None, "a", True, 2**63 - 1, 1_000_000]}})
+        self.assertEqual([one.id for one in self.q.orders("box", match=wanted)], ["v-1", "v-2"])
+
+    def test_other_values_are_rejected_with_their_field(self):
+        for value in (Colour.RED, decimal.Decimal("19.99"), uuid.uuid4(), date.today(), datetime.now(), {1},
+                      2**64, float("nan"), "\ud800", b"\xff", {1: 2}):
+            operation = {"op": "create", "id": "v-3", "machine": "box", "attributes": {"notes": [value]}}
+            with self.subTest(value=ascii(value)), self.assertRaisesRegex(
+                    quorder.BadRequest, r"^`operations\[0\].attributes.notes\[0\]` .*; "):
+                self.q.batch([operation])
+        self.assertRaisesRegex(quorder.BadRequest, "`lease_ms` .* timedelta", self.q.put_consumer, "v",
+                               lease_ms=timedelta(seconds=1))
+        circle = []
+        circle.append(circle)
+        self.assertRaisesRegex(quorder.BadRequest, "`match.size` .* itself", self.q.count, "box",
+                               match={"size": circle})
+
+    def test_operations_of_a_handler_are_not_lost(self):
+        self.add_consumer("results", events=4)
+        shared = {"op": "create", "machine": "box"}
+
+        def handle(event):
+            if event.id != "results":
+                return self.q.get(event.id)
+            shared["id"] = f"result-{event.version}"
+            return ([shared], (shared,), shared, (one for one in [shared]))[event.version - 1]
+
+        with self.assertLogs("quorder"):
+            self.q.consume("results", handle, wait=0)
+        self.assertEqual([bool(one) for one in self.q.get_many([f"result-{i}" for i in range(1, 5)])],
+                         [True, True, True, False])
+        [failed] = self.q.failed_events("results")
+        self.assertIn("returned a generator", failed.error)
+
+    def test_a_fatal_error_fails_its_event_but_a_shutdown_does_not(self):
+        async def consume(name, handler):
+            async def handle(event):
+                handler(event)
+
+            async with quorder.AsyncClient(self.cluster.addresses()) as q:
+                await q.consume(name, handle, wait=0)
+
+        workers = (lambda *args: self.q.consume(*args, wait=0), lambda *args: asyncio.run(consume(*args)))
+        errors = ((SystemExit(2), 1), (asyncio.CancelledError(), 1), (BaseException(), 1), (SystemExit(0), 0),
+                  (KeyboardInterrupt(), 0))
+        for number, (work, (error, failures)) in enumerate(itertools.product(workers, errors)):
+            name = f"fatal-{number}"
+            with self.subTest(name=name, error=error), mock.patch("quorder.consume._log"):
+                self.add_consumer(name, events=1)
+                self.assertRaises(type(error), work, name, mock.Mock(side_effect=error))
+                self.assertEqual(len(list(self.q.failed_events(name))), failures)
+                self.assertEqual(self.q.get_consumer(name).leases, [])
+
+    def test_a_callback_may_use_and_close_the_client(self):
+        counted, release = concurrent.futures.Future(), concurrent.futures.Future()
+
+        def callback(_):
+            total = self.q.count("box").total
+            self.q.close()
+            counted.set_result(total)
+
+        async def held(_):
+            await asyncio.wrap_future(release)
+
+        self.q.submit(held).add_done_callback(callback)
+        release.set_result(None)
+        self.assertGreaterEqual(counted.result(HANG_S), 0)
+
+    def test_a_blocking_call_on_the_thread_of_the_client_fails(self):
+        async def nested(_):
+            self.q.close()
+
+        self.assertRaisesRegex(RuntimeError, "use submit", self.q.submit(nested).result, HANG_S)
 
 
 if __name__ == "__main__":

@@ -132,7 +132,7 @@ class Rules(integration.Test):
         self.assertIn("t-10", after)
         with self.assertRaisesRegex(quorder.BadRequest, "2026-12-24 18:00:00 has no time zone"):
             self.q.create("t-11", "trip", due=datetime(2026, 12, 24, 18))
-        with self.assertRaisesRegex(quorder.BadRequest, "can not serialize 'set'"):
+        with self.assertRaisesRegex(quorder.BadRequest, "cannot have the type set"):
             self.q.create("t-11", "trip", due={1})
 
     def test_errors_name_what_does_not_exist_and_the_expected_type(self):

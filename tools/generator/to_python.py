@@ -61,12 +61,9 @@ def python_class(description: Description, name: str) -> str:
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    def names(kind: str, _: str) -> str:
-        found = " ".join(f'"{one["name"]}",' for one in tables["methods"] if one["kind"] == kind)
-        return f"{kind.upper()} = frozenset({{\n" + wrapped(found, "    ", "    ") + "})\n"
-
+    rows = "".join(f'    "{one["name"]}": ("{one["kind"]}", "{one["repeat"]}"),\n' for one in tables["methods"])
     generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
         PYTHON / "records.py": {
             "results": lambda *_: "\n\n".join(python_class(description, name) for name in CLASSES)},
-        PYTHON / "methods.py": {"methods": names}}
+        PYTHON / "methods.py": {"methods": lambda *_: rows}}
     return {path: blocks.filled(path.read_text(), one) for path, one in generators.items()}

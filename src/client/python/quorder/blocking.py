@@ -3,14 +3,17 @@
 import asyncio
 import contextlib
 import inspect
+import logging
 import os
 import queue
 import threading
 from concurrent.futures import Future
-from functools import wraps
+from functools import partial, wraps
 from typing import TYPE_CHECKING, Any, Callable, Coroutine, Generic, Iterator, Optional, Set, Tuple, TypeVar
 
+from . import clock
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Endpoints
+from .consume import is_shutdown
 from .errors import Closed
 from .pages import Pages
 from .records import Event
@@ -21,6 +24,8 @@ if TYPE_CHECKING:
     P = ParamSpec("P")
 
 T = TypeVar("T")
+
+_log = logging.getLogger("quorder")
 
 
 def _blocking(method: "Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any, T]]",
@@ -61,6 +66,33 @@ class Items(Iterator[T], Generic[T]):
         return self._pages.items.popleft()
 
 
+class Submitted(Future[T]):
+    """The future of Client.submit(). An ordinary one would run its callbacks on the event loop."""
+
+    def __init__(self, call: "Future[T]", run_callback: Callable[..., None]) -> None:
+        super().__init__()
+        self._call: "Optional[Future[T]]" = call
+        self._run_callback = run_callback
+        call.add_done_callback(self._complete)
+
+    def _complete(self, call: "Future[T]") -> None:
+        self._call = None  # Breaks a reference cycle.
+        if call.cancelled():
+            super().cancel()
+            self.set_running_or_notify_cancel()
+        elif call.exception() is not None:
+            self.set_exception(call.exception())
+        else:
+            self.set_result(call.result())
+
+    def cancel(self) -> bool:
+        call = self._call
+        return call.cancel() if call else self.cancelled()
+
+    def add_done_callback(self, fn: "Callable[[Future[T]], object]") -> None:
+        super().add_done_callback(partial(self._run_callback, fn))
+
+
 class Handoff:
     """Runs the handler of Client.consume() on the thread that called it, so that the handler may block and
     use the client. Meanwhile the event loop renews this worker's lease on the events, so that no other worker
@@ -71,6 +103,7 @@ class Handoff:
         self._awaited = awaited
         # Each item is an event and the future for its result. None means that consume() has ended.
         self._events: "queue.SimpleQueue[Optional[Tuple[Event, asyncio.Future[Any]]]]" = queue.SimpleQueue()
+        self.fatal: Optional[BaseException] = None  # The handler's last error that is no Exception.
 
     async def handle(self, event: Event) -> Any:
         """Called on the event loop: passes an event to run(), and waits for the result of the handler."""
@@ -84,28 +117,36 @@ class Handoff:
         """Awaits `consuming`, and then makes run() return."""
         try:
             await consuming
+        except BaseException as error:  # pylint: disable=broad-exception-caught
+            if self.fatal is None or isinstance(error, Exception):
+                raise  # Otherwise Client.consume() raises it; here, SystemExit would end the event loop.
         finally:
             self._events.put(None)
 
     def run(self) -> None:
         """Calls the handler for each event that handle() passes in, until consume() has ended."""
         for event, future in iter(self._events.get, None):
-            result, error = None, None
+            result = None
+            error: Optional[BaseException] = None
             try:
                 result = self._handler(event)
             except Exception as raised:  # pylint: disable=broad-exception-caught
                 error = raised
+            except BaseException as raised:  # pylint: disable=broad-exception-caught
+                if is_shutdown(raised):
+                    raise
+                error = self.fatal = raised
             with contextlib.suppress(RuntimeError):  # The client and its event loop have been closed.
                 future.get_loop().call_soon_threadsafe(self._complete, future, result, error)
             del event, future, error  # Avoids a reference cycle: the error's traceback refers to this frame.
 
     @staticmethod
-    def _complete(future: "asyncio.Future[Any]", result: Any, error: Optional[Exception]) -> None:
+    def _complete(future: "asyncio.Future[Any]", result: Any, error: Optional[BaseException]) -> None:
         if future.done():
             return  # Cancelled.
         if isinstance(error, StopIteration):  # A future does not accept this exception.
             error = RuntimeError("the handler raised StopIteration")
-        if error:
+        if error is not None:
             future.set_exception(error)
         else:
             future.set_result(result)
@@ -131,8 +172,14 @@ class Client:
         # The results that workers await from their handlers. Only the event loop uses this set.
         self._awaited: "Set[asyncio.Future[Any]]" = set()
         self._loop = asyncio.new_event_loop()
+        setattr(self._loop, "time", clock.now)  # Another thread may freeze the usual clock at any moment.
         self._thread = threading.Thread(target=self._loop.run_forever, name="quorder", daemon=True)
         self._thread.start()
+        # The callbacks of submit()'s futures that are due. None ends their thread.
+        self._callbacks: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
+        self._callback_thread = threading.Thread(target=self._run_callbacks, name="quorder-callbacks",
+                                                 daemon=True)
+        self._callback_thread.start()
 
     def __enter__(self) -> "Client":
         return self
@@ -144,6 +191,7 @@ class Client:
         """Closes all connections. Calls in progress end with an error that shows their outcome."""
         if self._is_forked():
             return
+        self._check_thread()
         with self._lock:
             if self._is_closed:
                 return
@@ -152,6 +200,9 @@ class Client:
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join()
         self._loop.close()
+        self._callbacks.put(None)
+        if threading.current_thread() is not self._callback_thread:
+            self._callback_thread.join()
 
     async def _end(self) -> None:
         await self.client.close()
@@ -163,8 +214,27 @@ class Client:
     def submit(self, method: "Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any, T]]", /,
                *args: "P.args", **options: "P.kwargs") -> "Future[T]":
         """Starts a call without waiting for it: `q.submit(AsyncClient.send, "o-1", "pay").result()`. This
-        way, one thread can have many calls in progress."""
-        return self._start(method(self.client, *args, **options))
+        way, one thread can have many calls in progress. Do not change the arguments until the call has ended.
+        The callbacks of all futures run one at a time on a separate thread, and may use the client."""
+        return Submitted(self._start(method(self.client, *args, **options)), self._run_callback)
+
+    def _run_callback(self, callback: Callable[[Any], object], future: "Future[Any]") -> None:
+        if threading.current_thread() is self._thread:
+            self._callbacks.put(partial(callback, future))
+        else:
+            callback(future)
+
+    def _run_callbacks(self) -> None:
+        for callback in iter(self._callbacks.get, None):
+            try:
+                callback()
+            except BaseException:  # pylint: disable=broad-exception-caught
+                _log.exception("A callback of submit() has failed.")
+
+    def _check_thread(self) -> None:
+        if threading.current_thread() is self._thread:
+            raise RuntimeError("a blocking call on the client's own thread, for example in a log handler, "
+                               "would never end; use submit()")
 
     def _is_forked(self) -> bool:
         """Whether the client was created in a parent process, before os.fork(). The client is unusable in
@@ -183,6 +253,7 @@ class Client:
 
     def wait(self, call: Coroutine[Any, Any, T]) -> T:
         """Runs a coroutine of `self.client` on the event loop, waits for it, and returns its result."""
+        self._check_thread()
         future = self._start(call)
         try:
             return future.result()
@@ -207,6 +278,8 @@ class Client:
             if future.cancel():  # The program was interrupted. Cancelling releases the unhandled events.
                 handoff.drain()
             raise
+        if handoff.fatal is not None:
+            raise handoff.fatal
 
     create = _blocking(AsyncClient.create)
     send = _blocking(AsyncClient.send)

@@ -13,11 +13,12 @@ from .connections import Connections, host_and_port
 from .consume import Handler, Worker
 from .core import ANY, LEADER, Call
 from .errors import Closed, InvalidAttribute, QuorderError
-from .methods import LOCAL, add_request_ids, check_call, has_effect, new_request_id, with_request_ids
+from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
 from .pages import Feed, History, Listing, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, Retention, Status)
 from .security import Security
+from .values import plain
 from .wire import Request
 
 _log = logging.getLogger("quorder")
@@ -163,28 +164,36 @@ class AsyncClient:
         if self._connections and self._process == os.getpid():
             self._connections.close()
 
-    async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
-                    timeout: Optional[float] = None, request_ids: Sequence[str] = (),
-                    is_write: bool = False, is_recognised: bool = False) -> Any:
-        """Sends a request and repeats it until the outcome is known or the call times out."""
+    def _connected(self) -> Connections:
         if self._is_closed:
             raise Closed("The client is closed.")
         if self._connections is None:
             self._connections, self._process = self._connect(), os.getpid()
         if self._process != os.getpid():
             raise Closed("The client was used before os.fork(); create a new one in this process.")
-        connections = self._connections
+        return self._connections
+
+    async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
+                    timeout: Optional[float] = None, is_limited: bool = True) -> Any:
+        """Sends a request and repeats it until the outcome is known or the call times out."""
+        connections = self._connected()
+        params = {key: one for key, one in params.items() if one is not None}
+        kind, repeat = METHODS.get(method, UNKNOWN)
+        is_write = kind == "write" and not params.get("dry_run")
+        ids = add_request_ids(repeat, params) if is_write else []
+        check_call(method, params)
+        params = plain(params)
         core, future = connections.core, connections.loop.create_future()
         connections.wake()
-        wait = (params.get("wait_ms") or 0) / 1000
-        to = to or (ANY if params.get("consistency") == "local" else LEADER)
-        call = Call(Request(method, {key: one for key, one in params.items() if one is not None}),
-                    to=to, done=partial(_complete_future, future), copy_timeout=self._copy_timeout, wait=wait,
+        wait = params.get("wait_ms", 0) / 1000
+        call = Call(Request(method, params),
+                    to=to or (ANY if kind == "local" or params.get("consistency") == "local" else LEADER),
+                    done=partial(_complete_future, future), copy_timeout=self._copy_timeout, wait=wait,
                     deadline=core.now + wait + (self._timeout if timeout is None else timeout),
-                    is_write=is_write, request_ids=request_ids,
+                    is_write=is_write, request_ids=ids, scoped_ids=scoped_ids(repeat, params) if ids else (),
                     request_id=params.get("request_id", params.get("lease")),
-                    is_recognised=is_recognised)
-        core.begin(call)
+                    is_recognised=repeat == "idempotent")
+        core.begin(call, is_limited)
         try:
             return await future
         finally:
@@ -195,9 +204,8 @@ class AsyncClient:
     async def _write(self, method: str, timeout: Optional[float], attributes: Attributes,
                      more: Mapping[str, Any], **params: Any) -> Receipt:
         params["attributes"] = {**(attributes or {}), **more} or None
-        params["request_id"] = params["request_id"] or new_request_id()
-        return Receipt(await self._call(method, params, timeout=timeout, is_write=True,
-                                        request_ids=[params["request_id"]]))
+        params["request_id"] = params["request_id"] or None
+        return Receipt(await self._call(method, params, timeout=timeout))
 
     async def call(self, method: str, params: Optional[Mapping[str, Any]] = None, /, *,
                    node: Optional[str] = None, timeout: Optional[float] = None) -> Record:
@@ -208,15 +216,9 @@ class AsyncClient:
 
         In the `results` of a batch, each `error` is a QuorderError. For subscriptions, use feed().
         """
-        sent = {key: one for key, one in (params or {}).items() if one is not None}
-        is_write = has_effect(method, sent)
-        ids = add_request_ids(method, sent) if is_write else []
-        check_call(method, sent)
         if node is not None:
             host_and_port(node)
-        to = node or (ANY if method in LOCAL else None)
-        result = await self._call(method, sent, to=to, timeout=timeout, is_write=is_write, request_ids=ids,
-                                  is_recognised=method == "machine.put")
+        result = await self._call(method, dict(params or {}), to=node, timeout=timeout)
         if isinstance(result, list):  # The core has judged each operation of a batch that is not atomic.
             return Record(results=[{"error" if isinstance(one, QuorderError) else "receipt": one}
                                    for one in result])
@@ -278,14 +280,9 @@ class AsyncClient:
         the parameters of order.create or order.transition. An atomic batch returns all receipts,
         or raises the error of the first operation that failed, with its `index`. Without `atomic`,
         the operations are independent, and the returned list has the receipt or the error of each."""
-        if atomic:
-            ids = [request_id or new_request_id()]
-        else:
-            operations = with_request_ids(operations)
-            ids = [one["request_id"] for one in operations]
         params = {"atomic": atomic, "operations": operations, "trace": trace,
-                  "request_id": ids[0] if atomic else request_id}
-        done = await self._call("order.batch", params, timeout=timeout, is_write=True, request_ids=ids)
+                  "request_id": request_id or None}
+        done = await self._call("order.batch", params, timeout=timeout)
         return [Receipt(one["receipt"]) for one in done["results"]] if atomic else list(done)
 
     @_explains_options
@@ -305,7 +302,7 @@ class AsyncClient:
         params = {"machine": machine, "state": state, "event": event, "match": match, "actor": actor,
                   "attributes": {**(attributes or {}), **more} or None, "limit": limit,
                   "wait_ms": round(wait * 1000) or None}
-        taken = await self._call("order.take", params, timeout=timeout, is_write=True)
+        taken = await self._call("order.take", params, timeout=timeout)
         return [Order(one) for one in taken["orders"]]
 
     async def consume(self, name: str, handler: Handler, /, *, wait: Optional[float] = None,
@@ -321,17 +318,18 @@ class AsyncClient:
         handled at the same time: by different workers, and by this one up to the consumer's `concurrency`,
         or up to `max_concurrency` if that is lower.
 
+        After a BaseException that is no Exception, the event has failed too, and consume() raises it. A
+        cancellation, KeyboardInterrupt and sys.exit(0) end consume() without a failure.
+
         `limit` is the maximum number of events that the worker gets at a time (default: 100, or twice
         the concurrency). `actor` identifies the worker to the cluster's operators.
         """
-        await Worker(self._call, name, handler, wait=wait, limit=limit, actor=actor,
-                     max_concurrency=max_concurrency, new_id=new_request_id,
-                     is_closed=lambda: self._is_closed).run()
+        await Worker(partial(self._call, is_limited=False), name, handler, wait=wait, limit=limit,
+                     actor=actor, max_concurrency=max_concurrency, is_closed=lambda: self._is_closed).run()
 
     async def put_machine(self, source: str, *, timeout: Optional[float] = None) -> Machine:
         """Stores a definition in YAML. Storing the same definition again changes nothing."""
-        return Machine(await self._call("machine.put", {"source": source}, timeout=timeout, is_write=True,
-                                        is_recognised=True))
+        return Machine(await self._call("machine.put", {"source": source}, timeout=timeout))
 
     async def put_resource(self, kind: str, name: str, capacity: int, /, *,
                            expect_capacity: Optional[int] = None,
@@ -339,7 +337,7 @@ class AsyncClient:
         """Sets the capacity of a resource. The name `*` stands for all resources of the kind that have no
         capacity of their own. Returns `capacity` and `held`."""
         params = {"kind": kind, "name": name, "capacity": capacity, "expect_capacity": expect_capacity}
-        return Record(await self._call("resource.put", params, timeout=timeout, is_write=True))
+        return Record(await self._call("resource.put", params, timeout=timeout))
 
     # -- Reads -------------------------------------------------------------------------------------
 
@@ -428,7 +426,7 @@ class AsyncClient:
         your results. After a restart, pass them as `from_seq` and `epoch` to continue."""
         params = {"from_seq": from_seq, "epoch": epoch, "machines": machines, "states": states,
                   "shards": shards, "ids": ids}
-        return Feed(partial(self._call, "feed.read"), params)
+        return Feed(partial(self._call, "feed.read", is_limited=False), params)
 
     async def get_machine(self, machine: str, /, version: Optional[int] = None, *,
                           timeout: Optional[float] = None) -> Machine:
@@ -443,7 +441,7 @@ class AsyncClient:
 
     async def status(self, node: Optional[str] = None, *, timeout: Optional[float] = None) -> Status:
         """Returns the status of the cluster as `node` ("host:port") sees it. By default, any node answers."""
-        return Status(await self._call("cluster.status", {}, to=node or ANY, timeout=timeout))
+        return Status(await self._call("cluster.status", {}, to=node, timeout=timeout))
 
     # -- Consumers ---------------------------------------------------------------------------------
 

@@ -8,6 +8,7 @@ import ssl
 import struct
 from typing import Optional, Sequence, Tuple, cast
 
+from . import clock
 from .core import Core, Link, Node
 from .errors import Unreachable
 from .security import Security
@@ -81,18 +82,22 @@ class Connection(asyncio.Protocol, Link):
         self.task = asyncio.ensure_future(self.connect())
 
     async def connect(self) -> None:
+        security = self.connections.security
+        try:
+            self.token = security.token()
+            context = security.context()
+        except (OSError, ValueError) as fault:
+            self.lost(_reason(fault), settings=True)
+            return
+        self.node.why_no_token = "" if self.token else security.explain_missing_token()
         try:
             host, port = host_and_port(self.node.address)
-            security = self.connections.security
-            self.token = security.token()
-            self.node.why_no_token = "" if self.token else security.explain_missing_token()
-            context = security.context()
             end = await dial(host, port)
             await asyncio.get_running_loop().create_connection(
                 lambda: self, sock=end, ssl=context,
                 server_hostname=security.expected_name(host) if context else None)
         except ssl.SSLCertVerificationError as fault:
-            self.lost(f"the certificate was rejected: {fault.verify_message}")
+            self.lost(f"the certificate was rejected: {fault.verify_message}", settings=True)
         except (OSError, ValueError) as fault:
             self.lost(_reason(fault))
 
@@ -124,10 +129,10 @@ class Connection(asyncio.Protocol, Link):
     def connection_lost(self, exc: Optional[Exception]) -> None:
         self.lost(_reason(exc) if exc else "the node closed the connection")
 
-    def lost(self, why: str) -> None:
+    def lost(self, why: str, **details: bool) -> None:
         if self.node.link is self:
             self.connections.wake()
-            self.connections.core.lose(self.node, Unreachable(f"{self.node.address}: {why}."))
+            self.connections.core.lose(self.node, Unreachable(f"{self.node.address}: {why}.", details))
 
     def write(self, data: bytes) -> None:
         assert self.transport
@@ -150,14 +155,16 @@ class Connections:
         self.security = security
         self.core = Core(addresses, lambda node: Connection(self, node), name, connect_timeout, cluster)
         self.loop = asyncio.get_running_loop()
-        self.timer: Optional[asyncio.TimerHandle] = None
+        self.timer: Optional[clock.Timer] = None
+        self.timer_at = 0.0  # When the timer fires; 0 after it has fired.
+        self.was_frozen = False  # The clock was frozen when the timer was set.
         self.is_woken = False
         self.is_closed = False
         self.wake()
 
     def wake(self) -> None:
         """Sets the core's clock, and schedules turn() after the events that are already queued."""
-        self.core.now = self.loop.time()
+        self.core.now = clock.now()
         if not self.is_woken:
             self.is_woken = True
             self.loop.call_soon(self.turn)
@@ -166,16 +173,17 @@ class Connections:
         if self.is_closed:
             return
         self.is_woken = False
-        self.core.now = self.loop.time()
+        self.core.now = clock.now()
         due = self.core.turn()
-        if self.timer is None or not self.core.now < self.timer.when() <= due:
+        if not self.core.now < self.timer_at <= due or self.was_frozen != clock.is_frozen():
             if self.timer:
                 self.timer.cancel()
-            self.timer = self.loop.call_at(due, self.on_timer)
+            self.timer_at, self.was_frozen = due, clock.is_frozen()
+            self.timer = clock.call_later(due - self.core.now, self.on_timer)
 
     def on_timer(self) -> None:
         # With a coarse clock, as on Windows, a timer can fire early. turn() would then rely on it again.
-        self.timer = None
+        self.timer_at = 0.0
         self.turn()
 
     def close(self) -> None:

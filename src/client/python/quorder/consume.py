@@ -9,14 +9,18 @@ requests the next lease.
 import asyncio
 import contextlib
 import heapq
+import inspect
 import itertools
 import logging
-import time
+import signal
 from typing import Any, Awaitable, Callable, Dict, List, Optional, Set
 
+from . import clock
 from .errors import NotFound, QuorderError, Refused, UnknownOutcome
-from .pages import OUTAGE, Ask
+from .methods import new_request_id
+from .pages import OUTAGE, Ask, is_mistake
 from .records import Event
+from .values import plain
 
 Handler = Callable[[Event], Awaitable[Any]]
 
@@ -38,6 +42,33 @@ def _describe(error: BaseException) -> str:
     return allowed.encode(errors="replace")[:ERROR_BYTES].decode(errors="ignore")
 
 
+def is_shutdown(error: BaseException) -> bool:
+    """Whether a handler was interrupted because the program ends, which is not the fault of its event.
+    Handlers of signals often call sys.exit(), with 0 or with 128 plus the signal."""
+    if isinstance(error, SystemExit):
+        return error.code in (None, 0, 128 + signal.SIGINT, 128 + signal.SIGTERM)
+    return isinstance(error, (KeyboardInterrupt, GeneratorExit))
+
+
+def _is_cancellation(error: BaseException) -> bool:
+    """A handler also raises CancelledError if it has awaited another task that was cancelled. Only Python
+    3.11 and later can tell the two apart."""
+    cancelling = getattr(asyncio.current_task(), "cancelling", lambda: True)
+    return isinstance(error, asyncio.CancelledError) and bool(cancelling())
+
+
+def _operations_of(result: Any) -> Any:
+    """Returns a copy of the operations in a handler's result. Ignores other results, such as a receipt."""
+    if inspect.iscoroutine(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError(f"the handler returned a {type(result).__name__}, which has not run; "
+                        "return None or a list of operations")
+    items = result if isinstance(result, (list, tuple)) else [result]
+    if isinstance(result, list) or any(isinstance(one, dict) and one.get("op") in ("create", "transition")
+                                       for one in items):
+        return plain(items, ("operations",))
+    return []
+
+
 class Step:
     """An event and the result of its handler."""
 
@@ -56,7 +87,7 @@ class Schedule:
         self.steps = [Step(Event(one)) for one in events]
         self.ready: List[int] = []  # A heap of indexes.
         self.begun = -1  # The highest index that has begun.
-        self.end = time.monotonic() + BATCH_TIME
+        self.end = clock.now() + BATCH_TIME
         latest: Dict[str, Step] = {}
         for index, step in enumerate(self.steps):
             if step.event.id in latest:
@@ -68,7 +99,7 @@ class Schedule:
     def begin(self) -> Optional[Step]:
         """Returns the first event that need not wait. Only the first events of a lease can be reported, so
         after BATCH_TIME, it still returns those before an event that has begun."""
-        if not self.ready or (self.ready[0] > self.begun >= 0 and time.monotonic() >= self.end):
+        if not self.ready or (self.ready[0] > self.begun >= 0 and clock.now() >= self.end):
             return None
         self.begun = max(self.begun, self.ready[0])
         return self.steps[heapq.heappop(self.ready)]
@@ -111,8 +142,7 @@ class Worker:
     """One call of consume()."""
 
     def __init__(self, ask: Ask, name: str, handler: Handler, *, wait: Optional[float], limit: Optional[int],
-                 actor: Optional[str], max_concurrency: Optional[int], new_id: Callable[[], str],
-                 is_closed: Callable[[], bool]) -> None:
+                 actor: Optional[str], max_concurrency: Optional[int], is_closed: Callable[[], bool]) -> None:
         self.ask = ask
         self.name = name
         self.handler = handler
@@ -121,15 +151,15 @@ class Worker:
         self.actor = actor
         self.max_concurrency = max_concurrency
         self.concurrency = 1
-        self.new_id = new_id
         self.is_closed = is_closed  # Whether the client is closed, so that no result can be reported.
         self.lease_time = 0.0  # Seconds.
+        self.fatal: Optional[BaseException] = None  # Ends the worker after it has reported the failure.
 
     async def run(self) -> None:
-        await self.read_lease_time()
+        await self.start()
         reporting: Optional["asyncio.Task[None]"] = None
         try:
-            while True:
+            while self.fatal is None:
                 taken = await self.take(self.wait)
                 if taken is None and reporting:
                     # The shard of the last lease may have more events, but it is free only after the report.
@@ -151,6 +181,18 @@ class Worker:
         finally:
             if reporting:
                 await reporting
+        if self.fatal is not None:
+            raise self.fatal
+
+    async def start(self) -> None:
+        """Reads the consumer's definition. In an outage, waits for as long as it would wait for events."""
+        began = clock.now()
+        while not self.lease_time:
+            try:
+                await self.read_lease_time()
+            except OUTAGE as error:
+                if is_mistake(error) or (self.wait is not None and clock.now() >= began + self.wait):
+                    raise
 
     async def read_lease_time(self) -> None:
         found = await self.ask("consumer.list", {"name": self.name})
@@ -163,33 +205,32 @@ class Worker:
 
     async def take(self, wait: Optional[float]) -> Optional[Dict[str, Any]]:
         """Returns a lease with its events, or None after `wait` seconds without events."""
-        end = None if wait is None else time.monotonic() + wait
-        request_id = self.new_id()
+        end = None if wait is None else clock.now() + wait
+        request_id = new_request_id()
         limit = max(LIMIT, 2 * self.concurrency) if self.limit is None else self.limit
         while True:
-            left = WAIT if end is None else max(0.0, min(WAIT, end - time.monotonic()))
+            left = WAIT if end is None else max(0.0, min(WAIT, end - clock.now()))
             params = {"name": self.name, "limit": limit, "wait_ms": round(left * 1000) or None,
                       "request_id": request_id, "actor": self.actor}
             try:
                 taken: Dict[str, Any] = await self.request_lease(params)
             except (*OUTAGE, UnknownOutcome):  # A repeat with the same id returns the same lease.
-                if end is not None and time.monotonic() >= end:
+                if end is not None and clock.now() >= end:
                     raise
                 continue
             if taken["lease"] is not None:
                 return taken
-            if end is not None and time.monotonic() >= end:
+            if end is not None and clock.now() >= end:
                 return None
             if taken["stopped"] is not None:
-                await asyncio.sleep(STOPPED_PAUSE if end is None else
-                                    max(0.0, min(STOPPED_PAUSE, end - time.monotonic())))
-            request_id = self.new_id()
+                await clock.sleep(STOPPED_PAUSE if end is None else
+                                  max(0.0, min(STOPPED_PAUSE, end - clock.now())))
+            request_id = new_request_id()
 
     async def request_lease(self, params: Dict[str, Any]) -> Any:
         """Sends consumer.take. If the worker is cancelled, the request still waits on the node and may get a
         lease, which would block its shard until it expires. So answered_late() releases this lease."""
-        request = asyncio.ensure_future(self.ask("consumer.take", params, is_write=True,
-                                                 request_ids=[params["request_id"]]))
+        request = asyncio.ensure_future(self.ask("consumer.take", params))
         try:
             return await asyncio.shield(request)
         except asyncio.CancelledError:
@@ -202,8 +243,7 @@ class Worker:
 
     async def release(self, lease: str) -> None:
         with contextlib.suppress(QuorderError):
-            await self.ask("consumer.done", {"name": self.name, "lease": lease, "count": 0}, is_write=True,
-                           request_ids=[lease])
+            await self.ask("consumer.done", {"name": self.name, "lease": lease, "count": 0})
 
     async def handle(self, schedule: Schedule) -> None:
         """Calls the handler for the events of a lease, up to `concurrency` at a time."""
@@ -220,9 +260,13 @@ class Worker:
     async def handle_in_turn(self, schedule: Schedule) -> None:
         while not self.is_closed() and (step := schedule.begin()):
             try:
-                result = await self.handler(step.event)
-                step.operations = result if isinstance(result, list) else []
-            except Exception as error:  # pylint: disable=broad-exception-caught
+                step.operations = _operations_of(await self.handler(step.event))
+            except BaseException as error:  # pylint: disable=broad-exception-caught
+                if not isinstance(error, Exception):
+                    if is_shutdown(error) or _is_cancellation(error) or self.is_closed():
+                        raise
+                    self.fatal = error
+                    schedule.end = 0.0  # Earlier events must finish, or the failure cannot be reported.
                 _log.warning("%s: event %d of order %s failed", self.name, step.event.seq, step.event.id,
                              exc_info=True)
                 step.error = _describe(error)
@@ -231,10 +275,9 @@ class Worker:
     async def renew(self, lease: str) -> None:
         """Renews a lease until the task is cancelled or the lease is lost."""
         while True:
-            await asyncio.sleep(self.lease_time / 3)
+            await clock.sleep(self.lease_time / 3)
             try:
-                await self.ask("consumer.renew", {"name": self.name, "lease": lease}, is_write=True,
-                               is_recognised=True)
+                await self.ask("consumer.renew", {"name": self.name, "lease": lease})
             except NotFound:
                 _log.warning("%s: a lease has expired; its events are delivered again", self.name)
                 with contextlib.suppress(QuorderError):
@@ -261,7 +304,7 @@ class Worker:
         params = {"name": self.name, "lease": lease, "count": len(steps), "failed": report.failed or None,
                   "operations": report.operations or None}
         try:
-            await self.ask("consumer.done", params, is_write=True, request_ids=[lease])
+            await self.ask("consumer.done", params)
         except Refused as error:
             if isinstance(error, NotFound) and error.what in ("lease", "consumer"):
                 return True  # The events are delivered again.

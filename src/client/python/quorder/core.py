@@ -11,7 +11,7 @@ import logging
 import random
 from collections import OrderedDict
 from copy import copy
-from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence
+from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, Tuple
 
 from . import judge
 from .cluster_id import ClusterId
@@ -60,7 +60,7 @@ class Call:
     def __init__(self, request: Request, *, to: str, done: Callable[[Any, Optional[QuorderError]], None],
                  copy_timeout: float, deadline: float, wait: float = 0.0, is_write: bool = False,
                  request_ids: Sequence[str] = (), request_id: Optional[str] = None,
-                 is_recognised: bool = False) -> None:
+                 scoped_ids: Sequence[Tuple[str, str]] = (), is_recognised: bool = False) -> None:
         self.request = request
         self.to = to
         self.done = done
@@ -70,6 +70,7 @@ class Call:
         self.is_write = is_write
         self.request_ids = request_ids  # The ids by which the cluster recognises a repeat.
         self.request_id = request_id  # The request id of the whole call, or None.
+        self.scoped_ids = scoped_ids  # Pairs of an order or a consumer, and a request id.
         self.is_recognised = is_recognised or bool(request_ids)  # The cluster recognises a repeat.
         # The state of the call, over all copies.
         self.attempts = 0
@@ -187,23 +188,25 @@ class Core:
         self.bytes = 0
         self.queues: Dict[str, "OrderedDict[Call, None]"] = {}  # Calls to be sent, by destination.
         self.calls_due = FOREVER  # At or before the next time at which a call is due.
-        # For request ids of calls that ended with an unknown outcome: the time at which their copies cease to
-        # be live.
-        self.late: "OrderedDict[str, float]" = OrderedDict()
+        # For the `scoped_ids` of calls that ended with an unknown outcome: the time at which their copies
+        # cease to be live.
+        self.late: "OrderedDict[Tuple[str, str], float]" = OrderedDict()
         # When `late` is full, its oldest entry is dropped. This is the latest time of all dropped entries. It
         # applies to every id, because any id may have been dropped.
         self.late_dropped = 0.0
 
     # -- Calls -------------------------------------------------------------------------------------
 
-    def begin(self, call: Call) -> None:
-        """Starts a call. Its `done` will be called once, at the deadline at the latest."""
-        if len(self.calls) >= CALLS_MAX or self.bytes + call.request.size > BYTES_MAX:
+    def begin(self, call: Call, is_limited: bool = True) -> None:
+        """Starts a call. Its `done` will be called once, at the deadline at the latest. The limits do not
+        apply to feeds and consumers, which have only a few calls in progress and must not end in an outage.
+        """
+        if is_limited and (len(self.calls) >= CALLS_MAX or self.bytes + call.request.size > BYTES_MAX):
             raise LocalOverloaded(f"{len(self.calls)} calls are in progress; wait for some of them.")
         self.calls[call] = None
         self.bytes += call.request.size
-        if call.request_ids:
-            call.live_until = max(self.late.get(one, 0.0) for one in call.request_ids)
+        if call.scoped_ids:
+            call.live_until = max(self.late.get(one, 0.0) for one in call.scoped_ids)
             call.live_until = max(call.live_until, self.late_dropped)
             call.doubt = call.live_until > self.now
         self.calls_due = min(self.calls_due, call.deadline)
@@ -326,7 +329,7 @@ class Core:
     def remember_late(self, call: Call) -> None:
         """Remembers the request ids of a call that ends while its copies are live. If the program repeats the
         call, no refusal is final until these copies have expired."""
-        for one in call.request_ids if call.live_until > self.now else ():
+        for one in call.scoped_ids if call.live_until > self.now else ():
             self.late[one] = max(call.live_until, self.late.pop(one, 0.0))
             if len(self.late) > LATE_MAX:
                 self.late_dropped = max(self.late_dropped, self.late.popitem(last=False)[1])
@@ -461,7 +464,8 @@ class Core:
     def refused(self, node: Node, error: QuorderError) -> None:
         """Handles an error as the answer to hello. Raises ValueError if the node must not be used."""
         if error.details.get("needs") == "tls":
-            self.lose(node, Unreachable(f"{node.address}: the node requires TLS; set ca_file."))
+            message = f"{node.address}: the node requires TLS; set ca_file."
+            self.lose(node, Unreachable(message, {"settings": True}))
         elif node.shows_token:
             # The node has rejected the token, so hello is sent again without it. The node then rejects each
             # call with an error that gives the reason, which is clearer than a lost connection.

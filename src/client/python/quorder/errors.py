@@ -229,7 +229,8 @@ class Internal(Failed):
 
 
 class Unreachable(Failed):
-    """No node could be reached, or the connection was lost."""
+    """No node could be reached, or the connection was lost. If the cause is the client's settings for TLS or
+    its token file, `details` has `settings`."""
 
     number, code = 600, "unreachable"
 

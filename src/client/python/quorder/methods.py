@@ -1,37 +1,82 @@
-"""Decides how AsyncClient.call() sends a method of the protocol: to which node, and with which request id."""
+"""Decides how a method of the protocol is sent: whether it has an effect, and with which request ids."""
 
 import os
-from typing import Any, Dict, List, Mapping, Sequence
+from typing import Any, Dict, List, Mapping, Tuple
 
 from .errors import BadRequest
 from .wire import PARAMS_MAX
 
-# generated: methods read (tests/reference/update)
-READ = frozenset({
-    "order.get", "order.get_many", "order.history", "order.list", "order.count", "order.refusals",
-    "order.forgotten", "machine.get", "machine.list", "resource.get", "resource.list", "keep.status",
-    "consumer.list", "consumer.parked", "access.list", "audit.read", "backup.point",
-})
-# end
-# generated: methods local (tests/reference/update)
-LOCAL = frozenset({
-    "hello", "ping", "feed.read", "feed.subscribe", "feed.credit", "feed.unsubscribe", "keep.clean",
-    "cluster.status", "backup.begin", "backup.read", "backup.end", "backup.log", "test.fault",
-})
-# end
+# For each method: its kind, and how the cluster recognises a repeat. include/PROTOCOL.md has the rules.
+METHODS = {
+    # generated: methods (tools/generator/update)
+    "hello": ("local", "none"),
+    "ping": ("local", "none"),
+    "order.create": ("write", "order_request"),
+    "order.transition": ("write", "order_request"),
+    "order.get": ("read", "none"),
+    "order.get_many": ("read", "none"),
+    "order.history": ("read", "none"),
+    "order.list": ("read", "none"),
+    "order.count": ("read", "none"),
+    "order.take": ("write", "none"),
+    "order.amend": ("write", "order_request"),
+    "order.refusals": ("read", "none"),
+    "order.forget": ("write", "none"),
+    "order.forgotten": ("read", "none"),
+    "order.batch": ("write", "batch_request"),
+    "feed.read": ("local", "none"),
+    "feed.subscribe": ("local", "none"),
+    "feed.credit": ("local", "none"),
+    "feed.unsubscribe": ("local", "none"),
+    "machine.put": ("write", "idempotent"),
+    "machine.get": ("read", "none"),
+    "machine.list": ("read", "none"),
+    "resource.put": ("write", "none"),
+    "resource.get": ("read", "none"),
+    "resource.list": ("read", "none"),
+    "keep.status": ("read", "none"),
+    "keep.hold": ("write", "none"),
+    "keep.release": ("write", "none"),
+    "keep.clean": ("local", "none"),
+    "consumer.put": ("write", "none"),
+    "consumer.list": ("read", "none"),
+    "consumer.take": ("write", "consumer_request"),
+    "consumer.renew": ("write", "idempotent"),
+    "consumer.done": ("write", "lease"),
+    "consumer.parked": ("read", "none"),
+    "consumer.retry": ("write", "none"),
+    "consumer.skip": ("write", "none"),
+    "consumer.reset": ("write", "none"),
+    "consumer.stop": ("write", "none"),
+    "consumer.start": ("write", "none"),
+    "consumer.remove": ("write", "none"),
+    "cluster.status": ("local", "none"),
+    "cluster.upgrade": ("write", "none"),
+    "member.change": ("write", "none"),
+    "member.join": ("write", "none"),
+    "leader.transfer": ("write", "none"),
+    "access.put": ("write", "none"),
+    "access.remove": ("write", "none"),
+    "access.list": ("read", "none"),
+    "access.set": ("write", "none"),
+    "audit.read": ("read", "none"),
+    "backup.point": ("read", "none"),
+    "backup.begin": ("local", "none"),
+    "backup.read": ("local", "none"),
+    "backup.end": ("local", "none"),
+    "backup.log": ("local", "none"),
+    "clock.advance": ("write", "none"),
+    "test.fault": ("local", "none"),
+    # end
+}
+# An unknown method counts as a write, so that its outcome is never misjudged.
+UNKNOWN = ("write", "unknown")
 
 _SUBSCRIPTIONS = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
-_WITH_REQUEST_ID = ("order.create", "order.transition", "order.amend", "order.batch", "consumer.take")
 
 
 def new_request_id() -> str:
     return os.urandom(16).hex()
-
-
-def with_request_ids(operations: Sequence[Mapping[str, Any]]) -> List[Mapping[str, Any]]:
-    """Returns the operations of a batch that is not atomic, each with a request id."""
-    return [{**one, "request_id": new_request_id()} if one.get("request_id") is None else one
-            for one in operations]
 
 
 def check_call(method: str, params: Mapping[str, Any]) -> None:
@@ -45,18 +90,24 @@ def check_call(method: str, params: Mapping[str, Any]) -> None:
                          {"field": "params", "limit": PARAMS_MAX})
 
 
-def has_effect(method: str, params: Mapping[str, Any]) -> bool:
-    """A method that this client does not know counts as a write, so that its outcome is never misjudged."""
-    return method not in READ and method not in LOCAL and not params.get("dry_run")
-
-
-def add_request_ids(method: str, params: Dict[str, Any]) -> List[str]:
+def add_request_ids(repeat: str, params: Dict[str, Any]) -> List[str]:
     """Adds the missing request ids of a write to `params`. Returns the ids by which the cluster recognises a
     repeat."""
-    if method == "order.batch" and not params.get("atomic"):
-        params["operations"] = with_request_ids(params.get("operations", ()))
+    if repeat == "batch_request" and not params.get("atomic"):
+        params["operations"] = [{**one, "request_id": new_request_id()} if one.get("request_id") is None
+                                else one for one in params.get("operations", ())]
         return [one["request_id"] for one in params["operations"]]
-    if method in _WITH_REQUEST_ID:
-        params.setdefault("request_id", new_request_id())
-    key = "lease" if method == "consumer.done" else "request_id"
+    if repeat in ("order_request", "batch_request", "consumer_request") and "request_id" not in params:
+        params["request_id"] = new_request_id()
+    key = "lease" if repeat == "lease" else "request_id"
     return [params[key]] if key in params else []
+
+
+def scoped_ids(repeat: str, params: Mapping[str, Any]) -> List[Tuple[str, str]]:
+    """Returns each request id of a write together with the order or consumer to which it belongs. The values
+    become strings, because the node has not checked their types yet."""
+    operations = params.get("operations") if repeat == "batch_request" else None
+    scope = "name" if repeat in ("consumer_request", "lease") else "id"
+    key = "lease" if repeat == "lease" else "request_id"
+    return [(str(one.get(scope)), str(params.get(key, one.get(key))))
+            for one in (operations if isinstance(operations, list) else [params]) if isinstance(one, dict)]

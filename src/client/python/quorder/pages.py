@@ -4,7 +4,7 @@ from collections import deque
 from typing import Any, AsyncIterator, Awaitable, Callable, Deque, Dict, Generic, List, TypeVar
 
 from .core import ANY, LEADER
-from .errors import NotLeader, Overloaded, ProtocolError, Timeout, Unavailable, Unreachable
+from .errors import NotLeader, Overloaded, ProtocolError, QuorderError, Timeout, Unavailable, Unreachable
 from .records import Event
 
 T = TypeVar("T")
@@ -15,6 +15,12 @@ Ask = Callable[..., Awaitable[Any]]
 FEED_LIMIT = 1_000  # Events in one page.
 FEED_WAIT_MS = 5_000  # How long a node waits for an event; then the feed may ask another node.
 OUTAGE = (NotLeader, Unavailable, Timeout, Overloaded, Unreachable, ProtocolError)
+
+
+def is_mistake(error: QuorderError) -> bool:
+    """Whether an error of OUTAGE shows that the client has wrong settings. Before the first answer, this ends
+    a feed or a consumer. Later, the settings have worked, so the cause is probably temporary."""
+    return isinstance(error, ProtocolError) or "settings" in error.details
 
 
 class Pages(AsyncIterator[T], Generic[T]):
@@ -74,10 +80,7 @@ class Listing(Pages[T]):
 
 
 class Feed(Pages[Event]):
-    """The events of the cluster from a position on, without a gap or a repeat, even after an outage.
-
-    If no node can be reached, the first page raises an error; later pages wait for a node.
-    """
+    """The events of the cluster from a position on, without a gap or a repeat, even after an outage."""
 
     def __init__(self, ask: Ask, params: Dict[str, Any]) -> None:
         super().__init__(ask, dict(params, limit=FEED_LIMIT))
@@ -92,8 +95,8 @@ class Feed(Pages[Event]):
         to = ANY if self.has_news else LEADER
         try:
             page = await self.ask(dict(self.params, wait_ms=wait_ms), to=to)
-        except OUTAGE:
-            if self.is_begun:
+        except OUTAGE as error:
+            if self.is_begun or not is_mistake(error):
                 return []
             raise
         self.is_begun = True

@@ -23,7 +23,7 @@ class Record(Dict[str, Any]):
             raise AttributeError(f"{type(self).__name__} has no {name}") from None
 
 
-# generated: results (tests/reference/update, from src/wire/results.txt)
+# generated: results (tools/generator/update, from src/wire/results.txt)
 class Receipt(Record):
     """The effect of a command."""
 

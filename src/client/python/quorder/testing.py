@@ -21,12 +21,12 @@ from typing import IO, Literal, Optional, Union
 from .blocking import Client
 from .errors import InvalidMachine
 from .records import Record
+from .values import EPOCH
 
 __all__ = ["Node"]
 
 Path = Union[str, "os.PathLike[str]"]
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _SECONDS_MAX = 60.0  # For the start, for the end, and for one advance.
 
 
@@ -45,11 +45,17 @@ def _in_utc(time: datetime) -> datetime:
     return time.astimezone(timezone.utc)
 
 
-def _read_address(output: Optional[IO[bytes]], log: IO[bytes]) -> str:
-    assert output is not None
+def _is_readable(process: "subprocess.Popen[bytes]") -> bool:
+    """Waits for output, or for the end of the process. Unlike Popen.wait(), this counts real time even if a
+    test has frozen the clock."""
+    assert process.stdout is not None
     with selectors.DefaultSelector() as selector:
-        selector.register(output, selectors.EVENT_READ)
-        line = output.readline().decode() if selector.select(_SECONDS_MAX) else ""
+        selector.register(process.stdout, selectors.EVENT_READ)
+        return bool(selector.select(_SECONDS_MAX))
+
+
+def _read_address(process: "subprocess.Popen[bytes]", log: IO[bytes]) -> str:
+    line = process.stdout.readline().decode() if process.stdout and _is_readable(process) else ""
     if not line.startswith("listening "):
         log.seek(0)
         raise RuntimeError(f"quorderd did not start: {log.read().decode(errors='replace').strip()}")
@@ -58,11 +64,9 @@ def _read_address(output: Optional[IO[bytes]], log: IO[bytes]) -> str:
 
 def _end(process: "subprocess.Popen[bytes]") -> None:
     process.terminate()  # Closing its input is not enough if a forked process has a copy of the pipe.
-    try:
-        process.wait(_SECONDS_MAX)
-    except subprocess.TimeoutExpired:
+    if not _is_readable(process):
         process.kill()
-        raise
+        raise subprocess.TimeoutExpired(process.args, _SECONDS_MAX)
 
 
 class Node:
@@ -85,7 +89,7 @@ class Node:
             process = stack.enter_context(
                 subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log))
             stack.callback(_end, process)
-            self.address = _read_address(process.stdout, log)
+            self.address = _read_address(process, log)
             plain = dict.fromkeys(("cluster", "token", "ca_file", "cert_file", "key_file", "server_name"), "")
             self.client = stack.enter_context(Client(self.address, **plain))
             # A fault closes the connection of `client`, and the code under test may close `client` itself.
@@ -114,14 +118,14 @@ class Node:
         that was due has happened, with `at` (the new time, in microseconds) and `fired` (how many timeouts
         fired)."""
         if isinstance(time, datetime):
-            to = (_in_utc(time) - _EPOCH) // timedelta(microseconds=1)
+            to = (_in_utc(time) - EPOCH) // timedelta(microseconds=1)
             return self._control.call("clock.advance", {"to": to})
         span = time if isinstance(time, timedelta) else timedelta(seconds=time)
         return self._control.call("clock.advance", {"by_ms": span // timedelta(milliseconds=1)})
 
     def now(self) -> datetime:
         """Returns the node's time."""
-        return _EPOCH + timedelta(microseconds=self._control.call("ping").at)
+        return EPOCH + timedelta(microseconds=self._control.call("ping").at)
 
     def fault(self, next: Literal["lost_answer", "unavailable"]) -> None:  # pylint: disable=redefined-builtin
         """Makes the next write of any client fail once. With "lost_answer" the node executes the write and

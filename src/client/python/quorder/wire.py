@@ -1,6 +1,5 @@
 """Encodes requests and decodes answers: MessagePack-RPC, as in PROTOCOL.md."""
 
-from datetime import datetime, timedelta, timezone
 from typing import Any, Dict, Iterator, Tuple, cast
 
 import msgpack
@@ -12,28 +11,15 @@ MSGID_MAX = 2**32 - 1
 PARAMS_MAX = 14  # Parameters of one request besides `timeout_ms`: see Request.copy().
 _LONGEST_HEAD = 64  # The most bytes that a message needs in addition to its parameters.
 _TIMEOUT_KEY = msgpack.packb("timeout_ms")
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
-
-
-def _encode_time(value: Any) -> Any:
-    """Turns a time into microseconds since 1970. Returns other types unchanged; msgpack rejects them."""
-    if not isinstance(value, datetime):
-        return value
-    if value.utcoffset() is None:
-        raise ValueError(f"the time {value} has no time zone; add one, as in datetime.now(timezone.utc)")
-    return (value - _EPOCH) // timedelta(microseconds=1)
 
 
 class Request:
     """A method and its parameters. They are encoded once, so that a repeated request has the same content
-    even if the program has changed the lists and maps that it passed."""
+    even if the program has changed the lists and maps that it passed. values.py prepares the parameters."""
 
     def __init__(self, method: str, params: Dict[str, Any]) -> None:
-        try:
-            self._method = msgpack.packb(method)
-            self._params = msgpack.packb(params, default=_encode_time)
-        except (TypeError, ValueError, OverflowError) as fault:
-            raise BadRequest(f"Invalid parameters: {fault}.") from fault
+        self._method = msgpack.packb(method)
+        self._params = msgpack.packb(params)
         self.size = len(self._params) + _LONGEST_HEAD
         if self.size > MESSAGE_MAX:
             raise BadRequest(f"The message must be at most {MESSAGE_MAX} bytes.",

@@ -1,0 +1,78 @@
+"""Converts a program's values to those of the protocol, and rejects values that would lose their meaning."""
+
+import math
+from collections.abc import Mapping
+from datetime import date, datetime, timedelta, timezone
+from enum import Enum
+from typing import Any, Tuple, Union
+
+from .errors import BadRequest
+
+Path = Tuple[Any, ...]  # The keys and indexes that lead from the parameters to a value.
+
+DEPTH_MAX = 32  # Stops a list or map that contains itself. The nodes have a lower limit.
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+
+_WITH_ATTRIBUTES = ("attributes", "match", "first_of", "value")  # Other durations are in milliseconds.
+_REMEDIES: Tuple[Tuple[Any, str], ...] = (
+    (timedelta, "pass an int, in the unit of this parameter"),
+    (date, "pass a datetime with a time zone, or isoformat()"),
+    (Enum, "pass its name or its value"),
+    ((set, frozenset), "pass a list, such as sorted(value)"),
+    (object, "pass a str, int, float, bool, list or dict; for money, use whole cents or a str"))
+
+
+def _rejection(path: Path, why: str) -> BadRequest:
+    field = "".join(f"[{one}]" if isinstance(one, int) else f".{one}" for one in path)[1:] or "params"
+    return BadRequest(f"`{field}` {why}.", {"field": field})
+
+
+def _string(value: Union[str, bytes, bytearray, memoryview], path: Path) -> str:
+    try:
+        # Unlike str(), this returns the content of a subclass, such as the value of an enum.
+        return (str.encode(value) if isinstance(value, str) else bytes(value)).decode()
+    except UnicodeError:
+        raise _rejection(path, "is not valid Unicode; encode binary data, for example in Base64") from None
+
+
+def _key(key: Any, path: Path) -> str:
+    if not isinstance(key, (str, bytes)):
+        raise _rejection(path, f"has a key of the type {type(key).__name__}; use strings as keys")
+    return _string(key, path)
+
+
+def _number(value: Any, path: Path) -> Any:
+    """Converts numbers, times and durations, and rejects all other types."""
+    if isinstance(value, int):
+        if not -2**63 <= value < 2**64:
+            raise _rejection(path, "needs more than 64 bits; pass a str")
+        return value
+    if isinstance(value, float):
+        if not math.isfinite(value):
+            raise _rejection(path, f"is {value}; pass a finite number, or None")
+        return value
+    if isinstance(value, datetime):
+        if value.tzinfo is None or value.utcoffset() is None:
+            raise _rejection(path, f"is invalid: the time {value} has no time zone; add one, as in "
+                                   "datetime.now(timezone.utc)")
+        return (value - EPOCH) // timedelta(microseconds=1)
+    parameter = path[2] if path[0] == "operations" and len(path) > 2 else path[0]
+    if isinstance(value, timedelta) and parameter in _WITH_ATTRIBUTES:
+        return _number(value // timedelta(microseconds=1), path)
+    remedy = next(remedy for kind, remedy in _REMEDIES if isinstance(value, kind))
+    raise _rejection(path, f"cannot have the type {type(value).__name__}; {remedy}")
+
+
+def plain(value: Any, path: Path = ()) -> Any:
+    """Returns a copy of `value` that MessagePack can encode. Raises BadRequest with the name of the field."""
+    if value is None or (value.__class__ is str and value.isascii()):
+        return value
+    if isinstance(value, (str, bytes, bytearray, memoryview)):
+        return _string(value, path)
+    if len(path) > DEPTH_MAX:
+        raise _rejection(path[:2], "is nested too deeply, or contains itself")
+    if isinstance(value, (list, tuple)):
+        return [plain(one, (*path, index)) for index, one in enumerate(value)]
+    if isinstance(value, (int, float)) or not isinstance(value, Mapping):
+        return _number(value, path)
+    return {_key(key, path): plain(one, (*path, key)) for key, one in value.items()}

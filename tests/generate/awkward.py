@@ -10,7 +10,7 @@ optional attributes raw state State order Order unknown Unknown get getOrder get
 String str int float bool list List map Map dict object Object datetime time Instant Optional Promise
 Record Date quorder io java value values read reason request_id timeout remove_reason then yield record
 var eval ReadByte MarshalJSON machine version VERSION Reader Receipt from all property a A convert
-AwkwardMachine create_optional Create
+AwkwardMachine create_optional Create mro field next_operation
 """.split()
 TYPES = "string integer number boolean timestamp list map counts amounts".split()
 MACHINES = """

@@ -142,7 +142,7 @@ class Python(Project):
                                           for path in self.folder.glob("*/*.py")))
         (self.folder / "pytest.ini").write_text(
             "[pytest]\nquorder_machines = parcel.yaml parcel@2.yaml awkward.yaml\n")
-        self.assertIn("3 passed", self.call(python, "-m", "pytest", "parcel_checks.py"))
+        self.assertIn("4 passed", self.call(python, "-m", "pytest", "parcel_checks.py"))
 
 
 if __name__ == "__main__":

@@ -37,11 +37,27 @@ def test_this_version(quorder_node: Node) -> None:
 def test_asyncio_and_awkward_names(quorder_node: Node) -> None:
     async def create() -> quorder.Receipt:
         async with quorder.AsyncClient(quorder_node.address) as client:
-            return await awkward.create(client, "a-1", class_="x", _2fa="y")
+            return await awkward.create(client, "a-1", class_="x", _2fa="y", mro="z")
 
     assert asyncio.run(create()).version == 1
     order = awkward.get_order(quorder_node.client, "a-1")
-    assert order.state != "@unknown" and order.raw.attributes == {"class": "x", "2fa": "y"}
+    assert order.state != "@unknown" and order.raw.attributes == {"class": "x", "2fa": "y", "mro": "z"}
+    assert order.attributes.mro == "z"
+    assert awkward.next_operation(quorder_node.client, "a-1", next_operation="n").event == "next_operation"
+    assert awkward.class_operation("a-1", class_="x")["event"] == "class"
+
+
+def test_batches(quorder_node: Node) -> None:
+    client = quorder_node.client
+    client.put_consumer("shipper", machines=["parcel"], events=["create"])
+    receipts = client.batch([
+        parcel.create_operation("p-1", recipient="Ida", cents=1, reason="gift", machine_version=1),
+        awkward.create_operation("a-1"),
+        parcel.note_operation("p-1", reason=None, reason_="a comment", expect_state="NEW")], atomic=True)
+    assert [one.machine for one in receipts] == ["parcel", "awkward", "parcel"]
+    client.consume("shipper", lambda event: [parcel.ship_operation(event.id, tracking="t-1")], wait=0)
+    assert [(event.attributes, event.reason) for event in client.history("p-1", from_version=2)] == [
+        ({"reason": None}, "a comment"), ({"tracking": "t-1"}, None)]
 
 
 def test_a_later_version(quorder_node: Node) -> None:

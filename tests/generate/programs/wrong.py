@@ -15,3 +15,10 @@ def calls(client: Client, order: parcel.Order) -> None:
     parcel.note(client, "p-1", tracking="t-1")  # wrong: not accepted
     parcel.create(client, "p-1", recipient="Ida", cents=1, size="HUGE")  # wrong: not in the enum
     print(order.attributes.colour)  # wrong: an unknown attribute
+    client.batch([
+        parcel.expire_operation("p-1"),
+        parcel.ship_operation("p-1"),  # wrong: a missing attribute
+        parcel.ship_operation("p-1", tracking=7),  # wrong: another type
+        parcel.fly_operation("p-1"),  # wrong: an unknown event
+        parcel.expire_operation("p-1", timeout=1),  # wrong: an option of the whole batch
+    ], atomic=True)

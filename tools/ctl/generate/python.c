@@ -45,22 +45,22 @@ static const struct {
 
 static const struct {
     const char *name, *type;
-    bool for_creation, for_event;
+    bool for_creation, for_event, for_operation;
 } options[] = {
-    {"request_id", "str", true, true},
-    {"expect_version", "int", false, true},
-    {"expect_state", "State", false, true},
-    {"machine_version", "int", true, false},
-    {"first_of", "Mapping[str, Sequence[Any]]", true, true},
-    {"actor", "str", true, true},
-    {"reason", "str", true, true},
-    {"trace", "str", true, true},
-    {"timeout", "float", true, true},
+    {"request_id", "str", true, true, true},
+    {"expect_version", "int", false, true, true},
+    {"expect_state", "State", false, true, true},
+    {"machine_version", "int", true, false, true},
+    {"first_of", "Mapping[str, Sequence[Any]]", true, true, true},
+    {"actor", "str", true, true, true},
+    {"reason", "str", true, true, true},
+    {"trace", "str", true, true, false},
+    {"timeout", "float", true, true, false},
 };
 enum { OPTIONS_COUNT = sizeof options / sizeof options[0] };
 
 static const char imports[] =
-    "\nfrom dataclasses import dataclass\n"
+    "\nfrom dataclasses import dataclass, field as _field  # noqa: F401\n"
     "from datetime import datetime, timedelta, timezone\n"
     "from enum import Enum\n"
     "from typing import (  # noqa: F401\n"
@@ -114,6 +114,9 @@ static const char helpers[] =
     "    return Order(raw.id, raw.version, state, attributes, raw)\n"
     "\n\ndef _present(attributes: Dict[str, Any]) -> Dict[str, Any]:\n"
     "    return {name: value for name, value in attributes.items() if value is not ABSENT}\n"
+    "\n\ndef _operation(op: str, id: str, attributes: Any = None, **more: Any) -> Dict[str, Any]:\n"
+    "    fields = {\"op\": op, \"id\": id, \"attributes\": attributes or None, **more}\n"
+    "    return {name: value for name, value in fields.items() if value is not None}\n"
     "\n\ndef _convert(value: Any, kind: object) -> Any:\n"
     "    \"\"\"Raises ValueError if the value has another type. A tuple has the values of an "
     "enum.\"\"\"\n"
@@ -168,8 +171,10 @@ emit_types(const struct module *module)
         const struct model_attribute *attribute = &model->attributes[i];
         const char *type =
             module->enums[i] != NULL ? module->enums[i] : types[attribute->type].read;
-        emit(writer, attribute->always ? "    %s: %s\n" : "    %s: Optional[%s]\n",
+        emit(writer, attribute->always ? "    %s: %s" : "    %s: Optional[%s]",
              module->attributes[i], type);
+        /* Every class has the method `mro`, which would become the default of the field. */
+        emit(writer, "%s\n", strcmp(module->attributes[i], "mro") == 0 ? " = _field()" : "");
     }
     emit(writer, "%s", classes);
 }
@@ -210,7 +215,7 @@ emit_attributes_argument(const struct module *module, const struct model_functio
 /* Returns the parameter for each option of the function, and NULL for other options. If the
  * function has an attribute with the name of an option, the option gets a `_`. */
 static const char **
-name_options(const struct module *module, const struct model_function *function)
+name_options(const struct module *module, const struct model_function *function, bool is_operation)
 {
     struct arena *arena = &module->writer->arena;
     const char **names = names_alloc(arena, OPTIONS_COUNT);
@@ -220,20 +225,26 @@ name_options(const struct module *module, const struct model_function *function)
             is_taken = is_taken || (function->uses[i] != USE_NONE &&
                                     strcmp(module->attributes[i], options[option].name) == 0);
         }
-        if (function->event == NULL ? options[option].for_creation : options[option].for_event) {
+        if ((function->event == NULL ? options[option].for_creation : options[option].for_event) &&
+            (!is_operation || options[option].for_operation)) {
             names[option] = arena_format(arena, "%s%s", options[option].name, is_taken ? "_" : "");
         }
     }
     return names;
 }
 
+/* Writes the function that calls the client, or the one that returns an operation of a batch. */
 static void
-emit_function(const struct module *module, const struct model_function *function, const char *name)
+emit_function(const struct module *module, const struct model_function *function, const char *name,
+              bool is_operation)
 {
     struct writer *writer = module->writer;
-    const char **option_names = name_options(module, function);
-    emit(writer, "\n\ndef %s(\n    client: _Client[_Result],\n    id: str,\n    /,\n    *,\n",
-         name);
+    const char **option_names = name_options(module, function, is_operation);
+    const char *target = function->event == NULL
+                             ? "MACHINE"
+                             : arena_format(&writer->arena, "\"%s\"", function->event);
+    emit(writer, "\n\ndef %s(\n%s    id: str,\n    /,\n    *,\n", name,
+         is_operation ? "" : "    client: _Client[_Result],\n");
     emit_parameters(module, function, true);
     emit_parameters(module, function, false);
     for (uint32_t i = 0; i < OPTIONS_COUNT; i++) {
@@ -241,15 +252,23 @@ emit_function(const struct module *module, const struct model_function *function
             emit(writer, "    %s: Optional[%s] = None,\n", option_names[i], options[i].type);
         }
     }
-    emit(writer, ") -> _Result:\n    \"\"\"%c%s\"\"\"\n", toupper(function->summary[0]),
-         function->summary + 1);
-    if (function->event == NULL) {
-        emit(writer, "    return client.create(\n        id,\n        MACHINE,\n");
+    if (is_operation) {
+        emit(writer,
+             ") -> Dict[str, Any]:\n    \"\"\"Returns an operation for a batch that %s\"\"\"\n"
+             "    return _operation(\n        \"%s\",\n        id,\n",
+             function->summary, function->event == NULL ? "create" : "transition");
     } else {
-        emit(writer, "    return client.send(\n        id,\n        \"%s\",\n", function->event);
+        emit(writer,
+             ") -> _Result:\n    \"\"\"%c%s\"\"\"\n    return client.%s(\n        id,\n        "
+             "%s,\n",
+             toupper(function->summary[0]), function->summary + 1,
+             function->event == NULL ? "create" : "send", target);
     }
     if (function->has_mandatory || function->has_optional) {
         emit_attributes_argument(module, function);
+    }
+    if (is_operation) {
+        emit(writer, "        %s=%s,\n", function->event == NULL ? "machine" : "event", target);
     }
     for (uint32_t i = 0; i < OPTIONS_COUNT; i++) {
         if (option_names[i] != NULL) {
@@ -304,7 +323,12 @@ emit_module(struct writer *writer, const struct model *model)
          model->version);
     emit_types(&module);
     for (uint32_t i = 0; i < model->functions_count; i++) {
-        emit_function(&module, &model->functions[i], module.functions[i]);
+        /* All calls have their names by now, so an event such as `pay_operation` keeps its own. */
+        const char *name = module.functions[i];
+        const char *wanted = arena_format(&writer->arena, "%s%soperation", name,
+                                          name[strlen(name) - 1] == '_' ? "" : "_");
+        emit_function(&module, &model->functions[i], name, false);
+        emit_function(&module, &model->functions[i], scope_add(&functions, wanted), true);
     }
     emit_reading(&module);
 }

@@ -10,7 +10,7 @@ optional attributes raw state State order Order unknown Unknown get getOrder get
 String str int float bool list List map Map dict object Object datetime time Instant Optional Promise
 Record Date quorder io java value values read reason request_id timeout remove_reason then yield record
 var eval ReadByte MarshalJSON machine version VERSION Reader Receipt from all property a A convert
-AwkwardMachine create_optional Create mro field next_operation
+AwkwardMachine create_optional Create mro field next_operation create_op get_op
 """.split()
 TYPES = "string integer number boolean timestamp list map counts amounts".split()
 MACHINES = """
@@ -32,7 +32,8 @@ def definition(name, attributes, states, events):
 def chain(name, attributes):
     """Returns a machine with an event for each name, which leads through some states."""
     names = list(attributes)
-    states = NAMES[:16] + ["Order", "State", "Unknown", "String", "List", "AwkwardMachine", "None", "a", "A"]
+    states = NAMES[:16] + ["Order", "State", "Unknown", "String", "List", "AwkwardMachine", "None", "a", "A",
+                           "Operation", "Operations", "Factory"]
     events = {one: {"from": states[0], "requires": [names[i]], "accepts": [names[i - 1]]}
               for i, one in enumerate(NAMES)}
     events["next"] = [{"from": one, "to": to, "requires": names} for one, to in zip(states, states[1:])]

@@ -61,7 +61,8 @@ def python_class(description: Description, name: str) -> str:
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    rows = "".join(f'    "{one["name"]}": ("{one["kind"]}", "{one["repeat"]}"),\n' for one in tables["methods"])
+    rows = "".join(f'    "{one["name"]}": ("{one["kind"]}", "{one["repeat"]}"),\n'
+                   for one in tables["methods"])
     generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
         PYTHON / "records.py": {
             "results": lambda *_: "\n\n".join(python_class(description, name) for name in CLASSES)},

@@ -3,7 +3,7 @@ qo_module(client
         address.c call.c callers.c client.c consume.c feed.c inbox.c judge.c late.c
         nodes/cluster.c nodes/cluster_id.c nodes/node.c nodes/resolve.c nodes/credential.c nodes/secure.c
         requests/attributes.c requests/named.c requests/params.c requests/prepared.c
-        requests/request.c results/body.c results/decode.c results/missing.c
+        requests/repeats.c requests/request.c results/body.c results/decode.c results/missing.c
         results/result.c
     USES_IN_HEADERS common wire
     USES tls

@@ -16,7 +16,7 @@
 #include "requests/prepared.h"
 
 struct late_copy {
-    uint64_t id_hash; /* The hash of the request id. */
+    uint64_t key;     /* One of the request's `repeat_keys`. */
     int64_t until_us; /* From then on no copy is live. */
 };
 
@@ -31,9 +31,9 @@ struct late_copies {
 
 /* Adds the request ids of a write whose copies are live until `until_us`. */
 void late_add(struct late_copies *late, const struct prepared *request, int64_t until_us);
-/* Looks for earlier calls that used one of this request's ids, and returns the time until which
- * their copies may be live. If that time has passed, no copy is live. A request without an id is
- * never a repeat. */
+/* Looks for earlier calls that used one of this request's ids for the same order, and returns the
+ * time until which their copies may be live. If that time has passed, no copy is live. A request
+ * without an id is never a repeat. */
 int64_t late_until(const struct late_copies *late, const struct prepared *request, int64_t now_us);
 
 #endif

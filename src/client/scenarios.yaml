@@ -133,7 +133,8 @@ scenarios:
         gives: {outcome: ok, to: A, version: 3, replayed: true}
 
   # Like the previous scenario, but the first call has ended before the second copy is sent. A second call
-  # with the same request id is a repeat of the first.
+  # with the same request id is a repeat of the first, unless it is for other orders. Their refusals are final
+  # at once: `call_ms` is too short to wait for the late copy.
   - name: late copy of an earlier call is accepted after a refusal
     steps:
       - other: {do: create, id: again-$, machine: switch}
@@ -142,6 +143,14 @@ scenarios:
       - ask: {do: send, id: again-$, event: back, request_id: again-copy-$, call_ms: 4000}
         gives: {outcome: unknown}
       - network: lose
+      - ask: {do: send, id: none-$, event: back, request_id: again-copy-$, call_ms: 3000}
+        gives: {outcome: refused, code: not_found}
+      - ask: {do: batch, atomic: true, request_id: again-copy-$, call_ms: 3000,
+              operations: [{op: transition, id: none-$, event: back}]}
+        gives: {outcome: refused, code: not_found}
+      - ask: {do: batch, atomic: false, call_ms: 3000,
+              operations: [{op: transition, id: none-$, event: back, request_id: again-copy-$}]}
+        gives: {results: [{outcome: refused, code: not_found}]}
       - start: {do: send, id: again-$, event: back, request_id: again-copy-$}
         as: back
       - told: invalid_transition
@@ -149,6 +158,25 @@ scenarios:
       - network: deliver
       - end: back
         gives: {outcome: ok, to: A, version: 3, replayed: true}
+
+  # An atomic batch has its request id in each of its orders.
+  - name: late copy of an earlier batch is accepted after a refusal
+    steps:
+      - other: {do: create, id: all-$, machine: switch}
+      - ask: {do: get, id: all-$}
+      - network: hold
+      - ask: {do: batch, atomic: true, request_id: all-copy-$, call_ms: 4000,
+              operations: &both [{op: create, id: new-$, machine: switch},
+                                 {op: transition, id: all-$, event: back}]}
+        gives: {outcome: unknown}
+      - network: lose
+      - start: {do: batch, atomic: true, request_id: all-copy-$, operations: *both}
+        as: batch
+      - told: invalid_transition
+      - other: {do: send, id: all-$, event: go}
+      - network: deliver
+      - end: batch
+        gives: {results: [{replayed: true}, {to: A, replayed: true}]}
 
   # The lost copy never arrives. The refusal is final when that copy's timeout has passed.
   - name: refusal after a lost copy is final in the end

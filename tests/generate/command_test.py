@@ -66,6 +66,16 @@ class Command(unittest.TestCase):
         self.assertEqual(self.generate(PARCEL), {"parcel.py": "updated"})
         self.assertEqual(file.read_text(), text)
 
+    def test_line_ends_of_windows_do_not_matter(self):
+        definition = self.write("parcel.yaml", PARCEL.read_text().replace("\n", "\r\n"))
+        for language in "go", "java", "typescript", "python":
+            files = self.generate(PARCEL, language=language)
+            for file in (self.out / name for name in files):
+                file.write_bytes(file.read_bytes().replace(b"\n", b"\r\n"))
+            self.assertEqual(self.generate(definition, "--check", language=language),
+                             dict.fromkeys(files, "current"))
+        self.assertEqual(self.generate(LATER), {"parcel.py": "updated"})
+
     def test_only_generated_files_are_removed(self):
         self.generate(PARCEL, self.write("closed.yaml", awkward.definitions()["closed.yaml"]))
         self.generate(PARCEL, language="typescript")

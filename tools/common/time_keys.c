@@ -5,175 +5,175 @@
 #include "tools/print.h"
 
 /* clang-format off */
-static const struct time_key of_Receipt[] = {
+static const struct time_key of_receipt[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_deadline[] = {
+static const struct time_key part_deadline[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Order[] = {
+static const struct time_key of_order[] = {
     {"created_at", NULL},
     {"updated_at", NULL},
     {"entered_at", NULL},
-    {"deadline", of_deadline},
+    {"deadline", part_deadline},
     {NULL, NULL},
 };
-static const struct time_key of_Event[] = {
+static const struct time_key of_event[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Ping[] = {
+static const struct time_key of_ping[] = {
     {"at", NULL},
     {"clock", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_outcome[] = {
-    {"receipt", of_Receipt},
+static const struct time_key part_outcome[] = {
+    {"receipt", of_receipt},
     {NULL, NULL},
 };
-static const struct time_key of_Results[] = {
-    {"results", of_outcome},
+static const struct time_key of_results[] = {
+    {"results", part_outcome},
     {NULL, NULL},
 };
-static const struct time_key of_Taken[] = {
-    {"orders", of_Order},
+static const struct time_key of_taken[] = {
+    {"orders", of_order},
     {NULL, NULL},
 };
-static const struct time_key of_Amended[] = {
+static const struct time_key of_amended[] = {
     {"at", NULL},
     {"created_at", NULL},
     {"updated_at", NULL},
     {"entered_at", NULL},
-    {"deadline", of_deadline},
+    {"deadline", part_deadline},
     {NULL, NULL},
 };
-static const struct time_key of_FoundOrders[] = {
-    {"orders", of_Order},
+static const struct time_key of_found_orders[] = {
+    {"orders", of_order},
     {NULL, NULL},
 };
-static const struct time_key of_History[] = {
-    {"events", of_Event},
+static const struct time_key of_history[] = {
+    {"events", of_event},
     {NULL, NULL},
 };
-static const struct time_key of_Orders[] = {
-    {"orders", of_Order},
+static const struct time_key of_orders[] = {
+    {"orders", of_order},
     {NULL, NULL},
 };
-static const struct time_key of_Refusal[] = {
+static const struct time_key of_refusal[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Refusals[] = {
-    {"refusals", of_Refusal},
+static const struct time_key of_refusals[] = {
+    {"refusals", of_refusal},
     {NULL, NULL},
 };
-static const struct time_key of_FeedPage[] = {
-    {"events", of_Event},
+static const struct time_key of_feed_page[] = {
+    {"events", of_event},
     {NULL, NULL},
 };
-static const struct time_key of_version[] = {
+static const struct time_key part_version[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_versions[] = {
-    {"versions", of_version},
+static const struct time_key part_versions[] = {
+    {"versions", part_version},
     {NULL, NULL},
 };
-static const struct time_key of_Machines[] = {
-    {"machines", of_versions},
+static const struct time_key of_machines[] = {
+    {"machines", part_versions},
     {NULL, NULL},
 };
-static const struct time_key of_Lease[] = {
+static const struct time_key of_lease[] = {
     {"until", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Consumer[] = {
+static const struct time_key of_consumer[] = {
     {"oldest_at", NULL},
-    {"leases", of_Lease},
+    {"leases", of_lease},
     {"paused_until", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Consumers[] = {
-    {"consumers", of_Consumer},
+static const struct time_key of_consumers[] = {
+    {"consumers", of_consumer},
     {NULL, NULL},
 };
-static const struct time_key of_Leased[] = {
+static const struct time_key of_leased[] = {
     {"until", NULL},
-    {"events", of_Event},
+    {"events", of_event},
     {NULL, NULL},
 };
-static const struct time_key of_Renewed[] = {
+static const struct time_key of_renewed[] = {
     {"until", NULL},
     {"paused_until", NULL},
+    {NULL, NULL},
+};
+static const struct time_key part_done[] = {
+    {"receipt", of_receipt},
     {NULL, NULL},
 };
 static const struct time_key of_done[] = {
-    {"receipt", of_Receipt},
+    {"results", part_done},
     {NULL, NULL},
 };
-static const struct time_key of_Done[] = {
-    {"results", of_done},
-    {NULL, NULL},
-};
-static const struct time_key of_ParkedEvent[] = {
+static const struct time_key of_parked_event[] = {
     {"retry_at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Parked[] = {
-    {"parked", of_ParkedEvent},
+static const struct time_key of_parked[] = {
+    {"parked", of_parked_event},
     {NULL, NULL},
 };
-static const struct time_key of_record[] = {
+static const struct time_key part_record[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Audit[] = {
-    {"records", of_record},
+static const struct time_key of_audit[] = {
+    {"records", part_record},
     {NULL, NULL},
 };
-static const struct time_key of_Backup[] = {
+static const struct time_key of_backup[] = {
     {"at", NULL},
     {NULL, NULL},
 };
-static const struct time_key of_Advanced[] = {
+static const struct time_key of_advanced[] = {
     {"at", NULL},
     {NULL, NULL},
 };
 
 static const struct time_key types[] = {
-    {"Receipt", of_Receipt},
-    {"deadline", of_deadline},
-    {"Order", of_Order},
-    {"Event", of_Event},
-    {"Ping", of_Ping},
-    {"outcome", of_outcome},
-    {"Results", of_Results},
-    {"Taken", of_Taken},
-    {"Amended", of_Amended},
-    {"FoundOrders", of_FoundOrders},
-    {"History", of_History},
-    {"Orders", of_Orders},
-    {"Refusal", of_Refusal},
-    {"Refusals", of_Refusals},
-    {"FeedPage", of_FeedPage},
-    {"version", of_version},
-    {"versions", of_versions},
-    {"Machines", of_Machines},
-    {"Lease", of_Lease},
-    {"Consumer", of_Consumer},
-    {"Consumers", of_Consumers},
-    {"Leased", of_Leased},
-    {"Renewed", of_Renewed},
-    {"done", of_done},
-    {"Done", of_Done},
-    {"ParkedEvent", of_ParkedEvent},
-    {"Parked", of_Parked},
-    {"record", of_record},
-    {"Audit", of_Audit},
-    {"Backup", of_Backup},
-    {"Advanced", of_Advanced},
+    {"Receipt", of_receipt},
+    {"deadline", part_deadline},
+    {"Order", of_order},
+    {"Event", of_event},
+    {"Ping", of_ping},
+    {"outcome", part_outcome},
+    {"Results", of_results},
+    {"Taken", of_taken},
+    {"Amended", of_amended},
+    {"FoundOrders", of_found_orders},
+    {"History", of_history},
+    {"Orders", of_orders},
+    {"Refusal", of_refusal},
+    {"Refusals", of_refusals},
+    {"FeedPage", of_feed_page},
+    {"version", part_version},
+    {"versions", part_versions},
+    {"Machines", of_machines},
+    {"Lease", of_lease},
+    {"Consumer", of_consumer},
+    {"Consumers", of_consumers},
+    {"Leased", of_leased},
+    {"Renewed", of_renewed},
+    {"done", part_done},
+    {"Done", of_done},
+    {"ParkedEvent", of_parked_event},
+    {"Parked", of_parked},
+    {"record", part_record},
+    {"Audit", of_audit},
+    {"Backup", of_backup},
+    {"Advanced", of_advanced},
 };
 /* clang-format on */
 

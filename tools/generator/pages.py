@@ -15,6 +15,10 @@ from examples import Answer
 REFERENCE = ROOT / "docs" / "reference"
 SHARED = ("Receipt", "Order", "Event", "Resource")  # The records that types.md describes.
 EVERYWHERE = ("trace", "timeout_ms")  # The parameters that methods.md describes.
+REPEATS = {"none": "repeats are not recognised", "idempotent": "a repeat changes nothing more",
+           "lease": "repeats are recognised by `lease`",
+           **dict.fromkeys(("order_request", "batch_request", "consumer_request"),
+                           "repeats are recognised by `request_id`")}
 KINDS = {"write": "Write", "read": "Read", "local": "Local"}
 WORDS = {"int": "integer", "bool": "boolean", "bin": "binary", "attributes": "map of attributes",
          "choice": "string, list or map"}
@@ -133,6 +137,7 @@ class Pages:
         facts = [self._link(KINDS[method["kind"]], REFERENCE / "methods.md", "kinds-of-methods"),
                  f"right `{method['right']}`" if method["right"] else "no right needed",
                  *[f"from level {method['level']} on"] * (method["level"] > 1),
+                 *[REPEATS[method["repeat"]]] * (method["kind"] == "write"),
                  *["leaves an audit record"] * method["recorded"]]
         params = [one for one in method["params"] if one["name"] not in EVERYWHERE]
         errors = self._link("Errors", REFERENCE / "errors.md")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from description import ROOT, Description, Type
 
 PATH = ROOT / "tools" / "common" / "time_keys.c"
@@ -30,6 +32,11 @@ time_keys_of(const char *type)
 """
 
 
+def array_of(record: str) -> str:
+    """The two prefixes distinguish records such as `Done` and `done`."""
+    return f"part_{record}" if record.islower() else "of" + re.sub("[A-Z]", r"_\g<0>", record).lower()
+
+
 class Table:
     """For each record with times: its keys with times, each with the C value of `inside`."""
 
@@ -56,7 +63,7 @@ class Table:
     def inside(self, kind: Type) -> str | None:
         if kind.form == "name":
             has_times = kind.name in self.description.records and self.add(kind.name)
-            return f"of_{kind.name}" if has_times else "NULL" if kind.name == "time" else None
+            return array_of(kind.name) if has_times else "NULL" if kind.name == "time" else None
         found = {self.inside(part) for part in kind.parts} - {None}
         if len(found) > 1 or (found and kind.form == "map"):
             raise ValueError(f"the converter cannot find the times in {kind}")
@@ -67,6 +74,6 @@ def source(description: Description) -> str:
     records, text = Table(description).records, HEAD
     for name, keys in records.items():
         rows = "".join(f'    {{"{key}", {inside}}},\n' for key, inside in keys.items())
-        text += f"static const struct time_key of_{name}[] = {{\n{rows}    {{NULL, NULL}},\n}};\n"
-    rows = "".join(f'    {{"{name}", of_{name}}},\n' for name in records)
+        text += f"static const struct time_key {array_of(name)}[] = {{\n{rows}    {{NULL, NULL}},\n}};\n"
+    rows = "".join(f'    {{"{name}", {array_of(name)}}},\n' for name in records)
     return f"{text}\nstatic const struct time_key types[] = {{\n{rows}}};\n{TAIL}"

@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "requests/attributes.h"
 #include "requests/params.h"
+#include "requests/repeats.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
 
@@ -287,11 +288,7 @@ named_prepare(const struct qo_request *request, struct prepared *prepared)
     read_params(prepared, buf_bytes(&from->params));
     prepared->wants_leader =
         prepared->is_write || (class != WIRE_CLASS_LOCAL && wire->consistency == WIRE_LINEARIZABLE);
-    copy_params(prepared, from,
-                method == WIRE_ORDER_CREATE || method == WIRE_ORDER_TRANSITION ||
-                    method == WIRE_ORDER_AMEND || method == WIRE_ORDER_BATCH);
+    copy_params(prepared, from, repeats_need_request_id(wire_method_repeat(method)));
     wire->dry_run = is_true(from, "dry_run");
-    /* With `atomic`, prepared_id() returns `request_id` instead of the ids of single operations. */
-    wire->atomic = wire->request_id.data != NULL;
     return NULL;
 }

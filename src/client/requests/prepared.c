@@ -54,17 +54,3 @@ prepared_set_wait(struct prepared *prepared, uint32_t wait_ms)
     prepared->named.params = arena_copy(&prepared->arena, buf_bytes(&changed));
     buf_free(&changed);
 }
-
-uint32_t
-prepared_ids_count(const struct prepared *prepared)
-{
-    return prepared->wire.atomic ? 1 : prepared->wire.operations_count;
-}
-
-struct bytes
-prepared_id(const struct prepared *prepared, uint32_t index)
-{
-    QO_PRE(index < prepared_ids_count(prepared));
-    return prepared->wire.atomic ? prepared->wire.request_id
-                                 : prepared->wire.operations[index].request_id;
-}

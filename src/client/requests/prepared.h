@@ -34,6 +34,9 @@ struct prepared {
     char node_address[QO_ADDRESS_MAX + 1]; /* The only node to send to, or "" for any node. */
     bool is_write;
     bool is_deduplicated; /* The cluster detects repeats, so sending it again is safe. */
+    /* For each order or consumer in the request: a hash of its name and the request id or lease. */
+    uint64_t *repeat_keys;
+    uint32_t repeat_keys_count;
     bool wants_leader;
     uint32_t timeout_ms; /* The timeout of one copy. */
     int64_t deadline_us; /* The deadline of the call, on the monotonic clock. */
@@ -52,11 +55,5 @@ void prepared_encode(struct buf *buf, const struct wire_request *wire, const str
 /* Sets `wait_ms` of the copies that are sent from now on: how long a node may wait for orders or
  * events before it answers. */
 void prepared_set_wait(struct prepared *prepared, uint32_t wait_ms);
-
-/* These return the number of request ids, and the id at `index`. The cluster recognises a repeated
- * request by these ids. There is one id for each operation, or a single id if the request is
- * atomic. */
-uint32_t prepared_ids_count(const struct prepared *prepared);
-struct bytes prepared_id(const struct prepared *prepared, uint32_t index);
 
 #endif

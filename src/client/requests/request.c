@@ -10,6 +10,7 @@
 #include "requests/attributes.h"
 #include "requests/named.h"
 #include "requests/params.h"
+#include "requests/repeats.h"
 #include "wire/writer.h"
 
 /* The state of one request_prepare(). */
@@ -366,13 +367,11 @@ request_prepare(const struct qo_request *request, const struct request_defaults 
     };
     prepare_params(&preparation);
     prepare_common(&preparation);
-    /* The cluster recognises a repeated request by its request id. machine.put has no request id,
-     * but is just as safe to repeat, because the cluster accepts a definition that it already
-     * has. */
-    prepared->is_deduplicated =
-        prepared_ids_count(prepared) > 0 || prepared->wire.method == WIRE_MACHINE_PUT;
     prepared->limit = -1;
     if (preparation.invalid == NULL) {
+        if (prepared->is_write) {
+            repeats_find_keys(prepared);
+        }
         size_t size = encoded_size(prepared);
         if (size <= QO_MESSAGE_MAX) {
             prepared->encoded_bytes = size;

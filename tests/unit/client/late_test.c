@@ -8,13 +8,14 @@
  */
 #include "support/test.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "common/clock.h"
 #include "common/limits.h"
 #include "late.h"
 #include "peer.h"
+#include "requests/request.h"
+#include "wire/writer.h"
 
 enum { COPY_MS = 3000 }; /* Long enough for a second copy on a slow host. */
 
@@ -136,6 +137,51 @@ refusal_of_a_repeat_is_final_after_the_first_copys_time(void **state)
     assert_int_equal(qo_result_copies(assert_ends(call, QO_OUTCOME_REFUSED)), 1);
 }
 
+static struct qo_request *
+new_batch(const char *order)
+{
+    struct buf raw = {0};
+    wire_put_array(&raw, 1);
+    wire_put_map(&raw, 1);
+    wire_put_key(&raw, "id");
+    wire_put_text(&raw, bytes_text(order));
+    struct qo_request *batch = qo_request_new("order.batch", QO_EFFECT_WRITE);
+    assert_true(qo_request_set_boolean(batch, "atomic", true) &&
+                qo_request_set_text(batch, "request_id", pay.request_id) &&
+                qo_request_set_raw(batch, "operations", raw.data, raw.size));
+    buf_free(&raw);
+    return batch;
+}
+
+/* Frees `request` if it was made by name. */
+static uint64_t
+repeat_key_of(struct qo_request *request)
+{
+    const struct request_defaults defaults = {.timeout_ms = 1, .deadline_ms = 1};
+    struct prepared prepared = {0};
+    request_prepare(request, &defaults, &prepared);
+    assert_true(prepared.is_deduplicated && prepared.repeat_keys_count == 1);
+    uint64_t key = prepared.repeat_keys[0];
+    arena_free(&prepared.arena);
+    qo_request_free(request->method == QO_METHOD_NAMED ? request : NULL);
+    return key;
+}
+
+static void
+requests_by_name_are_recognised_by_their_order(void **state)
+{
+    struct qo_request plain = pay, *named = qo_request_new("order.amend", QO_EFFECT_WRITE);
+    struct qo_request *done = qo_request_new("consumer.done", QO_EFFECT_WRITE);
+    (void)state;
+    assert_true(qo_request_set_text(named, "id", pay.id) &&
+                qo_request_set_text(named, "request_id", pay.request_id) &&
+                qo_request_set_text(done, "lease", pay.request_id));
+    uint64_t key = repeat_key_of(&plain);
+    assert_true(repeat_key_of(named) == key && repeat_key_of(new_batch(pay.id)) == key);
+    assert_true(repeat_key_of(new_batch("another")) != key && repeat_key_of(done) != key);
+    (void)repeat_key_of(qo_request_new("consumer.take", QO_EFFECT_WRITE)); /* Gets a request id. */
+}
+
 /* The client remembers the request ids of live copies, but only a limited number, and overwrites
  * the oldest. A request id that it does not remember may be an overwritten one. So the client waits
  * until the copies with overwritten ids are no longer live. */
@@ -143,17 +189,16 @@ static void
 waits_for_copies_whose_ids_were_overwritten(void **state)
 {
     static struct late_copies late;
-    char id[16];
-    struct prepared call = {.wire.atomic = true};
+    uint64_t key = 0;
+    const struct prepared call = {.repeat_keys = &key, .repeat_keys_count = 1};
     const struct prepared without_id = {0};
     (void)state;
     for (uint32_t i = 0; i <= QO_CLIENT_LATE_MAX; i++) {
-        (void)snprintf(id, sizeof id, "r-%u", i);
-        call.wire.request_id = bytes_text(id);
+        key = i;
         late_add(&late, &call, 100 + i);
     }
     assert_int_equal(late_until(&late, &call, 50), 100 + QO_CLIENT_LATE_MAX);
-    call.wire.request_id = bytes_text("other");
+    key++;
     assert_int_equal(late_until(&late, &call, 50), 100);
     assert_int_equal(late_until(&late, &without_id, 50), 0);
 }
@@ -166,6 +211,7 @@ main(void)
         cmocka_unit_test(repeats_a_refused_call_after_an_unknown_outcome),
         cmocka_unit_test(outcome_is_unknown_if_the_late_copy_outlives_the_call),
         cmocka_unit_test(refusal_of_a_repeat_is_final_after_the_first_copys_time),
+        cmocka_unit_test(requests_by_name_are_recognised_by_their_order),
         cmocka_unit_test(waits_for_copies_whose_ids_were_overwritten),
     };
     return cmocka_run_group_tests_name("client/late", tests, NULL, world_end);

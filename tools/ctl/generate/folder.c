@@ -32,6 +32,19 @@ fail_file(const char *action, const char *path)
 
 /* -- Comparing ------------------------------------------------------------------------------- */
 
+/* Reads up to `limit` bytes, with each CRLF as a line feed, because git converts line ends on
+ * Windows. Returns the number of bytes. */
+static size_t
+read_lines(FILE *file, uint8_t *out, size_t limit)
+{
+    size_t size = 0;
+    for (int byte = 0; size < limit && (byte = getc(file)) != EOF;) {
+        size -= byte == '\n' && size > 0 && out[size - 1] == '\r' ? 1 : 0;
+        out[size++] = (uint8_t)byte;
+    }
+    return size;
+}
+
 /* Sets the status of a file by comparing it with `change->content`. */
 static bool
 compare_file(struct change *change, struct bytes marker)
@@ -49,9 +62,9 @@ compare_file(struct change *change, struct bytes marker)
     if (file == NULL) {
         return fail_file("read", change->path);
     }
-    size_t limit = change->content.size + marker.size;
+    size_t limit = change->content.size + marker.size + 1; /* And a CR at the end. */
     uint8_t *found = mem_alloc(limit);
-    size_t size = fread(found, 1, limit, file);
+    size_t size = read_lines(file, found, limit);
     bool is_read = ferror(file) == 0 || fail_file("read", change->path);
     if (size > 0 && bytes_equal(bytes_make(found, size), change->content)) {
         change->status = FILE_CURRENT;

@@ -526,7 +526,7 @@ choose(struct choosing *choosing)
         return;
     }
     choosing->choice->kind = CHOICE_NONE;
-    if (find_repeat(choosing) || has_all_leases(choosing)) {
+    if (choosing->request->limit == 0 || find_repeat(choosing) || has_all_leases(choosing)) {
         return;
     }
     if (choosing->request->now < record->paused_until) {
@@ -558,7 +558,7 @@ consumers_choose(struct store_view *view, const struct choice_request *request, 
 {
     struct choosing choosing = {
         .request = request, .each = each, .context = context, .choice = choice};
-    QO_PRE(request->limit >= 1 && request->limit <= QO_LIMIT_MAX);
+    QO_PRE(request->limit <= QO_LIMIT_MAX);
     *choice = (struct choice){.kind = CHOICE_UNKNOWN};
     if (!consumer_state_begin(&choosing.state, view, arena, request->name)) {
         return;

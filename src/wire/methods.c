@@ -253,6 +253,9 @@
         "Give no worker of the consumer a new lease for this time.")
 #define AGAIN                                                                                      \
     KEY("again", TYPE(BOOLEAN), REQUEST(again), "Also deliver those of `seqs` that are done.")
+#define LEASE_LIMIT                                                                                \
+    KEY("limit", TYPE_TO(RANGE, 0, QO_LIMIT_MAX), REQUEST(limit),                                  \
+        "The most events to lease; default: 100.")
 #define TAKE_REQUEST_ID                                                                            \
     KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
         "Identifies the request: a repeat gets the same lease.")

@@ -301,7 +301,8 @@ static void
 check_decoded(const struct wire_request *request)
 {
     QO_POST(request->timeout_ms >= 1 && request->timeout_ms <= QO_TIMEOUT_MS_MAX);
-    QO_POST(request->limit >= 1 && request->limit <= QO_LIMIT_MAX);
+    QO_POST(request->limit >= 1 || request->method == WIRE_CONSUMER_TAKE);
+    QO_POST(request->limit <= QO_LIMIT_MAX);
     QO_POST(request->take_limit >= 1 && request->take_limit <= QO_TAKE_MAX);
     QO_POST(request->operations_count <= QO_OPERATIONS_MAX);
     QO_POST(QO_IMPLIES(request->method == WIRE_ORDER_BATCH, request->operations_count > 0));

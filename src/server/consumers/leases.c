@@ -68,6 +68,8 @@ struct choosing {
 static void end_wait(struct node *node, struct request *request);
 static const struct wait_kind events = {
     .resume = end_wait, .queue_size = sizeof(struct lease_queue), .ends_with_input = true};
+/* Requests with the `limit` 0, which only keep their workers listed as waiting. */
+static const struct wait_kind bystanders = {.resume = end_wait, .ends_with_input = true};
 /* On the leader: requests that wait until a reader chooses their events. */
 static const struct wait_kind turns = {.resume = NULL};
 
@@ -232,6 +234,10 @@ wait_for_events(struct node *node, struct request *request)
     struct leasing *leasing = request->state;
     if (node_now_us(node) >= leasing->until_us) {
         return false;
+    }
+    if (leasing->limit == 0) {
+        wait_park(wait_queue_of(node, &bystanders, BYTES_NONE), request, leasing->until_us);
+        return true;
     }
     release_shard(leasing);
     leasing->queue->look_us = node_now_us(node) + (int64_t)QO_TICK_MS * 1000;

@@ -377,6 +377,17 @@ class ThreeNodes(Base):
             workers.pop(n).close()
         eventually(lambda: self.listed("waiting") == [[]], what="no waiting worker")
 
+    def test_a_take_with_limit_0_is_listed_and_gets_no_events(self):
+        self.act("put")
+        seq = self.create("a")
+        for n in self.cluster.all():
+            with self.cluster.connect(n, HANG) as worker:
+                self.assertIsNone(worker.call("consumer.take", name=self.name, limit=0, wait_ms=1)["lease"])
+                worker.send("consumer.take",
+                            {"name": self.name, "limit": 0, "wait_ms": 60000, "actor": f"{n}"})
+                eventually(lambda: self.listed("waiting", "leases") == [[f"{n}"], []], what="the worker")
+        self.assertEqual(self.seqs(), [seq])
+
     def test_moves_of_a_hold_are_not_audited(self):
         for seq in (5, 5, 6, 7, 6, None, 8):
             self.call("keep.hold", name=self.name, seq=seq)

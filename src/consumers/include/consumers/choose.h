@@ -30,7 +30,7 @@ struct choice_request {
     struct bytes actor;      /* Identifies the worker. May be BYTES_NONE. */
     /* The worker's principal, which is checked by the rules of LEVEL_6. May be NULL. */
     const struct principal *principal;
-    uint32_t limit; /* 1 to QO_LIMIT_MAX */
+    uint32_t limit; /* Up to QO_LIMIT_MAX. With 0, no events are chosen. */
     int64_t now;    /* The time that a log entry would get now. */
     /* A bitmap of the shards that other requests are about to lease. */
     uint64_t busy[QO_SHARDS_MAX / 64];

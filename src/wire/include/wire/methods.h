@@ -146,7 +146,7 @@ enum wire_repeat {
     X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, NONE, 5, READ, SILENT,                    \
       PARAMS({CONSUMER}, {CURSOR, FROM_LEVEL(6)}, READ))                                           \
     X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, CONSUMER_REQUEST, 5, READ, SILENT,               \
-      PARAMS({CONSUMER, REQUIRED}, {LIMIT}, {WAIT_MS}, {TAKE_REQUEST_ID}, {WORKER}))               \
+      PARAMS({CONSUMER, REQUIRED}, {LEASE_LIMIT}, {WAIT_MS}, {TAKE_REQUEST_ID}, {WORKER}))         \
     X(WIRE_CONSUMER_RENEW, "consumer.renew", WRITE, IDEMPOTENT, 5, READ, SILENT,                   \
       PARAMS({CONSUMER, REQUIRED}, {LEASE, REQUIRED}, {PAUSE_MS, FROM_LEVEL(6)}))                  \
     X(WIRE_CONSUMER_DONE, "consumer.done", WRITE, LEASE, 5, READ, SILENT,                          \

@@ -307,6 +307,11 @@ handle_events(struct ctl *ctl, const char *method)
                 "Warning: %zu of the events will not be delivered: they do not exist, or the "
                 "consumer's filters do not select them.\n",
                 json_array_size(seqs) - found);
+    } else if (found < json_array_size(seqs)) {
+        fprintf(stderr,
+                "Warning: %zu of the events were ignored, because they have not failed. `consumer "
+                "status` lists the failed events.\n",
+                json_array_size(seqs) - found);
     }
     json_decref(seqs);
     qo_result_free(result);

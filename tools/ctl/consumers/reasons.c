@@ -66,6 +66,25 @@ explain_missing_worker(json_t *consumer, struct buf *reason)
     }
 }
 
+/* A relay that waits for its broker has the actor "quorder-relay HOST:PID: PROBLEM". */
+static void
+explain_relays(json_t *consumer, struct buf *reason)
+{
+    static const char program[] = "quorder-relay ";
+    json_t *waiting = json_object_get(consumer, "waiting");
+    for (size_t i = 0; i < json_array_size(waiting); i++) {
+        const char *actor = json_string_value(json_array_get(waiting, i));
+        const char *colon = actor != NULL ? strstr(actor, ": ") : NULL;
+        char sentence[QO_ACTOR_MAX + 32];
+        if (colon != NULL && strncmp(actor, program, strlen(program)) == 0) {
+            (void)snprintf(sentence, sizeof sentence, "The relay %.*s reports%s.",
+                           (int)(colon - actor) - (int)strlen(program), actor + strlen(program),
+                           colon);
+            add_sentence(reason, sentence);
+        }
+    }
+}
+
 json_t *
 consumer_reason(json_t *consumer)
 {
@@ -83,6 +102,7 @@ consumer_reason(json_t *consumer)
         add_sentence(&reason, sentence);
     } else {
         explain_missing_worker(consumer, &reason);
+        explain_relays(consumer, &reason);
     }
     if (json_is_true(json_object_get(consumer, "blocked"))) {
         add_sentence(&reason, "It is blocked after too many failures, until an event succeeds.");

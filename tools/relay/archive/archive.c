@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "archive/files.h"
+#include "archive/older.h"
 #include "archive/personal.h"
 #include "common/clock.h"
+#include "metrics.h"
 #include "tools/json.h"
 #include "tools/options.h"
 #include "tools/print.h"
@@ -18,6 +20,7 @@ struct archive {
     struct personal_names personal;
     uint64_t epoch, next_seq;
     uint64_t held_seq;
+    json_t *machines; /* Of keep.status, while the events up to `held_seq` are copied; else NULL. */
     int64_t finish_us; /* When the open file is due. */
     int status;
 };
@@ -147,27 +150,64 @@ check_epoch(struct archive *archive)
     return epoch == archive->epoch;
 }
 
-/* Makes one attempt to find the position and to set the hold. */
-static bool
-start_archive(struct archive *archive)
+static struct qo_result *
+read_keep_status(struct archive *archive)
 {
     struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
     struct qo_result *status =
         keep_success(archive, "read the hold", relay_try(archive->relay, request));
     qo_request_free(request);
+    return status;
+}
+
+/* A hold cannot have a seq before the feed's `first_seq`, where machines with a longer `keep` still
+ * have events. So the hold stops all removal while the archive copies these. */
+static bool
+start_with_older(struct archive *archive, bool has_hold)
+{
+    if (!has_hold && archive->files.archived_seq > 0) {
+        relay_log("the hold '%s' was released before the archive in %s had the oldest events; "
+                  "start a new archive, with another name and directory",
+                  archive->relay->name, archive->files.path);
+        archive->status = EXIT_ERROR;
+    } else if (!files_begin_older(&archive->files)) {
+        archive->status = EXIT_ERROR;
+    }
+    struct qo_result *status =
+        archive->status == EXIT_OK && set_hold(archive, NULL) ? read_keep_status(archive) : NULL;
+    if (status == NULL) {
+        return false;
+    }
+    archive->machines = json_of_key(status, "machines");
+    archive->next_seq = archive->files.archived_seq + 1;
+    qo_result_free(status);
+    return true;
+}
+
+static bool
+start_after_hold(struct archive *archive, bool has_hold)
+{
+    uint64_t seq = archive->files.archived_seq;
+    seq = has_hold && archive->held_seq > seq ? archive->held_seq : seq;
+    archive->next_seq = seq + 1;
+    return set_hold(archive, &seq);
+}
+
+/* Makes one attempt to find the position and to set the hold. */
+static bool
+start_archive(struct archive *archive)
+{
+    struct qo_result *status = read_keep_status(archive);
     bool has_answer = status != NULL;
     bool has_hold = has_answer && find_hold(archive, status);
     qo_result_free(status);
     if (!has_answer || archive->status != EXIT_OK || !check_epoch(archive)) {
         return false;
     }
-    uint64_t seq = archive->files.archived_seq;
-    seq = has_hold && archive->held_seq > seq ? archive->held_seq : seq;
-    archive->next_seq = seq + 1;
-    if (!set_hold(archive, has_hold || seq > 0 ? &seq : NULL)) {
+    bool is_new = archive->files.older >= 0 || (!has_hold && archive->files.archived_seq == 0);
+    if (is_new ? !start_with_older(archive, has_hold) : !start_after_hold(archive, has_hold)) {
         return false;
     }
-    archive->next_seq = archive->held_seq + 1;
     if (!files_set_epoch(&archive->files, archive->epoch)) {
         archive->status = EXIT_ERROR;
         return false;
@@ -207,14 +247,16 @@ write_event(struct archive *archive, const struct qo_event *event)
     return is_written;
 }
 
+/* Writes the events before `end_seq`. */
 static void
-write_page(struct archive *archive, const struct qo_result *page)
+write_page(struct archive *archive, const struct qo_result *page, uint64_t end_seq)
 {
     size_t count = 0;
     const struct qo_event *events = qo_result_events(page, &count);
     uint64_t next_seq = qo_result_page(page)->next_seq;
     /* The cluster does not report a gap after `from_seq` 1, which means the oldest event. */
-    if (archive->next_seq == 1 && (count > 0 ? events[0].seq : next_seq) > 1) {
+    if (archive->machines == NULL && archive->next_seq == 1 &&
+        (count > 0 ? events[0].seq : next_seq) > 1) {
         report_removal(archive);
         return;
     }
@@ -222,36 +264,15 @@ write_page(struct archive *archive, const struct qo_result *page)
         !personal_update(&archive->personal, archive->relay, &archive->status)) {
         return; /* The page is read again. */
     }
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count && events[i].seq < end_seq; i++) {
         if (!write_event(archive, &events[i])) {
             archive->status = EXIT_ERROR;
             return;
         }
+        metrics_count(COUNTER_EVENTS, 1);
     }
-    archive->next_seq = next_seq;
-}
-
-/* Returns false if the cluster did not return a page. */
-static bool
-copy_page(struct archive *archive, int64_t wait_ms)
-{
-    const struct qo_request read = {.method = QO_METHOD_FEED_READ,
-                                    .from_seq = archive->next_seq,
-                                    .epoch = archive->epoch,
-                                    .limit = RELAY_PAGE_EVENTS_MAX,
-                                    .wait_ms = (uint32_t)wait_ms};
-    struct qo_result *page =
-        keep_success(archive, "read the feed for", relay_try(archive->relay, &read));
-    if (page == NULL) {
-        return false;
-    }
-    relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
-    write_page(archive, page);
-    if (archive->next_seq > qo_result_page(page)->high_seq) {
-        relay_pause(archive->relay, RELAY_PAGE_PAUSE_MS);
-    }
-    qo_result_free(page);
-    return true;
+    archive->next_seq = next_seq < end_seq ? next_seq : end_seq;
+    metrics_progress();
 }
 
 static void
@@ -260,6 +281,51 @@ finish_file(struct archive *archive)
     if (!files_finish_open(&archive->files)) {
         archive->status = EXIT_ERROR;
     }
+}
+
+/* From now on the hold has the position, so all events up to it must be in finished files. */
+static void
+end_older(struct archive *archive)
+{
+    finish_file(archive);
+    if (archive->status == EXIT_OK && !files_end_older(&archive->files)) {
+        archive->status = EXIT_ERROR;
+    }
+    json_decref(archive->machines);
+    archive->machines = NULL;
+}
+
+/* Returns false if the cluster did not return a page. */
+static bool
+copy_page(struct archive *archive, int64_t wait_ms)
+{
+    uint64_t end_seq = UINT64_MAX;
+    struct qo_request *read = qo_request_new("feed.read", QO_EFFECT_NONE);
+    if (archive->machines != NULL) {
+        end_seq = older_select(archive->machines, &archive->next_seq, read);
+    }
+    (void)qo_request_set_integer(read, "from_seq", (int64_t)archive->next_seq);
+    (void)qo_request_set_integer(read, "epoch", (int64_t)archive->epoch);
+    (void)qo_request_set_integer(read, "limit", RELAY_PAGE_EVENTS_MAX);
+    (void)qo_request_set_integer(read, "wait_ms", end_seq == UINT64_MAX ? wait_ms : 0);
+    if (archive->machines != NULL && end_seq == UINT64_MAX) {
+        end_older(archive);
+    }
+    struct qo_result *page =
+        archive->status == EXIT_OK
+            ? keep_success(archive, "read the feed for", relay_try(archive->relay, read))
+            : NULL;
+    qo_request_free(read);
+    if (page == NULL) {
+        return false;
+    }
+    relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
+    write_page(archive, page, end_seq);
+    if (archive->next_seq > qo_result_page(page)->high_seq) {
+        relay_pause(archive->relay, RELAY_PAGE_PAUSE_MS);
+    }
+    qo_result_free(page);
+    return true;
 }
 
 static void
@@ -300,6 +366,7 @@ archive_run(struct relay *relay)
             copy_feed(&archive);
         }
     }
+    json_decref(archive.machines);
     personal_free(&archive.personal);
     files_close(&archive.files);
     return archive.status;

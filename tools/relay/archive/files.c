@@ -16,6 +16,7 @@
 
 #define PARTIAL_NAME ".partial"
 #define EPOCH_NAME ".epoch"
+#define OLDER_NAME ".older"
 #define EPOCH_KEY "\"epoch\":"
 #define DAY_PATTERN "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]"
 #define DIGITS "0123456789"
@@ -145,11 +146,25 @@ read_epoch(struct files *files, const char *name)
     return files->epoch != 0;
 }
 
+/* An empty file means that no event is archived yet. */
+static bool
+read_older(struct files *files)
+{
+    char digits[SEQ_DIGITS + 1] = "";
+    files->older = openat(files->directory, OLDER_NAME, O_RDWR | O_CLOEXEC);
+    if (files->older < 0 || read(files->older, digits, SEQ_DIGITS) < 0) {
+        return errno == ENOENT || report_errno(files, "read", OLDER_NAME);
+    }
+    uint64_t seq = strtoull(digits, NULL, 10);
+    files->archived_seq = seq > files->archived_seq ? seq : files->archived_seq;
+    return true;
+}
+
 bool
 files_open(struct files *files, const char *path)
 {
     char newest[NAME_SIZE] = "";
-    *files = (struct files){.path = path, .directory = -1, .partial = -1};
+    *files = (struct files){.path = path, .directory = -1, .older = -1, .partial = -1};
     if (make_directories(path)) {
         files->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
@@ -166,7 +181,8 @@ files_open(struct files *files, const char *path)
     if (unlinkat(files->directory, PARTIAL_NAME, 0) != 0 && errno != ENOENT) {
         return report_errno(files, "remove", PARTIAL_NAME);
     }
-    if (!scan_days(files, newest) || !read_epoch(files, newest[0] != '\0' ? newest : EPOCH_NAME)) {
+    if (!scan_days(files, newest) || !read_epoch(files, newest[0] != '\0' ? newest : EPOCH_NAME) ||
+        !read_older(files)) {
         return false;
     }
     /* The last relay may have been killed before it synced the name of the newest file. */
@@ -193,6 +209,9 @@ void
 files_close(struct files *files)
 {
     close_partial(files);
+    if (files->older >= 0) {
+        (void)close(files->older);
+    }
     if (files->directory >= 0) {
         (void)close(files->directory);
     }
@@ -228,6 +247,35 @@ files_set_epoch(struct files *files, uint64_t epoch)
     close_partial(files);
     files->epoch = epoch;
     return is_set;
+}
+
+bool
+files_begin_older(struct files *files)
+{
+    if (files->older < 0) {
+        files->older = openat(files->directory, OLDER_NAME, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+    }
+    return (files->older >= 0 && fsync(files->directory) == 0) ||
+           report_errno(files, "write", OLDER_NAME);
+}
+
+bool
+files_end_older(struct files *files)
+{
+    (void)close(files->older);
+    files->older = -1;
+    return (unlinkat(files->directory, OLDER_NAME, 0) == 0 && fsync(files->directory) == 0) ||
+           report_errno(files, "remove", OLDER_NAME);
+}
+
+static bool
+save_older(const struct files *files)
+{
+    char digits[SEQ_DIGITS + 1];
+    (void)snprintf(digits, sizeof digits, "%020llu", (unsigned long long)files->archived_seq);
+    return (pwrite(files->older, digits, SEQ_DIGITS, 0) == SEQ_DIGITS &&
+            fsync(files->older) == 0) ||
+           report_errno(files, "write", OLDER_NAME);
 }
 
 bool
@@ -271,5 +319,5 @@ files_finish_open(struct files *files)
     if (is_finished) {
         files->archived_seq = files->last_seq;
     }
-    return is_finished;
+    return is_finished && (files->older < 0 || save_older(files));
 }

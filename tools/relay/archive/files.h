@@ -4,6 +4,8 @@
  *   YYYY-MM-DD/FIRST-LAST.jsonl.gz   finished files
  *   .partial                         the open file; a new relay discards it
  *   .epoch                           the cluster's epoch, which outlasts files that are moved away
+ *   .older                           exists while a new archive copies the events before its hold,
+ *                                    and has the last archived seq, as the hold cannot
  *
  * Functions that return false have logged the error. Thread: the worker.
  */
@@ -20,6 +22,7 @@ struct files {
     int directory;         /* Locked, so that only one relay uses it. */
     uint64_t epoch;        /* 0 in a new archive. */
     uint64_t archived_seq; /* The last seq in a finished file, or 0. */
+    int older;             /* The file .older, or -1. */
 
     /* The open file. */
     size_t size; /* Before compression; 0 if no file is open. */
@@ -35,6 +38,9 @@ bool files_open(struct files *files, const char *path);
 void files_close(struct files *files);
 
 bool files_set_epoch(struct files *files, uint64_t epoch);
+/* These create and remove the file .older. */
+bool files_begin_older(struct files *files);
+bool files_end_older(struct files *files);
 /* Appends a line, and opens a file if necessary. After a failure, the file is discarded. */
 bool files_append(struct files *files, const struct qo_event *event, struct bytes line);
 /* Syncs the open file, if there is one, and then gives it its name. */

@@ -243,6 +243,25 @@ groups:
           summary: "The consumer {{ $labels.consumer }} is {{ $value | humanizeDuration }} behind"
           description: "It has too few workers, or none."
 
+      # An idle relay counts as making progress. QuorderConsumerStopped covers a stopped consumer.
+      - alert: QuorderRelayStalled
+        expr: >-
+          quorder_relay_stalled_seconds > 300
+          unless on (job, instance) quorder_relay_waiting{reason="consumer"} == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The relay {{ $labels.name }} has made no progress for {{ $value | humanizeDuration }}"
+          description: "/readyz of {{ $labels.instance }} and its log have the reason. The relay continues by itself when the cause is corrected."
+
+      - alert: QuorderRelayDown
+        expr: up{job="quorder-relay"} == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The relay at {{ $labels.instance }} does not answer"
+          description: "If it has stopped by itself, the last line of its log has the reason and the remedy."
+
       # Data is removed within 10 seconds after its retention period ends, unless the leader's disk is
       # full or a hold protects the data. A hold is a named request to keep data, for example until it is
       # archived; `quorderctl keep status` lists the holds.

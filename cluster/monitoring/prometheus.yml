@@ -12,5 +12,10 @@ scrape_configs:
     static_configs:
       - targets: [10.0.0.9:7480]
 
+  # The addresses of --metrics-listen. Without relays, delete this job.
+  - job_name: quorder-relay
+    static_configs:
+      - targets: [10.0.0.9:7490]
+
 rule_files:
   - alerts.yml

@@ -334,3 +334,23 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="QuorderCertificateExpires"}', value: 1}
+
+  - name: relays that are idle, wait briefly, wait for a stopped consumer, are stalled, and are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="quorder-relay", instance="idle"}', values: '1x30'}
+      - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="idle"}', values: '0.9x30'}
+      - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="brief"}', values: '0x5 60+60x4 0x20'}
+      - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="stopped"}', values: '0+60x30'}
+      - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stopped", reason="consumer"}', values: '1x30'}
+      - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="stalled"}', values: '0+60x15 0x15'}
+      - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stalled", reason="consumer"}', values: '0x30'}
+      - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stalled", reason="broker"}', values: '1x15 0x15'}
+      - {series: 'up{job="quorder-relay", instance="down"}', values: '0x15 1x15'}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing", job="quorder-relay"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="QuorderRelayStalled", instance="stalled"}', value: 1}
+          - {labels: '{alertname="QuorderRelayDown", instance="down"}', value: 1}
+      - {expr: 'count(ALERTS{job="quorder-relay"})', eval_time: 20m}

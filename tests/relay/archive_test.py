@@ -6,6 +6,7 @@ Method: compare the files with the feed of a real cluster, while the relay and t
 """
 
 import gzip
+import re
 import shutil
 import signal
 import subprocess
@@ -123,6 +124,31 @@ class Files(Base):
         running.fails("cannot write")
         self.assertEqual(self.hold("blocked"), 0)
 
+    def test_metrics_and_health(self):
+        self.create("h-1")
+        running = self.archive("watched", watched=True)
+        self.wait_for(self.feed()[-1]["seq"])
+        running.wait_until_ready()
+        self.assertEqual(running.metric("events_total"), len(self.feed()))
+        seen = [running.metric("stalled_seconds")]
+        eventually(lambda: seen.append(running.metric("stalled_seconds")) or seen[-1] < seen[-2],
+                   what="the progress of an idle relay")
+        self.assertEqual([running.get(*one)[0] for one in (["/livez", "HEAD"], ["/"], ["/metrics", "POST"])],
+                         [200, 404, 405])
+        metrics = running.get("/metrics")[1]
+        subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
+        names = set(re.findall(r"^# TYPE (\w+)", metrics, re.M))
+        alerts, manual = (
+            set(re.findall(r"quorder_relay_\w+", (relay.ROOT / path).read_text()))
+            for path in ("cluster/monitoring/alerts.yml", "docs/reference/relay.md"))
+        self.assertEqual((alerts - names, manual), (set(), names))
+        self.archive("second", watched=True).fails(f"listen on 127.0.0.1:{running.port}: Address already")
+
+        self.turn_access_on()
+        eventually(lambda: running.metric("waiting", "cluster") == 1, what="a waiting relay")
+        self.assertRegex("%d %s" % running.get("/readyz"), "^503 waiting for the cluster: unauthorized")
+        self.assertEqual(running.get("/livez"), (200, "ok\n"))
+
     def test_systemd_accepts_the_unit(self):
         text = (relay.ROOT / "cluster/quorder-relay@.service").read_text()
         unit = self.file("quorder-relay@.service", text.replace("/usr/local/bin/quorder-relay", str(PROGRAM)))
@@ -147,6 +173,9 @@ class Files(Base):
                 (2, "in needs --refused", "in", "n", "--from", kafka),
                 (2, "must differ", "in", "n", "--from", kafka, "--refused", "t"),
                 (2, "only for dir:", "out", "n", "--to", kafka, "--without-personal"),
+                (2, "--require-queue is only", "out", "n", "--to", kafka, "--require-queue"),
+                (2, "needs HOST:PORT", "out", "n", "--to", kafka, "--metrics-listen", "7490"),
+                (2, "--refused is only for in", "out", "n", "--to", kafka, "--re", "r"),
                 (2, "only for amqps://", "out", "n", "--to", amqp, "--amqp-ca-file", "x"),
                 (1, "line 3: No such configuration", "out", "n", "--to", kafka, "--kafka-config", settings),
                 (1, "--password-file", "out", "n", "--to", amqp, "--password-file", f"{settings}.missing"),
@@ -200,6 +229,41 @@ class Gaps(Base):
         self.archive("new").fails("the cluster was restored")
         shutil.rmtree(archive_files(self.path)[0].parent)
         self.archive("new").fails("the cluster was restored")
+
+
+class Older(Base):
+    """Each machine has another first_seq."""
+
+    machines = (relay.PARCEL, BRIEF, BRIEF.replace("brief", "cart"))
+
+    def wait_for_removal(self, machine, seq):
+        eventually(lambda: self.call("keep.status", machine=machine)["machines"][0]["first_seq"] > seq,
+                   what=f"the removal of seq {seq}")
+
+    def test_new_archive_has_all_events_that_exist(self):
+        kept = [self.create("p-1")]
+        removed = self.create("b-1", "brief")
+        self.call("keep.hold", name="brake", machine="brief", seq=removed)
+        kept += [self.create("b-2", "brief"), self.create("p-2")]
+        self.wait_for_removal("cart", self.create("c-1", "cart"))
+        self.wait_for_removal("brief", removed)
+        kept.append(self.create("p-3"))
+
+        running = self.archive("whole")
+        self.wait_for(kept[-1])
+        running.stop()
+        self.assertEqual([event["seq"] for event in read_archive(self.path)], kept)
+        self.assertEqual((self.hold("whole"), (self.path / ".older").exists()), (kept[-1], False))
+
+        # The state after a stop among the older events, with the finished files moved away.
+        for name in "resumed", "released":
+            (self.path.parent / name).mkdir()
+            (self.path.parent / name / ".older").write_text(f"{kept[0]:020}")
+        self.archive("released").fails("the hold 'released' was released")
+        self.call("keep.hold", name="resumed")
+        self.archive("resumed")
+        self.wait_for(kept[-1])
+        self.assertEqual([event["seq"] for event in read_archive(self.path)], kept[1:])
 
 
 class Kills(Base):

@@ -282,6 +282,22 @@ class RabbitMQ(Broker):
         self.epmd.kill()
         self.epmd.wait()
 
+    def evaluate(self, expression):
+        """Runs an Erlang expression in the broker, like `rabbitmqctl eval`."""
+        done = subprocess.run([self.programs / "erl_call", "-address", f"127.0.0.1:{self.base + 19}", "-R",
+                               "-c", (self.directory / ".erlang.cookie").read_text(), "-e"],
+                              input=expression + ".\n", env=self.environment, text=True, capture_output=True,
+                              check=False, timeout=HANG)
+        assert done.stdout.startswith("{ok,"), done
+
+    def limit_messages(self, size):
+        """Applies to new channels. RabbitMQ 3 and 4 keep the setting in different places."""
+        self.evaluate(f"application:set_env(rabbit, max_message_size, {size}), "
+                      f"persistent_term:put(max_message_size, {size})")
+
+    def set_memory_alarm(self, is_on):
+        self.evaluate(f"vm_memory_monitor:set_vm_memory_high_watermark({0.0 if is_on else 0.4})")
+
     @contextlib.contextmanager
     def channel(self):
         login = pika.PlainCredentials(USER, PASSWORD)

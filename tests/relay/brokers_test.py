@@ -10,6 +10,7 @@ turn. Each class starts its broker once, and once more after the kill.
 
 import collections
 import json
+import re
 import signal
 import time
 
@@ -44,6 +45,8 @@ class Common:
     def options_of_in(self):
         return ()
 
+    weak_options = options_without_pipelining = options_of_in
+
     def consumer(self, name):
         return self.call("consumer.list", name=name)["consumers"][0]
 
@@ -53,6 +56,31 @@ class Common:
             self.assertEqual(state["dead"], 0)
             return not (state["lag"] or state["parked"] or state["leases"])
         eventually(is_done, what=f"the consumer {name} is done")
+
+    def reason(self, name):
+        return json.loads(self.ctl("consumer", "status", name, "-o", "json"))["reason"]
+
+    def wait_for_reason(self, name, pattern):
+        eventually(lambda: re.match(pattern, self.reason(name) or ""), what=f"the reason {pattern}")
+
+    def failed(self, name):
+        return {one["seq"]: one["error"] for one in self.call("consumer.parked", name=name)["parked"]}
+
+    def create_many(self, prefix, count, **attributes):
+        orders = [f"{prefix}-{n}" for n in range(count)]
+        self.call("order.batch", atomic=False, operations=[
+            {"op": "create", "machine": "parcel", "id": order, "attributes": attributes} for order in orders])
+        return orders
+
+    def warm_up(self, name, rounds):
+        """Widens the relay's window to at least 2**rounds events, and stops the consumer."""
+        for n in range(rounds):
+            self.create(f"{name}-warm-{n}")
+            self.wait_until_done(name)
+        self.call("consumer.stop", name=name)
+
+    def received_orders(self, name):
+        return [json.loads(one.body)["data"]["id"] for one in self.broker.read(name)]
 
     def check_delivery(self, name, events):
         """Checks that the first copies in the broker are `events`, in the sequence of each order."""
@@ -86,11 +114,18 @@ class Common:
     def test_out_creates_the_consumer_and_waits_for_the_destination(self):
         self.create("o-1", attributes={"note": "Grüße", "weight": 19.99}, trace=TRACE)
         self.create("o-2", trace="not a traceparent")
-        running = self.out("all")
+        running = self.out("all", watched=True)
         running.says("waiting for the")
+        self.wait_for_reason("all", r"The relay \S+ reports: waiting for the .*'all'")
+        self.assertEqual((self.consumer("all")["leases"], running.get("/livez")[0]), ([], 200))
+        self.assertRegex("%d %s" % running.get("/readyz"), "^503 waiting for the")
+        self.assertEqual(running.metric("waiting", "broker"), 1)
         self.assertFalse(self.broker.exists("all"))
         self.broker.create("all")
         self.check_delivery("all", self.feed())
+        running.wait_until_ready()
+        self.assertGreaterEqual(running.metric("events_total"), len(self.feed()))
+        eventually(lambda: self.reason("all") is None, what="a status without a reason")
         running.stop()
         messages = {json.loads(one.body)["data"]["id"]: one for one in self.broker.read("all")}
         body = json.loads(messages["o-1"].body)
@@ -133,6 +168,59 @@ class Common:
         self.broker.process.send_signal(signal.SIGCONT)
         running.start()
         self.check_delivery("slow", self.feed()[seq - 1:])
+
+    def test_out_continues_after_a_large_event(self):
+        self.create_with_limit("small", 3000)
+        self.call("consumer.put", name="small", retry_ms=[3600000])
+        running = self.out("small", *self.weak_options())
+        self.warm_up("small", 6)
+        before = self.create_many("big-before", 20)
+        large = [self.create(order, attributes={"note": "x" * 5000}) for order in ("big-1", "big-2")]
+        edit = self.call("order.transition", id="big-1", event="edit")["seq"]
+        after = self.create_many("big-after", 20)
+        self.call("consumer.start", name="small")
+        running.says("has failed: too large")
+        eventually(lambda: self.consumer("small")["lag"] == 0, what="the events of the other orders")
+        self.assertEqual(list(self.failed("small")), large)
+        self.assertEqual({order for order in self.received_orders("small") if order.startswith("big-")},
+                         {*before, *after})
+        self.assertIn("1 of the events were ignored", self.ctl("consumer", "skip", "small", *large, edit))
+        self.check_delivery("small", [event for event in self.feed()[large[0] - 27:]
+                                      if event["seq"] not in large])
+        self.assertEqual("ignoring acks" in running.log(), bool(self.weak_options()))
+
+    def test_out_discards_unsent_messages_when_its_lease_ends(self):
+        """The broker hangs. Its host accepts the first messages, and the others wait in the relay."""
+        self.broker.create("ended")
+        self.call("consumer.put", name="ended")
+        running = self.out("ended", *self.options_without_pipelining())
+        self.warm_up("ended", 10)
+        orders = [order for n in range(8) for order in self.create_many(f"ended-{n}", 50, note="\n" * 8000)]
+        self.broker.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.broker.process.send_signal, signal.SIGCONT)
+        self.call("consumer.start", name="ended")
+        running.says("it does not confirm messages")
+        self.wait_for_reason("ended", "The relay .* it does not confirm messages")
+        self.call("consumer.reset", name="ended", from_seq=self.create("ended-last"))
+        running.says("a lease has ended")
+        self.broker.process.send_signal(signal.SIGCONT)
+        self.wait_until_done("ended")
+        received = self.received_orders("ended")
+        self.assertIn("ended-last", received)
+        self.assertLess(len(set(received) & set(orders)), 25)
+
+    def test_out_stops_publishing_without_renewals(self):
+        self.broker.create("cut")
+        self.call("consumer.put", name="cut", lease_ms=1500)
+        running = self.out("cut")
+        self.create("cut-1")
+        self.wait_until_done("cut")
+        self.broker.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.broker.process.send_signal, signal.SIGCONT)
+        self.create("cut-2")
+        eventually(lambda: self.consumer("cut")["leases"])
+        self.turn_access_on()
+        running.says("the cluster has not renewed a lease in time; discarding")
 
     # -- In --------------------------------------------------------------------------------------------
 
@@ -269,23 +357,20 @@ class Kafka(Common, incoming.Kafka, relay.Test):
             "ce_source": f"/quorder/{self.call('hello')['cluster_id']}", "ce_time": body["timestamp"],
             "content-type": "application/json", "traceparent": TRACE})
 
-    def test_rejected_event_is_not_overtaken(self):
-        self.broker.create("small", **{"max.message.bytes": "3000"})
-        self.call("consumer.put", name="small")
-        self.create("l-1", attributes={"note": "x" * 5000})
-        self.call("order.transition", id="l-1", event="edit")
-        running = self.out("small", "--kafka-config", self.file("weak.conf", "acks=0\n"))
-        running.says("ignoring acks")
-        running.says("too large")
-        running.stop()
-        self.assertEqual((self.broker.read("small"), self.consumer("small")["lag"]), ([], 2))
+    def create_with_limit(self, name, size):
+        self.broker.create(name, **{"max.message.bytes": str(size)})
+
+    def weak_options(self):
+        """Without acknowledgements, the relay would not notice a rejection."""
+        return "--kafka-config", self.file("weak.conf", "acks=0\n")
+
+    def options_without_pipelining(self):
+        return "--kafka-config", self.file("serial.conf", "max.in.flight=1\nbatch.num.messages=1\n")
 
     def test_backlog_is_split_for_a_small_topic(self):
         self.broker.create("narrow", **{"max.message.bytes": "3000"})
         self.call("consumer.put", name="narrow")
-        orders = [f"n-{n}" for n in range(60)]
-        self.call("order.batch", atomic=False,
-                  operations=[{"op": "create", "machine": "parcel", "id": order} for order in orders])
+        orders = self.create_many("n", 120)
         running = self.out("narrow")
         self.check_delivery("narrow", self.feed(ids=orders))
         self.assertNotIn("too large", running.log())
@@ -303,15 +388,81 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
     def check_envelope(self, message, _body):
         self.assertEqual(message.key, b"parcel.create")
 
+    def create_with_limit(self, name, size):
+        self.broker.create(name)
+        self.broker.limit_messages(size)
+        self.addCleanup(self.broker.limit_messages, 2**24)
+
     def test_rejected_event_is_not_overtaken(self):
         self.broker.create("full", **{"x-max-length": 2, "x-overflow": "reject-publish"})
         self.call("consumer.put", name="full")
-        self.create("l-1")
+        self.create("full-1")
         for _ in range(3):
-            self.call("order.transition", id="l-1", event="edit")
+            self.call("order.transition", id="full-1", event="edit")
         self.out("full").says("it rejects messages")
         eventually(lambda: len(self.broker.read("full")) == 4)
-        self.check_delivery("full", self.feed(ids=["l-1"]))
+        self.check_delivery("full", self.feed(ids=["full-1"]))
+
+    def test_full_queue_causes_few_repeats_and_holds_no_erased_data(self):
+        self.broker.create("jam", **{"x-max-length": 0, "x-overflow": "reject-publish"})
+        with self.broker.channel() as channel:
+            channel.queue_declare("healthy", durable=True)
+            channel.queue_bind("healthy", "jam.all")
+        self.call("consumer.put", name="jam")
+        self.create("jam-first", attributes={"to": "Eva"})
+        orders = self.create_many("jam", 100)
+        running = self.out("jam", watched=True)
+        eventually(lambda: (running.metric("rejected_events_total") or 0) >= 3, what="repeats")
+        self.assertEqual(set(self.received_orders("healthy")), {"jam-first"})
+        self.wait_for_reason("jam", "The relay .* a queue may be full")
+        self.call("order.forget", id="jam-first", reason="request 7")
+        count = len(self.broker.read("healthy"))
+        with self.broker.channel() as channel:
+            channel.queue_delete("jam")
+        self.wait_until_done("jam")
+        later = self.broker.read("healthy")[count + 1:]  # One copy may have been in flight.
+        self.assertEqual([one for one in later if b"Eva" in one.body], [])
+        self.assertEqual([order for order in sorted(self.received_orders("healthy")) if order != "jam-first"],
+                         sorted(orders))
+
+    def test_events_without_a_queue(self):
+        with self.broker.channel() as channel:
+            for name in "lax", "strict":
+                channel.exchange_declare(name, "topic", durable=True)
+                channel.queue_declare(name, durable=True)
+                channel.queue_bind(name, name, "parcel.create")
+                channel.queue_bind(name, name, "parcel.send")
+                self.call("consumer.put", name=name, retry_ms=[3600000])
+        orders = self.create_many("routed", 40)
+        edits = [self.call("order.transition", id=order, event="edit")["seq"] for order in orders[::4]]
+        for order in orders:
+            self.call("order.transition", id=order, event="send")
+        events = self.feed(ids=orders)
+
+        running = self.out("lax", watched=True)
+        running.says("was dropped: no queue is bound to 'parcel.edit'")
+        self.check_delivery("lax", [event for event in events if event["seq"] not in edits])
+        self.assertEqual(running.metric("unrouted_events_total"), len(edits))
+        running.wait_until_ready()
+
+        self.out("strict", "--require-queue").says("has failed: no queue")
+        eventually(lambda: self.consumer("strict")["lag"] == 0, what="the events of the other orders")
+        self.assertEqual(self.failed("strict"), dict.fromkeys(edits, "no queue is bound to 'parcel.edit'"))
+        with self.broker.channel() as channel:
+            channel.queue_bind("strict", "strict", "parcel.edit")
+        self.call("consumer.retry", name="strict")
+        self.check_delivery("strict", events)
+
+    def test_memory_alarm_is_named(self):
+        self.broker.create("alarm")
+        self.call("consumer.put", name="alarm")
+        orders = self.create_many("alarm", 20)
+        self.broker.set_memory_alarm(True)
+        self.addCleanup(self.broker.set_memory_alarm, False)
+        self.out("alarm").says("it blocks publishers: low on memory")
+        self.wait_for_reason("alarm", "The relay .* low on memory")
+        self.broker.set_memory_alarm(False)
+        self.check_delivery("alarm", self.feed(ids=orders))
 
     def test_wrong_ports_are_explained(self):
         address, port = self.broker.to("ports"), str(self.broker.port)

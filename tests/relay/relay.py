@@ -13,6 +13,8 @@ import signal
 import subprocess
 import sys
 import time
+import urllib.error
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
@@ -63,7 +65,10 @@ class Relay:
     numbers = itertools.count(1)
     running = set()
 
-    def __init__(self, cluster, *arguments, token_file=""):
+    def __init__(self, cluster, *arguments, token_file="", watched=False):
+        self.port = cluster.base + 11  # For --metrics-listen; one relay at a time can use it.
+        if watched:
+            arguments += ("--metrics-listen", f"127.0.0.1:{self.port}")
         self.line = dying_with_parent([PROGRAM, *arguments])
         self.environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(cluster.addresses()),
                                 QUORDER_TOKEN_FILE=str(token_file))
@@ -86,6 +91,25 @@ class Relay:
             assert not ended or text in self.log(), f"the relay ended without {text!r}:\n{self.log()}"
             return text in self.log()
         eventually(check, what=f"{text!r} in {self.path}")
+
+    def get(self, path, method="GET"):
+        """Returns the status and the body. The status is 0 while the relay does not listen."""
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", method=method)
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            with opener.open(request, timeout=HANG) as answer:
+                return answer.status, answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+        except urllib.error.URLError:
+            return 0, ""
+
+    def metric(self, name, label=""):
+        found = re.search(rf"^quorder_relay_{name}{{.*{label}.*}} (.+)$", self.get("/metrics")[1], re.M)
+        return found and float(found[1])
+
+    def wait_until_ready(self):
+        eventually(lambda: self.get("/readyz") == (200, "ok\n"), what="a ready relay")
 
     def fails(self, text, status=1):
         assert self.process.wait(HANG) == status and text in self.log(), self.log()
@@ -161,6 +185,11 @@ class Test(quorder.Test):
         relay = Relay(self.cluster, *arguments, **options)
         self.addCleanup(relay.end)
         return relay
+
+    def ctl(self, *words):
+        """Returns both outputs of a successful quorderctl."""
+        return subprocess.run([QUORDERCTL, "-e", ",".join(self.cluster.addresses()), *map(str, words)],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=True).stdout
 
     def file(self, name, text):
         path = self.cluster.directory / name

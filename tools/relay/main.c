@@ -10,7 +10,10 @@
 
 #include "archive/archive.h"
 #include "common/clock.h"
+#include "health.h"
 #include "in/source.h"
+#include "metrics.h"
+#include "out/announce.h"
 #include "out/leases.h"
 #include "out/sink.h"
 #include "postgres/postgres.h"
@@ -26,6 +29,8 @@ enum {
     KEY_KAFKA_CONFIG,
     KEY_PASSWORD_FILE,
     KEY_AMQP_CA_FILE,
+    KEY_METRICS_LISTEN,
+    KEY_REQUIRE_QUEUE,
     KEY_FILE_SECONDS,
     KEY_WITHOUT_PERSONAL,
     KEY_START_OVER,
@@ -51,6 +56,8 @@ static const struct option_spec specs[] = {
     {KEY_PASSWORD_FILE, 0, "password-file", "FILE", "password of the AMQP user"},
     {KEY_AMQP_CA_FILE, 0, "amqp-ca-file", "FILE",
      "authorities of the broker's certificate, for amqps://\n(default: those of the system)"},
+    {KEY_REQUIRE_QUEUE, 0, "require-queue", NULL,
+     "out: an event that reaches no queue waits, and is not dropped"},
     {KEY_FILE_SECONDS, 0, "file-seconds", "N",
      "finish a file this long after its first line (default 60)"},
     {KEY_WITHOUT_PERSONAL, 0, "without-personal", NULL,
@@ -59,6 +66,7 @@ static const struct option_spec specs[] = {
      "after a restore or a lost position, copy all orders to\nPostgreSQL again"},
     {KEY_ENDPOINTS, 'e', "endpoints", "HOST:PORT,...",
      "some or all nodes (default: QUORDER_ENDPOINTS,\nelse " ENDPOINTS_DEFAULT ")"},
+    {KEY_METRICS_LISTEN, 0, "metrics-listen", "HOST:PORT", "serve /metrics, /livez and /readyz"},
     OPTION_CLUSTER(KEY_CLUSTER),
     OPTIONS_TLS(KEY_TLS),
     {KEY_V, 'V', "version", NULL, "print the version"},
@@ -69,7 +77,7 @@ enum { SPECS_COUNT = sizeof specs / sizeof specs[0] };
 struct program {
     struct relay relay;
     bool is_in, may_start_over;
-    const char *to, *from;
+    const char *to, *from, *metrics_listen;
     struct endpoints endpoints;
     _Atomic bool has_ended; /* The worker has set `status`. */
     int status;
@@ -106,13 +114,16 @@ read_relay_option(struct program *program, int key, const char *value)
                                     [KEY_REFUSED] = &relay->refused,
                                     [KEY_KAFKA_CONFIG] = &relay->kafka_config,
                                     [KEY_PASSWORD_FILE] = &relay->password_file,
-                                    [KEY_AMQP_CA_FILE] = &relay->amqp_ca_file};
+                                    [KEY_AMQP_CA_FILE] = &relay->amqp_ca_file,
+                                    [KEY_METRICS_LISTEN] = &program->metrics_listen};
     uint64_t seconds = 0;
     bool is_valid = key != OPTIONS_WRONG;
     if (key == KEY_HELP) {
         print_relay_help();
     } else if (key == KEY_V) {
         printf("quorder-relay " QO_TOOLS_VERSION "\n");
+    } else if (key == KEY_REQUIRE_QUEUE) {
+        relay->require_queue = true;
     } else if (key == KEY_FILE_SECONDS) {
         is_valid = parse_natural("--file-seconds", value, 1, RELAY_FILE_SECONDS_MAX, &seconds);
         relay->file_seconds = (uint32_t)seconds;
@@ -139,6 +150,7 @@ find_conflict(const struct program *program)
     const struct relay *relay = &program->relay;
     const struct address *address = &relay->address;
     const char *refused = relay->refused;
+    struct host_port listen;
     const struct {
         bool applies;
         const char *text;
@@ -155,6 +167,11 @@ find_conflict(const struct program *program)
          "--kafka-config is only for kafka://"},
         {relay->password_file != NULL && address->kind != ADDRESS_AMQP,
          "--password-file is only for amqp:// and amqps://"},
+        {relay->require_queue && (program->is_in || address->kind != ADDRESS_AMQP),
+         "--require-queue is only for out with amqp:// and amqps://"},
+        {program->metrics_listen != NULL &&
+             !host_port_split(bytes_text(program->metrics_listen), &listen),
+         "--metrics-listen needs HOST:PORT"},
         {relay->amqp_ca_file != NULL && !address->tls, "--amqp-ca-file is only for amqps://"},
         {relay->without_personal && address->kind != ADDRESS_DIRECTORY &&
              address->kind != ADDRESS_POSTGRES,
@@ -257,6 +274,8 @@ static void
 supervise_worker(struct program *program, const sigset_t *signals)
 {
     struct relay *relay = &program->relay;
+    bool has_consumer = !program->is_in && (relay->address.kind == ADDRESS_KAFKA ||
+                                            relay->address.kind == ADDRESS_AMQP);
     const struct timespec tick = {.tv_nsec = RELAY_TICK_MS * 1000000L};
     while (!atomic_load(&program->has_ended)) {
         bool has_signal = sigtimedwait(signals, NULL, &tick) > 0;
@@ -269,7 +288,10 @@ supervise_worker(struct program *program, const sigset_t *signals)
         if (has_signal) {
             atomic_store(&relay->signal_us, now_us);
         }
-        leases_renew(relay);
+        if (has_consumer) {
+            leases_supervise(relay);
+            announce_problem(relay);
+        }
     }
 }
 
@@ -326,6 +348,13 @@ run_until_signal(struct program *program)
         !open_client(program)) {
         return EXIT_ERROR;
     }
+    metrics_start();
+    const char *listen = program->metrics_listen;
+    struct MHD_Daemon *health = listen != NULL ? health_start(relay, listen) : NULL;
+    if (listen != NULL && health == NULL) {
+        qo_client_close(relay->client);
+        return EXIT_ERROR;
+    }
     print_route(program);
     relay->leases = leases_new();
     int error = pthread_create(&worker, NULL, run_worker, program);
@@ -335,6 +364,7 @@ run_until_signal(struct program *program)
     } else {
         relay_log("cannot start a thread: %s", strerror(error));
     }
+    health_stop(health);
     qo_client_close(relay->client);
     leases_free(relay->leases);
     return error == 0 ? program->status : EXIT_ERROR;

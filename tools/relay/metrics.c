@@ -1,8 +1,36 @@
 /* See metrics.h. Thread: any. */
 #include "metrics.h"
 
-#include "common/clock.h"
+#include <inttypes.h>
+#include <stdio.h>
 
+#include "common/clock.h"
+#include "tools/text.h"
+
+#define PREFIX "quorder_relay_"
+
+static const struct {
+    const char *name, *help;
+} counter_texts[COUNTER_COUNT] = {
+    [COUNTER_EVENTS] = {"events_total", "Events that were published, archived or copied."},
+    [COUNTER_EVENTS_REJECTED] = {"rejected_events_total",
+                                 "Attempts to publish that the broker has rejected."},
+    [COUNTER_EVENTS_UNROUTED] = {"unrouted_events_total",
+                                 "Attempts to publish that have reached no queue."},
+    [COUNTER_MESSAGES_APPLIED] = {"applied_messages_total",
+                                  "Incoming messages that the cluster has accepted."},
+    [COUNTER_MESSAGES_REFUSED] = {"refused_messages_total",
+                                  "Incoming messages that were copied to --refused."},
+    [COUNTER_MESSAGES_MISSED] = {"missed_messages_total",
+                                 "Incoming messages that the broker removed unread."},
+};
+
+/* The subjects whose problems hold up the job. */
+static const char *const wait_labels[] = {
+    [SUBJECT_CLUSTER] = "cluster", [SUBJECT_CONSUMER] = "consumer", [SUBJECT_BROKER] = "broker"};
+enum { WAITS_COUNT = sizeof wait_labels / sizeof wait_labels[0] };
+
+static int64_t started_us;
 static _Atomic uint64_t counters[COUNTER_COUNT];
 static _Atomic int64_t progress_us; /* 0 before the first progress. */
 static _Atomic unsigned waits;      /* One bit for each subject. */
@@ -24,4 +52,66 @@ void
 metrics_wait(enum subject subject)
 {
     atomic_fetch_or(&waits, 1U << subject);
+}
+
+void
+metrics_start(void)
+{
+    started_us = clock_monotonic_us();
+}
+
+static bool
+is_waiting_for(unsigned subject)
+{
+    return (atomic_load(&waits) >> subject & 1U) != 0;
+}
+
+static int64_t
+stalled_us(void)
+{
+    int64_t last_us = atomic_load(&progress_us);
+    return clock_monotonic_us() - (last_us != 0 ? last_us : started_us);
+}
+
+static void
+describe_metric(struct buf *out, const char *name, const char *type, const char *help)
+{
+    text_format(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s %s\n", name, help, name, type);
+}
+
+/* The relay's name needs no escapes in a label, because it has only letters, digits and "_.:-". */
+void
+metrics_write(const struct relay *relay, struct buf *out)
+{
+    for (size_t i = 0; i < COUNTER_COUNT; i++) {
+        describe_metric(out, counter_texts[i].name, "counter", counter_texts[i].help);
+        text_format(out, PREFIX "%s{name=\"%s\"} %" PRIu64 "\n", counter_texts[i].name, relay->name,
+                    atomic_load(&counters[i]));
+    }
+    describe_metric(out, "stalled_seconds", "gauge",
+                    "Time since the relay last finished work, or found that it has none.");
+    text_format(out, PREFIX "stalled_seconds{name=\"%s\"} %.3f\n", relay->name,
+                (double)stalled_us() / 1e6);
+    describe_metric(out, "waiting", "gauge",
+                    "1 while the relay waits for the cluster, a stopped consumer, or its broker or "
+                    "database.");
+    for (unsigned i = 0; i < WAITS_COUNT; i++) {
+        text_format(out, PREFIX "waiting{name=\"%s\",reason=\"%s\"} %d\n", relay->name,
+                    wait_labels[i], is_waiting_for(i));
+    }
+}
+
+bool
+metrics_is_ready(char reason[RELAY_LOG_SIZE])
+{
+    for (unsigned i = 0; i < WAITS_COUNT; i++) {
+        if (is_waiting_for(i) && relay_get_problem((enum subject)i, reason) != 0) {
+            return false;
+        }
+    }
+    bool has_started = atomic_load(&progress_us) != 0;
+    int64_t stalled_ms = stalled_us() / 1000;
+    (void)snprintf(reason, RELAY_LOG_SIZE, "%s for %" PRId64 " s",
+                   has_started ? "no progress" : "starting", stalled_ms / 1000);
+    return has_started && stalled_ms < RELAY_STALLED_MS;
 }

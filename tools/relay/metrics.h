@@ -32,4 +32,11 @@ void metrics_progress(void);
 /* Records that the job waits for `subject`, until the next metrics_progress(). */
 void metrics_wait(enum subject subject);
 
+/* Starts the time without progress. Call it before the worker starts. */
+void metrics_start(void);
+/* Appends all metrics in the text format of Prometheus. */
+void metrics_write(const struct relay *relay, struct buf *out);
+/* Returns false, and fills `reason_out`, if the job waits or has made no progress recently. */
+bool metrics_is_ready(char reason_out[RELAY_LOG_SIZE]);
+
 #endif

@@ -21,8 +21,10 @@ relay_is_stopping(const struct relay *relay)
 bool
 relay_is_overdue(const struct relay *relay)
 {
-    int64_t signal_us = atomic_load(&relay->signal_us);
-    return signal_us != 0 && clock_monotonic_us() - signal_us > RELAY_DRAIN_MS * INT64_C(1000);
+    int64_t now_us = clock_monotonic_us(), signal_us = atomic_load(&relay->signal_us);
+    int64_t deadline_us = atomic_load(&relay->deadline_us);
+    return (signal_us != 0 && now_us - signal_us > RELAY_DRAIN_MS * INT64_C(1000)) ||
+           (deadline_us != 0 && now_us > deadline_us);
 }
 
 void
@@ -37,8 +39,9 @@ relay_pause(const struct relay *relay, int64_t ms)
 
 static pthread_mutex_t problems_mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct {
-    char text[RELAY_LOG_SIZE]; /* The last line; empty if the problem is resolved. */
-    int64_t logged_us;
+    char text[RELAY_LOG_SIZE];   /* The last line; empty if the problem is resolved. */
+    char latest[RELAY_LOG_SIZE]; /* The last report, even if it was not logged. */
+    int64_t logged_us, reported_us;
 } problems[SUBJECT_COUNT];
 
 void
@@ -67,7 +70,11 @@ relay_problem(enum subject subject, const char *format, ...)
     int64_t now_us = clock_monotonic_us();
     pthread_mutex_lock(&problems_mutex);
     char *last = problems[subject].text;
-    int64_t quiet_ms = strcmp(last, text) == 0 ? RELAY_LOG_SAME_MS : RELAY_LOG_OTHER_MS;
+    /* Unrouted events may be intended, and then occur all the time. */
+    bool is_same = strcmp(last, text) == 0 || subject == SUBJECT_UNROUTED;
+    int64_t quiet_ms = is_same ? RELAY_LOG_SAME_MS : RELAY_LOG_OTHER_MS;
+    memcpy(problems[subject].latest, text, strlen(text) + 1);
+    problems[subject].reported_us = now_us;
     if (last[0] == '\0' || now_us - problems[subject].logged_us >= quiet_ms * 1000) {
         memcpy(last, text, strlen(text) + 1);
         problems[subject].logged_us = now_us;
@@ -85,6 +92,25 @@ relay_resolved(enum subject subject, const char *text)
         relay_log("%s", text);
     }
     pthread_mutex_unlock(&problems_mutex);
+}
+
+int64_t
+relay_get_problem(enum subject subject, char text[RELAY_LOG_SIZE])
+{
+    pthread_mutex_lock(&problems_mutex);
+    int64_t reported_us = problems[subject].text[0] != '\0' ? problems[subject].reported_us : 0;
+    (void)snprintf(text, RELAY_LOG_SIZE, "%s", reported_us != 0 ? problems[subject].latest : "");
+    pthread_mutex_unlock(&problems_mutex);
+    return reported_us;
+}
+
+void
+relay_report_silence(const struct relay *relay)
+{
+    relay_problem(SUBJECT_BROKER,
+                  "waiting for the broker at %s: it does not confirm messages; it may be "
+                  "unreachable, or short of memory or disk space",
+                  relay->address.brokers);
 }
 
 /* -- Calls ----------------------------------------------------------------------------------- */

@@ -2,7 +2,7 @@
  * relay: the state that all parts of quorder-relay share, its log, and its calls to the cluster.
  *
  * Threads: the worker runs one of out_run(), in_run() and archive_run(), with blocking calls. Main
- * waits for signals and renews leases. libquorder and librdkafka have threads of their own.
+ * waits for signals and supervises leases. The libraries have threads of their own.
  */
 #ifndef RELAY_RELAY_H
 #define RELAY_RELAY_H
@@ -23,12 +23,14 @@ struct relay {
     struct address address;
     const char *refused;
     const char *kafka_config, *password_file, *amqp_ca_file; /* Each may be NULL. */
-    bool without_personal;
+    bool without_personal, require_queue;
     uint32_t file_seconds;
 
     struct qo_client *client;
     struct leases *leases;
     _Atomic int64_t signal_us; /* When SIGTERM or SIGINT arrived, or 0. */
+    /* When the events that the worker is publishing become invalid (out/leases.h), or 0. */
+    _Atomic int64_t deadline_us;
 
     /* Only the worker uses the following fields. */
     void *connection; /* The open sink or source (out/sink.h, in/source.h), or NULL. */
@@ -38,7 +40,7 @@ struct relay {
 
 /* Reports whether the worker must begin no new work. */
 bool relay_is_stopping(const struct relay *relay);
-/* Reports whether the worker must also stop waiting for a broker. */
+/* Reports whether the worker must stop sending to a broker, and stop waiting for it. */
 bool relay_is_overdue(const struct relay *relay);
 /* Sleeps, but not beyond a signal. */
 void relay_pause(const struct relay *relay, int64_t ms);
@@ -53,13 +55,27 @@ bool amqp_check_options(const struct relay *relay);
 void relay_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Each subject has its own limit on the rate of lines. */
-enum subject { SUBJECT_CLUSTER, SUBJECT_CONSUMER, SUBJECT_BROKER, SUBJECT_LIBRARY, SUBJECT_COUNT };
+enum subject {
+    SUBJECT_CLUSTER,
+    SUBJECT_CONSUMER,
+    SUBJECT_BROKER, /* Or the database. */
+    /* The following problems do not hold up the job. */
+    SUBJECT_LIBRARY,
+    SUBJECT_FAILED,   /* An event that was reported as failed. */
+    SUBJECT_UNROUTED, /* An event that has reached no queue. */
+    SUBJECT_COUNT
+};
 
 /* Logs a problem that the relay waits out, unless it was logged recently. */
 void relay_problem(enum subject subject, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Logs `text` if the subject had a problem. */
 void relay_resolved(enum subject subject, const char *text);
+/* Copies the subject's unresolved problem. Returns when it was last reported, or 0 if there is no
+ * problem. */
+int64_t relay_get_problem(enum subject subject, char text_out[RELAY_LOG_SIZE]);
+/* Logs that a broker has not answered for RELAY_CALL_MS. */
+void relay_report_silence(const struct relay *relay);
 
 /* -- Calls. Thread: the worker. ---------------------------------------------------------------- */
 

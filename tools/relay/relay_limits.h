@@ -27,8 +27,24 @@
 #define RELAY_LEASE_MS 10000
 #define RELAY_DEFINITION_MS 2000 /* Between reads of the consumer's definition. */
 
+/* An operator can end a lease at any time. So the relay renews it after RELAY_RENEW_MS at the
+ * latest, and relies on an answer for at most RELAY_TRUST_MS. */
+#define RELAY_RENEW_MS 1000
+#define RELAY_TRUST_MS 5000
+/* An older copy of an event is not published, because its data may have been erased since. */
+#define RELAY_EVENT_AGE_MS 30000
+/* The pause after a broker has rejected an event doubles from the first to the second time. */
+#define RELAY_BACKOFF_MS_MIN 100
+#define RELAY_BACKOFF_MS_MAX 30000
+#define RELAY_ANNOUNCE_MS 1000 /* Between reports of a broker's problem to the cluster. */
+
 /* Incoming messages that are not acknowledged yet. */
 #define RELAY_INCOMING_MAX 256
+
+/* --metrics-listen. A relay without progress for RELAY_STALLED_MS is not ready. */
+#define RELAY_STALLED_MS 30000
+#define RELAY_HTTP_CONNECTIONS_MAX 64U
+#define RELAY_HTTP_SILENCE_S 10U
 
 #define RELAY_HEARTBEAT_S 15 /* AMQP. A connection is dead after two periods without data. */
 #define RELAY_SETTINGS_BYTES_MAX 1048576 /* --kafka-config and --password-file. */

@@ -5,12 +5,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/source.h"
 #include "tls/context.h"
+#include "tools/notice.h"
 
 bool
 rabbit_fail(struct rabbit *rabbit, const char *format, ...)
@@ -20,8 +22,10 @@ rabbit_fail(struct rabbit *rabbit, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: %s",
-                  rabbit->relay->address.brokers, text);
+    if (!relay_is_overdue(rabbit->relay)) { /* Otherwise the relay itself has ended the call. */
+        relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: %s",
+                      rabbit->relay->address.brokers, text);
+    }
     rabbit->is_broken = true;
     return false;
 }
@@ -39,6 +43,29 @@ rabbit_check_status(struct rabbit *rabbit, int status)
     return status == AMQP_STATUS_OK || rabbit_fail(rabbit, "%s", amqp_error_string2(status));
 }
 
+/* Returns N of "PRECONDITION_FAILED - message size ... is larger than ... max size N", else 0. */
+static size_t
+parse_size_max(amqp_bytes_t reply)
+{
+    static const char before[] = "max size ";
+    char text[ADDRESS_NAME_SIZE];
+    (void)snprintf(text, sizeof text, "%.*s", (int)reply.len, (const char *)reply.bytes);
+    const char *found = strstr(text, "- message size ") != NULL ? strstr(text, before) : NULL;
+    return found != NULL ? strtoul(found + strlen(before), NULL, 10) : 0;
+}
+
+static void
+note_blocking(struct rabbit *rabbit, const amqp_method_t *method)
+{
+    if (method->id == AMQP_CONNECTION_BLOCKED_METHOD) {
+        amqp_bytes_t reason = ((const amqp_connection_blocked_t *)method->decoded)->reason;
+        (void)snprintf(rabbit->blocked, sizeof rabbit->blocked, "%.*s", (int)reason.len,
+                       (const char *)reason.bytes);
+    } else if (method->id == AMQP_CONNECTION_UNBLOCKED_METHOD) {
+        rabbit->blocked[0] = '\0';
+    }
+}
+
 /* Fails if the broker has sent a method that ends the channel, the connection or the consumer. */
 static bool
 check_method(struct rabbit *rabbit, const amqp_method_t *method)
@@ -48,7 +75,9 @@ check_method(struct rabbit *rabbit, const amqp_method_t *method)
         text = ((const amqp_connection_close_t *)method->decoded)->reply_text;
     } else if (method->id == AMQP_CHANNEL_CLOSE_METHOD) {
         text = ((const amqp_channel_close_t *)method->decoded)->reply_text;
+        rabbit->size_max = parse_size_max(text);
     } else {
+        note_blocking(rabbit, method);
         return method->id != AMQP_BASIC_CANCEL_METHOD ||
                rabbit_fail(rabbit, "the queue was deleted or is unavailable");
     }
@@ -159,17 +188,39 @@ check_login(struct rabbit *rabbit, amqp_rpc_reply_t reply)
 }
 
 static bool
+open_channel(struct rabbit *rabbit)
+{
+    rabbit->published = 0;
+    if (amqp_channel_open(rabbit->state, RABBIT_CHANNEL) != NULL) {
+        (void)amqp_confirm_select(rabbit->state, RABBIT_CHANNEL);
+    }
+    return rabbit_check_reply(rabbit);
+}
+
+bool
+rabbit_reopen_channel(struct rabbit *rabbit)
+{
+    amqp_channel_close_ok_t closed = {0};
+    rabbit->is_broken = false;
+    rabbit->size_max = 0;
+    return rabbit_check_status(rabbit, amqp_send_method(rabbit->state, RABBIT_CHANNEL,
+                                                        AMQP_CHANNEL_CLOSE_OK_METHOD, &closed)) &&
+           open_channel(rabbit);
+}
+
+static bool
 log_in(struct rabbit *rabbit, const char *password)
 {
     const struct address *address = &rabbit->relay->address;
-    /* Without these, the broker would not report a deleted queue, or the reason of a failed login.
-     */
+    /* Without these, the broker would not report a deleted queue, an alarm, or the reason of a
+     * failed login. */
     const amqp_field_value_t yes = {.kind = AMQP_FIELD_KIND_BOOLEAN, .value.boolean = 1};
     amqp_table_entry_t capabilities[] = {{amqp_cstring_bytes("consumer_cancel_notify"), yes},
+                                         {amqp_cstring_bytes("connection.blocked"), yes},
                                          {amqp_cstring_bytes("authentication_failure_close"), yes}};
     amqp_table_entry_t entries[] = {
         {amqp_cstring_bytes("capabilities"),
-         {.kind = AMQP_FIELD_KIND_TABLE, .value.table = {2, capabilities}}},
+         {.kind = AMQP_FIELD_KIND_TABLE, .value.table = {3, capabilities}}},
         {amqp_cstring_bytes("connection_name"),
          {.kind = AMQP_FIELD_KIND_UTF8, .value.bytes = amqp_cstring_bytes("quorder-relay")}}};
     const amqp_table_t properties = {sizeof entries / sizeof entries[0], entries};
@@ -179,10 +230,7 @@ log_in(struct rabbit *rabbit, const char *password)
                                                         address->user, password))) {
         return false;
     }
-    if (amqp_channel_open(rabbit->state, RABBIT_CHANNEL) != NULL) {
-        (void)amqp_confirm_select(rabbit->state, RABBIT_CHANNEL);
-    }
-    return rabbit_check_reply(rabbit);
+    return open_channel(rabbit);
 }
 
 struct rabbit *
@@ -205,6 +253,9 @@ rabbit_open(struct relay *relay)
         rabbit_close(rabbit);
         return NULL;
     }
+    /* Otherwise the kernel would continue to send messages after the socket is closed. */
+    (void)setsockopt(amqp_get_sockfd(rabbit->state), SOL_SOCKET, SO_LINGER,
+                     &(struct linger){.l_onoff = 1}, sizeof(struct linger));
     return rabbit;
 }
 
@@ -215,7 +266,8 @@ rabbit_close(void *connection)
     if (rabbit == NULL) {
         return;
     }
-    if (!rabbit->is_broken) { /* The reply shows that the broker has all acknowledgements. */
+    /* The reply shows that the broker has all acknowledgements. */
+    if (!rabbit->is_broken && rabbit->blocked[0] == '\0') {
         if (amqp_channel_close(rabbit->state, RABBIT_CHANNEL, AMQP_REPLY_SUCCESS).reply_type ==
             AMQP_RESPONSE_NORMAL) {
             (void)amqp_connection_close(rabbit->state, AMQP_REPLY_SUCCESS);
@@ -258,7 +310,7 @@ struct confirms {
     bool *is_settled;
     size_t count, oldest; /* All messages before `oldest` are settled. */
     uint64_t first_tag;
-    bool is_returned;
+    size_t returned; /* The last message that the broker has returned. */
 };
 
 static void
@@ -269,10 +321,11 @@ settle_messages(struct confirms *confirms, uint64_t tag, bool is_multiple, bool 
         return;
     }
     for (size_t i = is_multiple ? confirms->oldest : (size_t)last; i <= last; i++) {
-        if (!confirms->is_settled[i]) {
-            confirms->is_settled[i] = true;
+        if (!confirms->is_settled[i] && confirms->wave[i]->obstacle != OBSTACLE_UNROUTED) {
             confirms->wave[i]->is_confirmed = is_confirmed;
+            confirms->wave[i]->obstacle = is_confirmed ? OBSTACLE_NONE : OBSTACLE_REJECTED;
         }
+        confirms->is_settled[i] = true;
     }
     while (confirms->oldest < confirms->count && confirms->is_settled[confirms->oldest]) {
         confirms->oldest++;
@@ -285,7 +338,7 @@ handle_confirm(const struct rabbit *rabbit, struct confirms *confirms, const amq
     const char *broker = rabbit->relay->address.brokers;
     if (method->id == AMQP_BASIC_ACK_METHOD) {
         const amqp_basic_ack_t *ack = method->decoded;
-        settle_messages(confirms, ack->delivery_tag, ack->multiple, !confirms->is_returned);
+        settle_messages(confirms, ack->delivery_tag, ack->multiple, true);
     } else if (method->id == AMQP_BASIC_NACK_METHOD) {
         const amqp_basic_nack_t *nack = method->decoded;
         settle_messages(confirms, nack->delivery_tag, nack->multiple, false);
@@ -294,10 +347,51 @@ handle_confirm(const struct rabbit *rabbit, struct confirms *confirms, const amq
                       broker);
     } else if (method->id == AMQP_BASIC_RETURN_METHOD) {
         const amqp_basic_return_t *returned = method->decoded;
-        confirms->is_returned = true;
-        relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: it has no queue '%.*s'",
-                      broker, (int)returned->routing_key.len,
-                      (const char *)returned->routing_key.bytes);
+        if (returned->exchange.len == 0) { /* The key is the name of a queue. */
+            relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: it has no queue '%.*s'",
+                          broker, (int)returned->routing_key.len,
+                          (const char *)returned->routing_key.bytes);
+        }
+    }
+}
+
+static bool
+has_message_id(const amqp_basic_properties_t *properties, const struct qo_event *event)
+{
+    char id[sizeof((struct notice *)NULL)->id];
+    (void)snprintf(id, sizeof id, "%llu-%llu", (unsigned long long)event->epoch,
+                   (unsigned long long)event->seq);
+    return (properties->_flags & AMQP_BASIC_MESSAGE_ID_FLAG) != 0 &&
+           bytes_equal(bytes_make(properties->message_id.bytes, properties->message_id.len),
+                       bytes_text(id));
+}
+
+/* A returned message has no delivery tag. Messages return in sequence, before their confirmations.
+ */
+static void
+mark_returned(struct confirms *confirms, const amqp_basic_properties_t *properties)
+{
+    for (size_t i = confirms->returned; i < confirms->count; i++) {
+        if (confirms->count == 1 || has_message_id(properties, confirms->wave[i]->event)) {
+            confirms->wave[i]->obstacle = OBSTACLE_UNROUTED;
+            confirms->returned = i;
+            return;
+        }
+    }
+}
+
+static void
+serve_long_wait(const struct rabbit *rabbit, int64_t waited_us)
+{
+    const struct relay *relay = rabbit->relay;
+    if (rabbit->blocked[0] != '\0') {
+        relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: it blocks publishers: %s",
+                      relay->address.brokers, rabbit->blocked);
+    } else if (waited_us > RELAY_CALL_MS * INT64_C(1000)) {
+        relay_report_silence(relay);
+    }
+    if (relay->keep_alive != NULL && relay->connection != NULL) {
+        relay->keep_alive(relay->connection); /* `in` reads from another connection. */
     }
 }
 
@@ -308,19 +402,19 @@ rabbit_await_confirms(struct rabbit *rabbit, struct outgoing **wave, size_t coun
                                 .is_settled = mem_zalloc(count * sizeof(bool)),
                                 .count = count,
                                 .first_tag = rabbit->published - count + 1};
-    int64_t late_us = clock_monotonic_us() + RELAY_CALL_MS * INT64_C(1000);
+    int64_t began_us = clock_monotonic_us(), served_us = began_us;
     amqp_frame_t frame;
     while (confirms.oldest < count && rabbit_next_frame(rabbit, RELAY_TICK_MS, &frame)) {
         if (frame.frame_type == AMQP_FRAME_METHOD) {
             handle_confirm(rabbit, &confirms, &frame.payload.method);
+        } else if (frame.frame_type == AMQP_FRAME_HEADER) {
+            mark_returned(&confirms, frame.payload.properties.decoded);
         } else if (relay_is_overdue(rabbit->relay)) {
             rabbit->is_broken = true;
             break;
-        } else if (clock_monotonic_us() > late_us) {
-            relay_problem(SUBJECT_BROKER,
-                          "waiting for the broker at %s: it does not confirm messages; it may be "
-                          "short of memory or disk space",
-                          rabbit->relay->address.brokers);
+        } else if (clock_monotonic_us() - served_us > RELAY_RETRY_MS * INT64_C(1000)) {
+            served_us = clock_monotonic_us();
+            serve_long_wait(rabbit, served_us - began_us);
         }
     }
     mem_free(confirms.is_settled);

@@ -27,6 +27,9 @@ struct rabbit {
     amqp_connection_state_t state;
     uint64_t published; /* The broker numbers its confirmations from 1. */
     bool is_broken;
+    char
+        blocked[ADDRESS_NAME_SIZE]; /* The reason while the broker accepts no messages, or empty. */
+    size_t size_max; /* The broker's limit, if it has closed the channel for a larger message. */
 };
 
 /* Returns NULL after logging the reason. */
@@ -34,6 +37,9 @@ struct rabbit *rabbit_open(struct relay *relay);
 /* These two take a `struct rabbit`, and `rabbit_close()` also NULL. */
 void rabbit_close(void *connection);
 void rabbit_keep_alive(void *connection);
+
+/* Replaces a channel that the broker has closed, and clears `is_broken` and `size_max`. */
+bool rabbit_reopen_channel(struct rabbit *rabbit);
 
 /* Logs a problem and marks the connection as broken. Returns false. */
 bool rabbit_fail(struct rabbit *rabbit, const char *format, ...)
@@ -46,8 +52,8 @@ bool rabbit_check_reply(struct rabbit *rabbit);
  * the connection. The frame is valid until the next call. */
 bool rabbit_next_frame(struct rabbit *rabbit, int wait_ms, amqp_frame_t *frame_out);
 
-/* Waits for the outcome of the last `count` messages, and marks the confirmed ones. A message that
- * the broker returns does not count as confirmed; only `count` 1 may be mandatory. */
+/* Waits for the outcome of the last `count` messages, and sets `is_confirmed` or `obstacle` of
+ * each. If `count` is above 1, each message must have an event, and its id as `message_id`. */
 bool rabbit_await_confirms(struct rabbit *rabbit, struct outgoing **wave, size_t count);
 
 #endif

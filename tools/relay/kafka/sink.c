@@ -85,10 +85,7 @@ publish_to_kafka(void *connection, struct outgoing **wave, size_t count)
             continue;
         }
         if (out->producer->is_too_large) {
-            relay_problem(SUBJECT_BROKER,
-                          "waiting for the topic '%s': the event with seq %llu is too large for "
-                          "it; raise its max.message.bytes",
-                          out->producer->topic, (unsigned long long)wave[done]->event->seq);
+            wave[done]->obstacle = OBSTACLE_TOO_LARGE;
             out->part_max = SIZE_MAX; /* Small parts do not help with this event. */
         }
         done += size;
@@ -115,4 +112,5 @@ close_kafka_out(void *connection)
 const struct sink kafka_sink = {.open = open_kafka_out,
                                 .publish = publish_to_kafka,
                                 .is_healthy = is_kafka_healthy,
-                                .close = close_kafka_out};
+                                .close = close_kafka_out,
+                                .size_setting = "max.message.bytes"};

@@ -1,1 +1,1 @@
-target_sources(quorder-relay PRIVATE leases.c out.c ../metrics.c ../amqp/sink.c ../kafka/sink.c)
+target_sources(quorder-relay PRIVATE announce.c leases.c out.c ../amqp/sink.c ../kafka/sink.c)

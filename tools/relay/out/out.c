@@ -5,23 +5,30 @@
  * confirmed ones as done. It publishes in waves. A wave has the first unconfirmed event of every
  * order, so no event can overtake an earlier one of its order that the broker has rejected.
  *
- * No event is ever reported as failed. While the broker is down, the relay holds no leases.
+ * If the broker rejects an event for a reason of its own, such as its size, the event is reported
+ * as failed: the cluster parks its order, and other orders continue. After any other problem, the
+ * relay returns its leases and pauses. It then takes a single event, and doubles this window after
+ * each successful round. So it repeats few events, and holds none while it waits.
  *
  * Thread: the worker.
  */
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
-#include <unistd.h>
 
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/hash.h"
+#include "metrics.h"
+#include "out/announce.h"
 #include "out/leases.h"
 #include "out/sink.h"
+#include "tools/json.h"
 #include "tools/options.h"
 #include "tools/pending.h"
 #include "tools/results.h"
+
+enum { WINDOW_MAX = RELAY_LEASES_MAX * RELAY_LEASE_EVENTS_MAX };
 
 struct lease {
     /* Of the next take. It is kept until the outcome is known, so that no lease is lost. */
@@ -35,11 +42,14 @@ struct lease {
 struct out {
     struct relay *relay;
     const struct sink *sink;
-    char actor[QO_NAME_MAX * 2];
+    char actor[QO_ACTOR_MAX + 1];
+    int64_t lease_ms;
+    size_t window;      /* The most events of the next round. */
+    int64_t backoff_ms; /* The pause after the next rejection. */
     int64_t checked_us; /* When the consumer's definition was last read. */
     int status;
     struct lease leases[RELAY_LEASES_MAX];
-    struct outgoing *wave[RELAY_LEASES_MAX * RELAY_LEASE_EVENTS_MAX];
+    struct outgoing *wave[WINDOW_MAX];
 };
 
 /* -- The consumer ---------------------------------------------------------------------------- */
@@ -55,8 +65,13 @@ create_consumer(struct out *out)
     if (result != NULL && qo_result_code(result) != QO_CODE_OK) {
         out->status = relay_fail(out->relay, "create the consumer", result);
     } else if (result != NULL) {
+        json_t *warnings = json_of_key(result, "warnings");
         relay_log("created the consumer '%s' for all events", out->relay->name);
-        leases_set_length(out->relay->leases, RELAY_LEASE_MS);
+        for (size_t i = 0; i < json_array_size(warnings); i++) {
+            relay_log("warning: %s", json_string_value(json_array_get(warnings, i)));
+        }
+        json_decref(warnings);
+        out->lease_ms = RELAY_LEASE_MS;
     }
     qo_result_free(result);
     qo_request_free(put);
@@ -72,8 +87,7 @@ use_definition(struct out *out, const struct qo_result *result)
                   out->relay->name);
         out->status = EXIT_ERROR;
     }
-    leases_set_length(out->relay->leases,
-                      json_integer_value(json_object_get(consumer, "lease_ms")));
+    out->lease_ms = json_integer_value(json_object_get(consumer, "lease_ms"));
     json_decref(consumers);
 }
 
@@ -111,7 +125,7 @@ start_call(struct out *out, struct qo_request *request, struct pending *pending)
 }
 
 static struct qo_request *
-make_take(const struct out *out, struct lease *lease, int64_t wait_ms)
+make_take(const struct out *out, struct lease *lease, size_t limit, int64_t wait_ms)
 {
     if (lease->request_id[0] == '\0') {
         uint8_t bytes[sizeof lease->request_id / 2];
@@ -123,7 +137,7 @@ make_take(const struct out *out, struct lease *lease, int64_t wait_ms)
     (void)qo_request_set_text(take, "name", out->relay->name);
     (void)qo_request_set_text(take, "request_id", lease->request_id);
     (void)qo_request_set_text(take, "actor", out->actor);
-    (void)qo_request_set_integer(take, "limit", RELAY_LEASE_EVENTS_MAX);
+    (void)qo_request_set_integer(take, "limit", (int64_t)limit);
     (void)qo_request_set_integer(take, "wait_ms", wait_ms);
     return take;
 }
@@ -135,10 +149,10 @@ link_events(struct lease *lease)
     const struct qo_event *events = qo_result_events(lease->taken, &lease->count);
     QO_ASSERT(lease->count <= RELAY_LEASE_EVENTS_MAX);
     for (size_t i = 0; i < lease->count; i++) {
-        /* If two ids have the same hash, an event only waits longer than it must. */
         hashes[i] = hash_xxh64(bytes_text(events[i].id));
         size_t after = i;
-        while (after > 0 && hashes[after - 1] != hashes[i]) {
+        while (after > 0 && (hashes[after - 1] != hashes[i] ||
+                             strcmp(events[after - 1].id, events[i].id) != 0)) {
             after--;
         }
         lease->events[i] = (struct outgoing){
@@ -146,9 +160,10 @@ link_events(struct lease *lease)
     }
 }
 
-/* Takes ownership of the result of a take. Returns false if the next take should be delayed. */
+/* Takes ownership of the result of a take that was sent at `sent_us`. Returns false if the consumer
+ * or the cluster is not available. */
 static bool
-accept_taken(struct out *out, size_t slot, struct qo_result *result)
+accept_taken(struct out *out, size_t slot, struct qo_result *result, int64_t sent_us)
 {
     struct lease *lease = &out->leases[slot];
     struct qo_value id = {0}, stopped = {0};
@@ -170,7 +185,7 @@ accept_taken(struct out *out, size_t slot, struct qo_result *result)
             lease->taken = result;
             lease->id = id.text;
             link_events(lease);
-            leases_set(out->relay->leases, slot, lease->id);
+            leases_add(out->relay, slot, lease->id, sent_us, out->lease_ms);
             return true;
         }
     }
@@ -178,35 +193,87 @@ accept_taken(struct out *out, size_t slot, struct qo_result *result)
     return stopped.type != QO_TYPE_TEXT;
 }
 
-/* Asks for a lease for each of the first `slots` slots. Returns the number of leases. */
+/* Returns the number of leases. If the last round had none, asks for one and waits for it. */
 static size_t
-take_leases(struct out *out, size_t slots, int64_t wait_ms)
+take_leases(struct out *out, bool is_busy)
 {
     struct pending calls[RELAY_LEASES_MAX];
-    size_t count = 0;
-    bool may_continue = true;
+    size_t most = out->window < RELAY_LEASES_MAX ? out->window : RELAY_LEASES_MAX;
+    size_t slots = is_busy ? most : 1, count = 0;
+    /* The relay counts a lease's time from its request, so the wait must leave most of it. */
+    int64_t wait_ms = out->lease_ms / 3 < RELAY_WAIT_MS ? out->lease_ms / 3 : RELAY_WAIT_MS;
+    int64_t sent_us = clock_monotonic_us();
+    bool is_available = true;
     for (size_t i = 0; i < slots; i++) {
-        start_call(out, make_take(out, &out->leases[i], wait_ms), &calls[i]);
+        start_call(out, make_take(out, &out->leases[i], out->window / most, is_busy ? 0 : wait_ms),
+                   &calls[i]);
     }
     for (size_t i = 0; i < slots; i++) {
-        may_continue = accept_taken(out, i, pending_wait(&calls[i])) && may_continue;
+        is_available = accept_taken(out, i, pending_wait(&calls[i]), sent_us) && is_available;
         count += out->leases[i].taken != NULL;
     }
-    if (count == 0 && !may_continue) {
+    if (count == 0 && !is_available) {
         relay_pause(out->relay, RELAY_RETRY_MS);
+    } else if (count == 0 && !is_busy) {
+        relay_resolved(SUBJECT_BROKER, "connected to the broker; no event is due");
+        metrics_progress();
     }
     return count;
+}
+
+static bool
+has_failed(const struct outgoing *one)
+{
+    return one->obstacle == OBSTACLE_TOO_LARGE || one->obstacle == OBSTACLE_UNROUTED;
+}
+
+/* Reports whether the cluster may count the event as handled. It delivers the events that follow a
+ * failed one of their order again. */
+static bool
+is_handled(const struct outgoing *one)
+{
+    const struct outgoing *sent = one;
+    while (sent->previous != NULL && !sent->previous->is_confirmed) {
+        sent = sent->previous;
+    }
+    return one->is_confirmed || has_failed(sent);
+}
+
+static void
+describe_failure(const struct out *out, const struct outgoing *one,
+                 char error[QO_CONSUMER_ERROR_MAX + 1])
+{
+    if (one->obstacle == OBSTACLE_TOO_LARGE) {
+        (void)snprintf(error, QO_CONSUMER_ERROR_MAX + 1, "too large for the broker's %s",
+                       out->sink->size_setting);
+    } else {
+        (void)snprintf(error, QO_CONSUMER_ERROR_MAX + 1, "no queue is bound to '%s.%s'",
+                       one->event->machine, one->event->event);
+    }
 }
 
 static struct qo_request *
 make_done(const struct out *out, const struct lease *lease)
 {
-    size_t count = 0;
-    while (count < lease->count && lease->events[count].is_confirmed) {
-        count++;
-    }
     struct qo_request *done = lease_request(out->relay, "consumer.done", lease->id);
+    json_t *failed = json_array();
+    struct buf raw = {0};
+    size_t count = 0;
+    for (; count < lease->count && is_handled(&lease->events[count]); count++) {
+        const struct outgoing *one = &lease->events[count];
+        char error[QO_CONSUMER_ERROR_MAX + 1];
+        if (has_failed(one)) {
+            describe_failure(out, one, error);
+            json_add(failed,
+                     json_pack("{s:I,s:s}", "seq", (json_int_t)one->event->seq, "error", error));
+        }
+    }
     (void)qo_request_set_integer(done, "count", (int64_t)count);
+    if (json_array_size(failed) > 0 && json_to_messagepack(failed, &raw)) {
+        (void)qo_request_set_raw(done, "failed", raw.data, raw.size);
+    }
+    buf_free(&raw);
+    json_decref(failed);
     return done;
 }
 
@@ -232,7 +299,7 @@ end_leases(struct out *out)
             qo_request_free(done);
         }
         qo_result_free(result);
-        leases_set(out->relay->leases, i, "");
+        leases_remove(out->relay, i);
         qo_result_free(lease->taken);
         lease->taken = NULL;
         lease->count = 0;
@@ -248,7 +315,8 @@ collect_wave(struct out *out)
     for (size_t slot = 0; slot < RELAY_LEASES_MAX; slot++) {
         for (size_t i = 0; i < out->leases[slot].count; i++) {
             struct outgoing *one = &out->leases[slot].events[i];
-            if (!one->is_confirmed && (one->previous == NULL || one->previous->is_confirmed)) {
+            if (!one->is_confirmed && one->obstacle == OBSTACLE_NONE &&
+                (one->previous == NULL || one->previous->is_confirmed)) {
                 out->wave[count++] = one;
             }
         }
@@ -256,28 +324,61 @@ collect_wave(struct out *out)
     return count;
 }
 
-/* Returns false if the connection is broken. */
-static bool
-publish_leases(struct out *out)
+static void
+log_failure(const struct out *out, const struct outgoing *one)
 {
-    size_t count = 0;
-    while ((count = collect_wave(out)) > 0 && !relay_is_overdue(out->relay)) {
-        if (!out->sink->publish(out->relay->connection, out->wave, count)) {
-            return false;
-        }
-        size_t confirmed = 0;
-        for (size_t i = 0; i < count; i++) {
-            confirmed += out->wave[i]->is_confirmed;
-        }
-        if (confirmed == count) {
-            relay_resolved(SUBJECT_BROKER, "the broker confirms events");
-        } else if (relay_is_stopping(out->relay)) {
-            break;
-        } else if (confirmed == 0) {
-            relay_pause(out->relay, RELAY_RETRY_MS);
+    char error[QO_CONSUMER_ERROR_MAX + 1];
+    describe_failure(out, one, error);
+    relay_problem(SUBJECT_FAILED,
+                  "the event with seq %llu has failed: %s; see `quorderctl consumer status %s`",
+                  (unsigned long long)one->event->seq, error, out->relay->name);
+}
+
+/* Counts and logs the outcomes. Returns false if the broker needs a pause. */
+static bool
+review_wave(struct out *out, size_t count)
+{
+    size_t confirmed = 0, failed = 0, rejected = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct outgoing *one = out->wave[i];
+        confirmed += one->is_confirmed;
+        rejected += one->obstacle == OBSTACLE_REJECTED;
+        metrics_count(COUNTER_EVENTS_REJECTED, one->obstacle == OBSTACLE_TOO_LARGE);
+        if (has_failed(one) && failed++ == 0) {
+            log_failure(out, one);
         }
     }
+    metrics_count(COUNTER_EVENTS, confirmed);
+    metrics_count(COUNTER_EVENTS_REJECTED, rejected);
+    if (confirmed == count) {
+        relay_resolved(SUBJECT_BROKER, "the broker confirms events");
+    }
+    if (rejected > 0 || confirmed + failed == 0) {
+        return false;
+    }
+    out->backoff_ms = RELAY_BACKOFF_MS_MIN;
+    metrics_progress();
     return true;
+}
+
+enum round { ROUND_COMPLETE, ROUND_REJECTED, ROUND_BROKEN };
+
+static enum round
+publish_leases(struct out *out)
+{
+    struct relay *relay = out->relay;
+    const struct sink *sink = out->sink;
+    enum round round = ROUND_COMPLETE;
+    size_t count = 0;
+    leases_begin_publishing(relay,
+                            sink->get_socket != NULL ? sink->get_socket(relay->connection) : -1);
+    while (round == ROUND_COMPLETE && (count = collect_wave(out)) > 0) {
+        leases_begin_wave(relay);
+        bool is_open = sink->publish(relay->connection, out->wave, count);
+        bool may_continue = review_wave(out, count);
+        round = !is_open ? ROUND_BROKEN : may_continue ? ROUND_COMPLETE : ROUND_REJECTED;
+    }
+    return leases_end_publishing(relay) ? round : ROUND_BROKEN;
 }
 
 static bool
@@ -287,39 +388,78 @@ out_continues(const struct out *out)
 }
 
 static void
+disconnect_sink(struct out *out)
+{
+    if (out->relay->connection != NULL) {
+        out->sink->close(out->relay->connection);
+        out->relay->connection = NULL;
+    }
+}
+
+/* Each repeat also reaches the queues that have accepted the event, so repeats become rare. */
+static void
+back_off(struct out *out)
+{
+    for (int64_t ms = out->backoff_ms; ms > 0 && out_continues(out); ms -= RELAY_RETRY_MS) {
+        relay_pause(out->relay, ms < RELAY_RETRY_MS ? ms : RELAY_RETRY_MS);
+        if (!out->sink->is_healthy(out->relay->connection)) {
+            disconnect_sink(out);
+            break;
+        }
+    }
+    out->window = 1;
+    out->backoff_ms =
+        2 * out->backoff_ms < RELAY_BACKOFF_MS_MAX ? 2 * out->backoff_ms : RELAY_BACKOFF_MS_MAX;
+}
+
+/* Returns whether there were events. */
+static bool
+run_round(struct out *out, bool is_busy)
+{
+    bool has_events = take_leases(out, is_busy) > 0;
+    enum round round = !out->sink->is_healthy(out->relay->connection) ? ROUND_BROKEN
+                       : has_events                                   ? publish_leases(out)
+                                                                      : ROUND_COMPLETE;
+    if (round == ROUND_BROKEN) {
+        disconnect_sink(out); /* First, so that no message leaves after its lease has ended. */
+    }
+    end_leases(out);
+    if (round == ROUND_REJECTED) {
+        back_off(out);
+    } else if (has_events) {
+        out->window = 2 * out->window < WINDOW_MAX ? 2 * out->window : WINDOW_MAX;
+    }
+    return has_events;
+}
+
+static void
 run_rounds(struct out *out)
 {
-    bool is_busy = true, is_healthy = true;
-    while (is_healthy && out_continues(out)) {
+    bool is_busy = true;
+    out->window = 1;
+    while (out->relay->connection != NULL && out_continues(out)) {
         if (clock_monotonic_us() - out->checked_us >= RELAY_DEFINITION_MS * INT64_C(1000)) {
             check_consumer(out);
-            continue;
+        } else {
+            is_busy = run_round(out, is_busy);
         }
-        is_busy = (is_busy ? take_leases(out, RELAY_LEASES_MAX, 0)
-                           : take_leases(out, 1, RELAY_WAIT_MS)) > 0;
-        is_healthy = out->sink->is_healthy(out->relay->connection) && publish_leases(out);
-        end_leases(out);
     }
 }
 
 int
 out_run(struct relay *relay, const struct sink *sink)
 {
-    char host[QO_NAME_MAX + 1] = "";
     struct out *out = mem_zalloc(sizeof *out);
     out->relay = relay;
     out->sink = sink;
+    out->backoff_ms = RELAY_BACKOFF_MS_MIN;
     relay->keep_alive = sink->keep_alive;
-    (void)gethostname(host, sizeof host - 1);
-    (void)snprintf(out->actor, sizeof out->actor, "quorder-relay %s:%ld", host, (long)getpid());
+    announce_actor("", out->actor);
     check_consumer(out);
     while (out_continues(out)) {
         relay->connection = sink->open(relay);
-        if (relay->connection != NULL) {
-            run_rounds(out);
-            sink->close(relay->connection);
-            relay->connection = NULL;
-        }
+        run_rounds(out);
+        disconnect_sink(out);
         relay_pause(relay, out->status == EXIT_OK ? RELAY_RETRY_MS : 0);
     }
     int status = out->status;

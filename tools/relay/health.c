@@ -1,0 +1,94 @@
+/* See health.h, which names the threads. */
+#include "health.h"
+
+#include <errno.h>
+#include <microhttpd.h>
+#include <netdb.h>
+#include <string.h>
+
+#include "metrics.h"
+#include "tools/text.h"
+
+/* Appends the body, and returns the status. */
+static unsigned
+write_health_page(const struct relay *relay, const char *method, const char *path, struct buf *body)
+{
+    char reason[RELAY_LOG_SIZE];
+    if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
+        text_format(body, "only GET and HEAD are allowed\n");
+        return MHD_HTTP_METHOD_NOT_ALLOWED;
+    }
+    if (strcmp(path, "/metrics") == 0) {
+        metrics_write(relay, body);
+        return MHD_HTTP_OK;
+    }
+    if (strcmp(path, "/livez") != 0 && strcmp(path, "/readyz") != 0) {
+        text_format(body, "the paths are /metrics, /livez and /readyz\n");
+        return MHD_HTTP_NOT_FOUND;
+    }
+    bool is_healthy = strcmp(path, "/livez") == 0 || metrics_is_ready(reason);
+    text_show(body, bytes_text(is_healthy ? "ok" : reason));
+    buf_put_u8(body, '\n');
+    return is_healthy ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
+}
+
+/* Answers at the first call, so the library reads no body and then closes the connection. The
+ * library dictates the signature. */
+/* NOLINTBEGIN(readability-function-size,readability-non-const-parameter) */
+static enum MHD_Result
+answer_health_request(void *relay, struct MHD_Connection *connection, const char *path,
+                      const char *method, const char *version, const char *data, size_t *size,
+                      void **state)
+{
+    struct buf body = {0};
+    (void)version;
+    (void)data;
+    (void)size;
+    (void)state;
+    unsigned status = write_health_page(relay, method, path, &body);
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(body.size, body.data, MHD_RESPMEM_MUST_COPY);
+    buf_free(&body);
+    if (response == NULL) {
+        return MHD_NO;
+    }
+    (void)MHD_add_response_header(response, "Content-Type",
+                                  strcmp(path, "/metrics") == 0 ? "text/plain; version=0.0.4"
+                                                                : "text/plain; charset=utf-8");
+    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    (void)MHD_add_response_header(response, "Allow", "GET, HEAD");
+    enum MHD_Result result = MHD_queue_response(connection, status, response);
+    MHD_destroy_response(response);
+    return result;
+}
+/* NOLINTEND(readability-function-size,readability-non-const-parameter) */
+
+struct MHD_Daemon *
+health_start(struct relay *relay, const char *address)
+{
+    struct addrinfo *found = NULL;
+    int unresolved = host_port_look_up(address, &found);
+    if (unresolved != 0) {
+        relay_log("cannot resolve %s: %s", address, gai_strerror(unresolved));
+        return NULL;
+    }
+    unsigned flags = MHD_USE_POLL_INTERNAL_THREAD;
+    flags |= found->ai_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0;
+    struct MHD_Daemon *server =
+        MHD_start_daemon(flags, 0, NULL, NULL, answer_health_request, relay, MHD_OPTION_SOCK_ADDR,
+                         found->ai_addr, MHD_OPTION_CONNECTION_LIMIT, RELAY_HTTP_CONNECTIONS_MAX,
+                         MHD_OPTION_CONNECTION_TIMEOUT, RELAY_HTTP_SILENCE_S, MHD_OPTION_END);
+    if (server == NULL) {
+        relay_log("cannot listen on %s: %s", address, strerror(errno));
+    }
+    freeaddrinfo(found);
+    return server;
+}
+
+void
+health_stop(struct MHD_Daemon *server)
+{
+    if (server != NULL) {
+        MHD_stop_daemon(server);
+    }
+}

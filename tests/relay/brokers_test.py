@@ -464,6 +464,16 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
         self.broker.set_memory_alarm(False)
         self.check_delivery("alarm", self.feed(ids=orders))
 
+    def test_readiness_has_the_latest_reason(self):
+        self.broker.create("latest")
+        self.call("consumer.put", name="latest")
+        self.call("consumer.stop", name="latest")
+        running = self.out("latest", watched=True)
+        eventually(lambda: running.metric("waiting", "consumer") == 1, what="the stop")
+        self.turn_access_on()
+        eventually(lambda: running.metric("waiting", "cluster") == 1, what="the rejected token")
+        self.assertEqual(running.metric("waiting", "consumer"), 0)
+
     def test_wrong_ports_are_explained(self):
         address, port = self.broker.to("ports"), str(self.broker.port)
         for text, wrong in (("needs amqps://", address.replace(port, str(self.broker.tls_port))),

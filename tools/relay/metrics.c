@@ -33,7 +33,7 @@ enum { WAITS_COUNT = sizeof wait_labels / sizeof wait_labels[0] };
 static int64_t started_us;
 static _Atomic uint64_t counters[COUNTER_COUNT];
 static _Atomic int64_t progress_us; /* 0 before the first progress. */
-static _Atomic unsigned waits;      /* One bit for each subject. */
+static _Atomic unsigned waits;      /* The bit of the last problem's subject, or 0. */
 
 void
 metrics_count(enum counter counter, uint64_t amount)
@@ -51,7 +51,9 @@ metrics_progress(void)
 void
 metrics_wait(enum subject subject)
 {
-    atomic_fetch_or(&waits, 1U << subject);
+    if ((unsigned)subject < WAITS_COUNT) {
+        atomic_store(&waits, 1U << subject);
+    }
 }
 
 void

@@ -29,7 +29,7 @@ void metrics_count(enum counter counter, uint64_t amount);
  * Do not call it while a problem holds up work. */
 void metrics_progress(void);
 
-/* Records that the job waits for `subject`, until the next metrics_progress(). */
+/* Records that the job waits for `subject`, until the next progress or the next wait. */
 void metrics_wait(enum subject subject);
 
 /* Starts the time without progress. Call it before the worker starts. */

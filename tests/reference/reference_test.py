@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """
-Goal: src/wire/results.txt describes exactly what nodes answer, and everything that is generated from it is
-current.
+Goal: src/wire/results.txt and errors.txt describe exactly what nodes answer, and everything that is
+generated from them is current.
 Method: tour.py calls every method on a real node. Each answer must fit its description, and each described
 key and error must occur in some answer.
 """
@@ -17,7 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools" / "
 import blocks  # noqa: E402
 import programs  # noqa: E402
 import sources  # noqa: E402
-from description import RESULTS, ROOT, Description  # noqa: E402
+from description import ERRORS, RESULTS, ROOT, Description  # noqa: E402
 from manual import Manual  # noqa: E402
 from pages import REFERENCE  # noqa: E402
 
@@ -34,7 +34,7 @@ class Reference(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.description = Description(RESULTS)
+        cls.description = Description(RESULTS, ERRORS)
         cls.manual = Manual(cls.description, programs.tables())
         cls.results = [one for one in cls.manual.answers if not one.error]
 
@@ -54,7 +54,7 @@ class Reference(unittest.TestCase):
         for answer in self.results:
             self.description.check(answer.method, answer.result, seen)
         described = {f"{record.name}.{key.name}" for record in self.description.records.values()
-                     for key in record.keys if record.name != "common"}
+                     for key in record.keys if record.name not in ("common", "any_error")}
         self.assertEqual(described - seen - RARE_KEYS, set())
 
     def test_every_key_of_the_encoders_is_described(self):
@@ -80,10 +80,25 @@ class Reference(unittest.TestCase):
             "order.get.final has the wrong type: 0", "order.get.allowed[] has the wrong type: 1",
             "order.get.deadline.event is missing"])
 
-    def test_every_error_and_limit_is_explained(self):
-        for page in ("errors.md", "limits.md"):
-            rows = self.manual.pages.filled(REFERENCE / page).splitlines()
-            self.assertEqual([row for row in rows if row.endswith("| |")], [], f"empty cells in {page}")
+    def test_details_of_errors_fit_their_description(self):
+        found = set()
+        for answer in (one for one in self.manual.answers if one.error):
+            details = {key: one for key, one in answer.details.items() if key not in ("code", "applied")}
+            record = self.description.details(self.description.errors[answer.error])
+            found.update(self.description.differences_of_keys(details, record, answer.error, set()))
+        # A conflict on a resource has `capacity` instead.
+        self.assertEqual(found, {"version_conflict.version is missing", "version_conflict.state is missing"})
+
+    def test_errors_that_differ_from_the_encoder_are_rejected(self):
+        first, *others = self.manual.tables["errors"]
+        for changed in ([], [{**first, "number": 199}], [{**first, "keys": [*first["keys"], "colour"]}],
+                        [{**first, "required": first["keys"]}]):
+            with self.assertRaisesRegex(ValueError, "differs from the encoder in .*bad_request"):
+                self.description.check_errors(changed + others)
+
+    def test_every_limit_is_explained(self):
+        rows = self.manual.pages.filled(REFERENCE / "limits.md").splitlines()
+        self.assertEqual([row for row in rows if row.endswith("| |")], [])
 
     def test_generated_files_are_current(self):
         changes = []

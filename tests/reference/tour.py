@@ -46,7 +46,7 @@ class Tour:
             raise AssertionError(f"{method} {params}: expected {code}, got {self.call(method, **params)}")
         except quorder.Refused as refused:
             assert refused.code == code, f"{method} {params}: expected {code}, got {refused}"
-        self.answers.append(Answer(method, params, error=code))
+            self.answers.append(Answer(method, params, error=code, details=refused.details))
 
     def fail_operation(self, code: str, op: str, **params: Any) -> None:
         """Provokes an error with an operation, alone and in an atomic batch."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pathlib
 import re
 from typing import Callable
 
@@ -15,6 +16,11 @@ Generator = Callable[[str, str], str]
 
 def filled(text: str, generators: dict[str, Generator]) -> str:
     return BLOCK.sub(lambda block: block[1] + generators[block[2]](block[3], block[4]) + block[5], text)
+
+
+def replaced(path: pathlib.Path, **contents: str) -> dict[pathlib.Path, str]:
+    """Returns a file with new contents of its blocks, which are given by their names."""
+    return {path: BLOCK.sub(lambda block: block[1] + contents[block[2]] + block[5], path.read_text())}
 
 
 def arguments(text: str, name: str) -> list[str]:

@@ -1,14 +1,15 @@
-"""Reads the description of results (src/wire/results.txt), and compares values with it."""
+"""Reads the description of results and errors (src/wire/*.txt), and compares values with it."""
 
 from __future__ import annotations
 
 import pathlib
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RESULTS = ROOT / "src" / "wire" / "results.txt"
+ERRORS = ROOT / "src" / "wire" / "errors.txt"
 
 # The Python types that each basic type of the description has after decoding.
 BASIC: dict[str, tuple[type, ...]] = {
@@ -17,6 +18,7 @@ BASIC: dict[str, tuple[type, ...]] = {
 
 METHOD = re.compile(r"method (\S+) -> (\w+)(?:, ([\w ]+))?: (.+)")
 TYPE = re.compile(r"type (\w+)(?: = (\S+))?: (.+)")
+ERROR = re.compile(r"error (\d+) (\w+): (.+)")
 KEY = re.compile(r"    (\w+)(\??)  +([^\s@]+)(?:@(\d+))?  +(.+)")
 COMMON_KEYS = re.compile(r"    \w+( \w+)*")
 
@@ -60,6 +62,21 @@ class Record:
     alias: Type | None = None
 
 
+@dataclass
+class Error(Record):
+    """An error with the keys of its details. Its name is its code."""
+
+    number: int = 0
+
+    @property
+    def is_refusal(self) -> bool:
+        return self.number < 300
+
+    @property
+    def is_from_node(self) -> bool:
+        return self.number < 600
+
+
 @dataclass(frozen=True)
 class Result:
     """The description of one method."""
@@ -84,11 +101,12 @@ def parse_type(text: str) -> Type:
 
 
 class Description:
-    """The records and methods of one or more files. A later file may add keys to a record."""
+    """The records, methods and errors of one or more files. A later file may add keys to a record."""
 
     def __init__(self, *paths: pathlib.Path) -> None:
         self.records: dict[str, Record] = {}
         self.methods: dict[str, Result] = {}
+        self.errors: dict[str, Error] = {}
         for path in paths:
             record = Record("")
             for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
@@ -97,7 +115,7 @@ class Description:
                         record = self.read_line(line, record)
                     except (KeyError, ValueError) as fault:
                         raise ValueError(f"{path}:{number}: invalid line: {fault}") from None
-        for record in self.records.values():
+        for record in (*self.records.values(), *self.errors.values()):
             if unknown := self.names_in(record) - {*BASIC, *self.records}:
                 raise ValueError(f"the type {record.name} uses unknown types: {sorted(unknown)}")
 
@@ -106,6 +124,8 @@ class Description:
         if match := METHOD.fullmatch(line):
             self.methods[match[1]] = Result(match[2], (match[3] or "").split(), match[4])
             return self.records.setdefault(match[2], Record(match[2]))
+        if match := ERROR.fullmatch(line):
+            return self.errors.setdefault(match[2], Error(match[2], match[3], number=int(match[1])))
         if match := TYPE.fullmatch(line):
             record = self.records.setdefault(match[1], Record(match[1]))
             record.alias, record.about = parse_type(match[2]) if match[2] else None, match[3]
@@ -116,7 +136,7 @@ class Description:
             common = {key.name: key for key in self.records["common"].keys}
             record.keys += [common[name] for name in line.split()]
         else:
-            raise ValueError("expected `method`, `type` or a key, with two spaces between its columns")
+            raise ValueError("expected `method`, `type`, `error`, or a key with two spaces between columns")
         return record
 
     @staticmethod
@@ -130,6 +150,33 @@ class Description:
         if inside <= names:
             return [record for record in self.records.values() if record.name in names]
         return self.reachable(names | inside)
+
+    def merged(self, names: list[str], optional: bool = False) -> Record:
+        """Returns one record with the keys of several. With `optional`, unshared keys become optional."""
+        methods = {one.record: f"`{method}`" for method, one in reversed(self.methods.items())}
+        records = [self.records[name] for name in names]
+        keys: dict[str, Key] = {}
+        for record in records:
+            for key in record.keys:
+                if not all(key.name in [one.name for one in other.keys] for other in records):
+                    key = replace(key, optional=optional or key.optional,
+                                  about=f"Only from {methods[record.name]}. {key.about}")
+                keys.setdefault(key.name, key)
+        about = records[0].about or f"The result of {' or '.join(methods[name] for name in names)}."
+        return Record(names[0], about, list(keys.values()))
+
+    def check_errors(self, encoded: list[dict[str, Any]]) -> None:
+        """Raises ValueError if the errors differ from those that the encoder writes (see tables.c)."""
+        written = {(one["number"], one["code"], key + "?" * (key not in one["required"]))
+                   for one in encoded for key in one["keys"] if key != "applied"}
+        described = {(one.number, one.name, key) for one in self.errors.values() if one.is_from_node
+                     for key in ("code", *(key.name + "?" * key.optional for key in self.details(one).keys))}
+        if written != described:
+            raise ValueError(f"{ERRORS} differs from the encoder in {sorted(written ^ described)}")
+
+    def details(self, error: Error) -> Record:
+        """Returns the keys of an error, with those of any error."""
+        return Record(error.name, error.about, error.keys + self.records["any_error"].keys)
 
     def differences(self, value: Any, kind: Type, place: str, seen: set[str]) -> list[str]:
         """Returns how `value` differs from a type. Adds the keys that it has to `seen`, as "Record.key"."""

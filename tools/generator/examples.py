@@ -24,6 +24,7 @@ class Answer:
     result: Any = None
     error: str | None = None  # The code of the error.
     is_example: bool = False
+    details: Any = None  # The details of the error.
 
 
 def as_json(value: Any, indent: str = "", used: int = 0) -> str:

@@ -7,6 +7,7 @@ import re
 from typing import Any
 
 from description import NIL, ROOT, Description, Record, Type
+from text import with_nil_as
 
 GATE = ROOT / "tools" / "gate"
 Schema = dict[str, Any]
@@ -41,7 +42,7 @@ def of_type(description: Description, kind: Type) -> Schema:
 
 
 def described(schema: Schema, about: str) -> Schema:
-    return {**schema, "description": re.sub(r"\bnil\b", "null", about)} if about else schema
+    return {**schema, "description": with_nil_as("null", about)} if about else schema
 
 
 def of_record(description: Description, record: Record) -> Schema:

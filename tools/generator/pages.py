@@ -34,12 +34,6 @@ def quoted(names: Iterable[str]) -> str:
     return ", ".join(f"`{name}`" for name in names)
 
 
-def last_cells(present: str, column: int) -> dict[str, str]:
-    """Returns the hand-written last cell of each row of a table, by the name in another cell."""
-    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in present.splitlines()[2:]]
-    return {row[column].strip("`"): row[-1] for row in rows}
-
-
 def from_level(about: str, level: int, otherwise: int) -> str:
     return f"{about} From level {level} on." if level > otherwise else about
 
@@ -67,7 +61,7 @@ class Pages:
                  routes: str) -> None:
         self._description = description
         self._methods = {one["name"]: one for one in tables["methods"]}
-        self._errors = tables["errors"]
+        self._errors = [one for one in description.errors.values() if one.is_from_node]
         self._examples = {one.method: one for one in answers if one.is_example}
         self._routes = routes
         self._path = REFERENCE  # The page that is being filled.
@@ -81,9 +75,9 @@ class Pages:
         self._path = path
         return blocks.filled(path.read_text(), {
             "method": self._method, "example": self._example, "index": self._index, "type": self._type,
-            "everywhere": self._everywhere, "errors": self._errors_table, "limits": self._limits,
+            "everywhere": self._everywhere, "errors": self._errors_table, "details": self._details,
             "rights": self._rights, "recorded": self._recorded, "levels": self._levels,
-            "routes": lambda *_: self._routes})
+            "limits": self._limits, "routes": lambda *_: self._routes})
 
     def _link(self, text: str, page: pathlib.Path, anchor: str = "") -> str:
         target = "" if page == self._path else os.path.relpath(page, self._path.parent)
@@ -183,18 +177,20 @@ class Pages:
                          "; ".join(f"{quoted(names)} in `{name}`" for name, names in added.items())))
         return table("level, new methods, new parameters", rows)
 
-    # -- Tables whose last column is written by hand -----------------------------------------------
+    # -- Errors and limits -------------------------------------------------------------------------
 
-    def _errors_table(self, _: str, present: str) -> str:
-        meanings = last_cells(present, 1)
-        return table("number, code, keys, when", (
-            (error["number"], f"`{error['code']}`",
-             ", ".join(f"`{key}`" + "?" * (key not in error["required"])
-                       for key in error["keys"] if key not in ("code", "applied")),
-             meanings.get(error["code"], "")) for error in self._errors))
+    def _errors_table(self, *_: str) -> str:
+        return table("number, code, when", ((one.number, f"`{one.name}`", one.about) for one in self._errors))
+
+    def _details(self, *_: str) -> str:
+        records: dict[str, Record] = {f"`{one.name}`": one for one in self._errors}
+        records["any"] = self._description.records["any_error"]
+        return table("code, key, type, meaning", (
+            (code, *row) for code, record in records.items() for row in self._rows(record, "", 1)))
 
     def _limits(self, _: str, present: str) -> str:
-        meanings, rows = last_cells(present, 0), []
+        """Keeps the last column, which is written by hand."""
+        meanings, rows = dict(re.findall(r"^\| `(\S+)` \|[^|]*\| (.*) \|$", present, re.M)), []
         for name, limit in self._examples["hello"].result["limits"].items():
             inner = {f"{name}.{key}": one for key, one in limit.items()} if isinstance(limit, dict) else {}
             rows += [(f"`{key}`", f"{one:,}", meanings.get(key, ""))

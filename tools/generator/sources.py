@@ -15,6 +15,7 @@ from description import RESULTS, Description
 
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
+    description.check_errors(tables["errors"])
     with_gateway = Description(RESULTS, openapi.GATE / "schemas.txt")
     found = {openapi.GATE / "schemas.json": openapi.schemas(with_gateway),
              time_keys.PATH: time_keys.source(with_gateway)}

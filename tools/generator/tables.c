@@ -95,12 +95,11 @@ describe_method(enum wire_method method)
                      wire_method_recorded(method), "params", list);
 }
 
-/* Returns the keys that the encoder writes into the details of `failure`. */
-static json_t *
-keys_of(const struct wire_failure *failure)
+/* Appends the keys that the encoder writes into the details of `failure`. */
+static void
+add_keys(json_t *keys, const struct wire_failure *failure)
 {
     struct buf buf = {0};
-    json_t *keys = json_array();
     wire_put_details(&buf, failure, QO_BATCH_ALLOWED_MAX);
     struct wire_reader reader = wire_reader_of(buf_bytes(&buf));
     for (uint32_t pairs = wire_read_map(&reader); pairs > 0; pairs--) {
@@ -109,7 +108,6 @@ keys_of(const struct wire_failure *failure)
         json_array_append_new(keys, json_stringn((const char *)key.data, key.size));
     }
     buf_free(&buf);
-    return keys;
 }
 
 static json_t *
@@ -121,9 +119,18 @@ describe_error(enum qo_error error)
                                       .has_retry_after_ms = true,
                                       .has_roles = true,
                                       .reason = bytes_text("disk"),
-                                      .when = bytes_text("tries < 5")};
+                                      .when = bytes_text("tries < 5"),
+                                      .order = bytes_text("o-1"),
+                                      .effect = bytes_text("cancel"),
+                                      .has_index = true};
+    const struct wire_failure of_resource = {.error = error, .has_capacity = true};
+    json_t *keys = json_array();
+    json_t *required = json_array();
+    add_keys(keys, &full);
+    add_keys(keys, &of_resource);
+    add_keys(required, &bare);
     return json_pack("{s:i, s:s, s:o, s:o}", "number", (int)error, "code", error_code(error),
-                     "keys", keys_of(&full), "required", keys_of(&bare));
+                     "keys", keys, "required", required);
 }
 
 int

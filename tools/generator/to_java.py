@@ -1,4 +1,4 @@
-"""Generates the table of methods and the records of results in the client for Java.
+"""Generates the methods, results and exceptions of the client for Java.
 
 The layout is that of google-java-format, which the client's linter demands.
 """
@@ -7,12 +7,12 @@ from __future__ import annotations
 
 import pathlib
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
 import blocks
-from description import NIL, ROOT, Description, Key, Type
-from text import camel_case, wrapped
+from description import NIL, ROOT, Description, Error, Key, Type
+from text import camel_case, doc_comment, pascal_case, with_nil_as, wrapped
 
 JAVA = ROOT / "src" / "client" / "java" / "src" / "main" / "java" / "io" / "quorder"
 WIDTH = 100
@@ -48,6 +48,7 @@ RELEASED = {
     "Status": "cluster_id node_id leader term epoch level members fields"}
 
 RENAMED = {"final": "isFinal", "retry_ms": "retries", "uptime_s": "uptimeSeconds"}
+EXCEPTIONS = {"protocol": "InvalidAnswer", "timeout": "TimedOut"}
 OMITTED = {"cursor"}  # The client reads all pages.
 AS_MAPS = {"hold", "kept", "member", "selected", "waiting", "warning"}  # Types that are lists of maps.
 
@@ -80,8 +81,7 @@ FIELDS = Member("fields", "Map<String, Object>", "from.values()", "All keys, as 
 
 def class_of(name: str) -> str:
     """Returns the name of the record for a type of the description."""
-    return next((java for java, types in RECORDS.items() if name in types),
-                name[0].upper() + camel_case(name)[1:])
+    return next((java for java, types in RECORDS.items() if name in types), pascal_case(name))
 
 
 def reading(kind: Type, is_duration: bool) -> Reading:
@@ -105,7 +105,7 @@ def reading(kind: Type, is_duration: bool) -> Reading:
 def member(description: Description, record: str, key: Key) -> Member:
     java, read = SPECIAL.get(f"{record}.{key.name}") or reading(key.type, key.name.endswith("_ms"))
     absent = "null" if NIL in key.type.parts else EMPTY.get(java.split("<")[0], "null")
-    about = re.sub(r"\bnil\b", "null", key.about)
+    about = with_nil_as("null", key.about)
     if java == "Duration":
         absent = "Duration.ZERO"
     for name in sorted(AS_MAPS.intersection(key.type.names())):
@@ -125,12 +125,11 @@ def javadoc(indent: str, summary: str, tags: list[str]) -> str:
             parts[i] = plain if i % 2 == 0 else f'"{part}"' if "@" in part else f"{{@code {part}}}"
         return "".join(parts)
 
-    if not tags and len(line := f"{indent}/** {escaped(summary)} */") <= WIDTH:
-        return line + "\n"
+    if not tags:
+        return doc_comment(escaped(summary), indent, WIDTH)
     star = f"{indent} * "
     params = "".join(wrapped(f"@param {escaped(tag)}", star, star + "    ", WIDTH) for tag in tags)
-    return (f"{indent}/**\n" + wrapped(escaped(summary), star, star, WIDTH)
-            + (params and f"{indent} *\n{params}") + f"{indent} */\n")
+    return f"{indent}/**\n{wrapped(escaped(summary), star, star, WIDTH)}{indent} *\n{params}{indent} */\n"
 
 
 def listed(indent: str, head: str, items: list[str], tail: str) -> str:
@@ -170,22 +169,9 @@ def accessor(indent: str, one: Member) -> str:
             f"{indent}  Fields from = new Fields(fields);\n{indent}  return {one.read};\n{indent}}}\n")
 
 
-def keys_of(description: Description, types: list[str]) -> tuple[str, dict[str, Key]]:
-    """Returns the summary and the keys of the record for these types."""
-    methods = {one.record: method for method, one in reversed(description.methods.items())}
-    records = [description.records[one] for one in types]
-    keys = {}
-    for record in records:
-        for key in record.keys:
-            is_shared = all(key.name in [one.name for one in other.keys] for other in records)
-            only = "" if is_shared else f" Only from `{methods[record.name]}`."
-            if key.name not in OMITTED:
-                keys[key.name] = replace(key, about=key.about + only)
-    return records[0].about or f"The result of {' or '.join(f'`{methods[one]}`' for one in types)}.", keys
-
-
 def java_record(description: Description, name: str, types: list[str], indent: str = "") -> str:
-    about, keys = keys_of(description, types)
+    record = description.merged(types)
+    keys = {key.name: key for key in record.keys if key.name not in OMITTED}
     members = {key.name: member(description, name, key) for key in keys.values()}
     groups = [group.split() for group in RELEASED.get(name, " ".join(keys)).split("|")]
     components = [FIELDS if key == "fields" else members.pop(key) for group in groups for key in group]
@@ -204,9 +190,19 @@ def java_record(description: Description, name: str, types: list[str], indent: s
     used = dict.fromkeys(one for key in keys.values() for one in key.type.names())
     parts += [java_record(description, class_of(one), [one], inner) for one in used
               if one in description.records and one not in AS_MAPS and class_of(one) not in RECORDS]
-    return (javadoc(indent, about, [f"{one.name} {one.about}" for one in components])
+    return (javadoc(indent, record.about, [f"{one.name} {one.about}" for one in components])
             + listed(indent, f"public record {name}(", declared(components), ") {")
             + "\n".join(parts) + f"{indent}}}\n")
+
+
+def java_exception(description: Description, name: str, error: Error) -> str:
+    base = "RefusedException" if error.is_refusal else "FailedException"
+    accessors = "".join(f"\n{javadoc('  ', one.about, [])}  public {one.type} {one.name}() {{\n"
+                        f"    return {one.read.replace('from.', 'fields().')};\n  }}\n"
+                        for one in (member(description, name, key) for key in error.keys))
+    return (javadoc("", error.about, []) + f"public final class {name} extends {base} {{\n"
+            "  private static final long serialVersionUID = 1L;\n\n"
+            f"  {name}(Fault fault) {{\n    super(fault);\n  }}\n{accessors}}}\n")
 
 
 def java_file(record: str) -> str:
@@ -219,7 +215,11 @@ def java_file(record: str) -> str:
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
     rows = "".join(f'    add("{one["name"]}", Kind.{one["kind"].upper()}, Repeat.{one["repeat"].upper()});\n'
                    for one in tables["methods"])
-    path = JAVA / "Method.java"
-    return {path: blocks.filled(path.read_text(), {"methods": lambda *_: rows}),
-            **{JAVA / f"{name}.java": java_file(java_record(description, name, types))
-               for name, types in RECORDS.items()}}
+    errors = {EXCEPTIONS.get(code, pascal_case(code)) + "Exception": one
+              for code, one in description.errors.items() if code != "unknown_outcome"}
+    cases = "".join(f'      case "{one.name}" -> new {name}(this);\n' for name, one in errors.items())
+    classes = {name: java_record(description, name, types) for name, types in RECORDS.items()}
+    classes |= {name: java_exception(description, name, one) for name, one in errors.items()}
+    return (blocks.replaced(JAVA / "Method.java", methods=rows)
+            | blocks.replaced(JAVA / "Fault.java", errors=cases)
+            | {JAVA / f"{name}.java": java_file(text) for name, text in classes.items()})

@@ -1,4 +1,4 @@
-"""Generates the table of methods and the types of results in the client for Node.js."""
+"""Generates the methods, results and errors of the client for Node.js."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ import re
 from typing import Any
 
 import blocks
-from description import ROOT, Description, Key, Type
-from text import WIDTH, camel_case, wrapped
+from description import ROOT, Description, Key, Record, Type
+from text import camel_case, doc_comment, pascal_case, with_nil_as
 
 NODE = ROOT / "src" / "client" / "node"
 
@@ -26,16 +26,20 @@ IN_TYPESCRIPT = {
     "nil": "null", "attributes": "{ [name: string]: Stored }", "map": "{ [key: string]: unknown }",
     "outcome": "OperationResult", "Nothing": "Record<string, never>",
     "choice": "string"}  # Released programs were compiled with this type; the value can be a list or a map.
+# The released types of these keys differ from their description.
+KEY_TYPES = {
+    "Hello.limits": "{ [name: string]: unknown }",
+    "invalid_transition.from": "string", "resource_taken.held_by": "string",
+    "invalid_attribute.why": "'missing' | 'type' | 'enum' | 'immutable' | 'not_accepted' | 'undeclared' | "
+                             "'has' | 'min' | 'max'"}
 
 
 def interface_of(name: str) -> str | None:
     return None if name in IN_TYPESCRIPT else INTERFACES.get(name, name if name[0].isupper() else None)
 
 
-def typescript_key(description: Description, key: Key) -> str:
-    kind = typescript_type(description, key.type)
-    if key.name == "limits":
-        kind = kind.replace("[key:", "[name:")  # The spelling of the released declaration.
+def typescript_key(description: Description, record: str, key: Key) -> str:
+    kind = KEY_TYPES.get(f"{record}.{key.name}") or typescript_type(description, key.type)
     return f"{camel_case(key.name)}{'?' * key.optional}: {kind}"
 
 
@@ -48,25 +52,29 @@ def typescript_type(description: Description, kind: Type) -> str:
     if kind.form == "map":
         return f"{{ [{kind.name}: string]: {parts[0]} }}"
     return IN_TYPESCRIPT.get(kind.name) or interface_of(kind.name) or "{ %s }" % "; ".join(
-        typescript_key(description, key) for key in description.records[kind.name].keys)
+        typescript_key(description, kind.name, key) for key in description.records[kind.name].keys)
 
 
-def typescript_comment(about: str, indent: str) -> str:
-    about = re.sub(r"`\w+`", lambda match: camel_case(match[0]), re.sub(r"\bnil\b", "null", about))
-    if len(f"{indent}/** {about} */") <= WIDTH:
-        return f"{indent}/** {about} */\n"
-    return f"{indent}/**\n" + wrapped(about, f"{indent} * ", f"{indent} * ") + f"{indent} */\n"
+def comment(about: str, indent: str = "") -> str:
+    about = re.sub(r"`\w+`", lambda match: camel_case(match[0]), with_nil_as("null", about))
+    return about and doc_comment(about, indent)
+
+
+def declaration(description: Description, record: Record, head: str) -> str:
+    """Declares an interface or a class with the keys of a record."""
+    body = "".join(f"{comment(key.about, '  ')}  {typescript_key(description, record.name, key)};\n"
+                   for key in record.keys)
+    return comment(record.about) + (f"export {head} {{\n{body}}}\n" if body else f"export {head} {{}}\n")
 
 
 def typescript_results(description: Description, methods: list[str]) -> str:
     texts = []
     for record in description.reachable({description.methods[one].record for one in methods}):
-        if name := interface_of(record.name):
-            head = record.about and typescript_comment(record.about, "")
-            body = "".join(f"{typescript_comment(key.about, '  ')}  {typescript_key(description, key)};\n"
-                           for key in record.keys)
-            texts.append(f"{head}export type {name} = {typescript_type(description, record.alias)};\n"
-                         if record.alias else f"{head}export interface {name} {{\n{body}}}\n")
+        if (name := interface_of(record.name)) and record.alias:
+            alias = typescript_type(description, record.alias)
+            texts.append(f"{comment(record.about)}export type {name} = {alias};\n")
+        elif name:
+            texts.append(declaration(description, record, f"interface {name}"))
     rows = [f"  '{one}': {typescript_type(description, Type('name', description.methods[one].record))};\n"
             for one in methods]
     return "\n".join([*texts, "/** The result of each method of the protocol. */\n"
@@ -77,7 +85,13 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
     rows = "".join("  ['{name}', ['{kind}', '{repeat}']],\n".format(**one) for one in tables["methods"])
     subscriptions = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
     callable_methods = [one for one in description.methods if one not in subscriptions]
-    generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
-        NODE / "index.d.ts": {"results": lambda *_: typescript_results(description, callable_methods)},
-        NODE / "lib" / "methods.js": {"methods": lambda *_: rows}}
-    return {path: blocks.filled(path.read_text(), one) for path, one in generators.items()}
+    # This client treats an invalid message as a lost connection.
+    errors = {pascal_case(code): one for code, one in description.errors.items() if code != "protocol"}
+    kinds = "".join(f"exports.{name} = kind('{name}', {one.number}, '{one.name}');\n"
+                    for name, one in errors.items())
+    classes = "".join(declaration(description, one, f"class {name} extends QuorderError")
+                      for name, one in errors.items() if name != "UnknownOutcome")
+    results = typescript_results(description, callable_methods)
+    return (blocks.replaced(NODE / "index.d.ts", results=results, errors=classes)
+            | blocks.replaced(NODE / "lib" / "methods.js", methods=rows)
+            | blocks.replaced(NODE / "lib" / "errors.js", errors=kinds))

@@ -1,16 +1,14 @@
-"""Generates the table of methods and the types of results in the client for Python."""
+"""Generates the methods, results and errors of the client for Python."""
 
 from __future__ import annotations
 
 import keyword
 import pathlib
-import re
-from dataclasses import replace
 from typing import Any
 
 import blocks
-from description import NIL, ROOT, Description, Key, Type
-from text import WIDTH, wrapped
+from description import NIL, ROOT, Description, Error, Key, Type
+from text import WIDTH, pascal_case, with_nil_as, wrapped
 
 PYTHON = ROOT / "src" / "client" / "python" / "quorder"
 
@@ -22,6 +20,11 @@ CLASSES = {
     "Retention": ["KeepStatus"]}
 IN_PYTHON = {"string": "str", "int": "int", "time": "int", "bool": "bool", "bin": "bytes", "choice": "Any"}
 
+# The following exceptions preserve the released classes of errors; a new error or key needs none.
+ERROR_NAMES = {"protocol": "ProtocolError"}
+ERROR_TYPES = {"held_by": "str"}
+PROPERTIES = {"roles": "Optional[Sequence[str]]", "when": "Optional[str]"}  # None if the key is missing.
+
 
 def python_type(kind: Type) -> str:
     if kind.form == "name":
@@ -31,8 +34,12 @@ def python_type(kind: Type) -> str:
     return {"list": f"List[{inner}]", "map": f"Dict[str, {inner}]", "any": f"Optional[{inner}]"}[kind.form]
 
 
-def python_field(description: Description, key: Key) -> str:
-    kind, about = python_type(key.type), re.sub(r"\bnil\b", "None", key.about)
+def docstring(text: str, indent: str) -> str:
+    return wrapped(f'"""{text}"""', indent, indent)
+
+
+def python_field(description: Description, key: Key, kind: str | None = None) -> str:
+    kind, about = kind or python_type(key.type), with_nil_as("None", key.about)
     if key.optional and kind != "Any" and not kind.startswith("Optional"):
         kind = f"Optional[{kind}]"
     for name in key.type.names():
@@ -45,26 +52,36 @@ def python_field(description: Description, key: Key) -> str:
 
 
 def python_class(description: Description, name: str) -> str:
-    records = [description.records[one] for one in CLASSES[name]]
-    methods = {one.record: method for method, one in reversed(description.methods.items())}
-    keys: dict[str, Key] = {}
-    for record in records:
-        for key in record.keys:
-            is_shared = all(key.name in [one.name for one in other.keys] for other in records)
-            only = "" if is_shared else f"Only from {methods[record.name]}. "
-            keys[key.name] = replace(key, about=only + key.about)
-    about = records[0].about or f"The result of {' or '.join(methods[one.name] for one in records)}."
-    optional = ", ".join(f'"{key.name}"' for key in keys.values() if key.optional)
-    fields = [python_field(description, key) for key in keys.values() if not keyword.iskeyword(key.name)]
-    return (f'class {name}(Record):\n    """{about}"""\n\n' + "".join(fields)
+    record = description.merged(CLASSES[name])
+    optional = ", ".join(f'"{key.name}"' for key in record.keys if key.optional)
+    fields = [python_field(description, key) for key in record.keys if not keyword.iskeyword(key.name)]
+    return (f"class {name}(Record):\n{docstring(record.about, '    ')}\n" + "".join(fields)
             + (optional and f"    may_lack = frozenset({{{optional}}})\n"))
 
 
+def error_field(description: Description, key: Key) -> str:
+    if key.name in PROPERTIES:
+        return (f"\n    @property\n    def {key.name}(self) -> {PROPERTIES[key.name]}:\n"
+                f'{docstring(key.about, " " * 8)}        return self.details.get("{key.name}")\n')
+    if key.optional or keyword.iskeyword(key.name):  # A missing key raises AttributeError.
+        read = f'details.get("{key.name}")' if key.optional else f'details["{key.name}"]'
+        return wrapped(f"{read}: {with_nil_as('None', key.about)}", "    # ", "    # ")
+    return python_field(description, key, ERROR_TYPES.get(key.name))
+
+
+def error_class(description: Description, error: Error) -> str:
+    name = ERROR_NAMES.get(error.name, pascal_case(error.name))
+    base = "Refused" if error.is_refusal else "Failed"
+    return (f"class {name}({base}):\n{docstring(error.about, '    ')}\n"
+            f'    number, code = {error.number}, "{error.name}"\n'
+            + "".join(error_field(description, key) for key in error.keys))
+
+
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
-    rows = "".join(f'    "{one["name"]}": ("{one["kind"]}", "{one["repeat"]}"),\n'
-                   for one in tables["methods"])
-    generators: dict[pathlib.Path, dict[str, blocks.Generator]] = {
-        PYTHON / "records.py": {
-            "results": lambda *_: "\n\n".join(python_class(description, name) for name in CLASSES)},
-        PYTHON / "methods.py": {"methods": lambda *_: rows}}
-    return {path: blocks.filled(path.read_text(), one) for path, one in generators.items()}
+    methods = "".join('    "{name}": ("{kind}", "{repeat}"),\n'.format(**one) for one in tables["methods"])
+    results = [python_class(description, name) for name in CLASSES]
+    errors = [error_class(description, one) for one in description.errors.values()
+              if one.name != "unknown_outcome"]
+    return (blocks.replaced(PYTHON / "methods.py", methods=methods)
+            | blocks.replaced(PYTHON / "records.py", results="\n\n".join(results))
+            | blocks.replaced(PYTHON / "errors.py", errors="\n\n".join(errors)))

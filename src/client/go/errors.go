@@ -27,39 +27,8 @@ func (o Outcome) Error() string { return "quorder: outcome " + string(o) }
 // of the cluster may have more codes.
 type Code string
 
-// Codes with the outcome [ErrRefused].
-const (
-	ErrBadRequest        Code = "bad_request"
-	ErrUnknownMethod     Code = "unknown_method"
-	ErrUnauthorized      Code = "unauthorized"
-	ErrForbidden         Code = "forbidden"
-	ErrNotFound          Code = "not_found"
-	ErrAlreadyExists     Code = "already_exists"
-	ErrInvalidTransition Code = "invalid_transition"
-	ErrVersionConflict   Code = "version_conflict"
-	ErrInvalidAttribute  Code = "invalid_attribute"
-	ErrNotUnique         Code = "not_unique"
-	ErrRequestIDReused   Code = "request_id_reused"
-	ErrResourceTaken     Code = "resource_taken"
-	ErrInsufficient      Code = "insufficient"
-	ErrInvalidMachine    Code = "invalid_machine"
-	ErrPositionLost      Code = "position_lost"
-)
-
-// Codes with the outcome [ErrFailed].
-const (
-	ErrNotLeader       Code = "not_leader"
-	ErrUnavailable     Code = "unavailable"
-	ErrTimeout         Code = "timeout"
-	ErrOverloaded      Code = "overloaded"
-	ErrInternal        Code = "internal"
-	ErrUnreachable     Code = "unreachable"      // No node could be reached.
-	ErrClosed          Code = "closed"           // The client was closed.
-	ErrCanceled        Code = "canceled"         // The context was canceled.
-	ErrLocalOverloaded Code = "local_overloaded" // This client has too many calls in progress.
-	ErrProtocol        Code = "protocol"         // The peer is not a node of this cluster.
-	ErrWrongCluster    Code = "wrong_cluster"    // See [Config.Cluster].
-)
+// ErrCanceled means that the context was canceled. Its outcome is [ErrFailed].
+const ErrCanceled Code = "canceled"
 
 const codeUnknownOutcome Code = "unknown_outcome"
 

@@ -160,7 +160,7 @@ type Resource struct {
 	HeldBy string `json:"held_by,omitempty"`
 }
 
-// Counts is the result of order.count.
+// Counts is the result of `order.count`.
 type Counts struct {
 	// The numbers of orders. States without orders are omitted.
 	States map[string]int64 `json:"states"`
@@ -190,7 +190,7 @@ type Refusal struct {
 	RequestID string `json:"request_id,omitempty"`
 }
 
-// Erasure is the result of order.forget.
+// Erasure is the result of `order.forget`.
 type Erasure struct {
 	// The number of ended orders, whose data is now erased.
 	Forgotten int `json:"forgotten"`
@@ -230,7 +230,7 @@ type Warning struct {
 	Why string `json:"why"`
 }
 
-// Machine is the result of machine.get or machine.put.
+// Machine is the result of `machine.get` or `machine.put`.
 type Machine struct {
 	// The name of the machine.
 	Name string `json:"machine"`
@@ -238,11 +238,11 @@ type Machine struct {
 	Version int `json:"version"`
 	// The checksum of the definition, in hex.
 	Checksum string `json:"checksum"`
-	// Only from machine.get. The definition, in YAML.
+	// Only from `machine.get`. The definition, in YAML.
 	Source string `json:"source,omitempty"`
-	// Only from machine.put. False if there was nothing to change.
+	// Only from `machine.put`. False if there was nothing to change.
 	Changed bool `json:"changed,omitempty"`
-	// Only from machine.put. Valid parts of the definition that may be mistakes.
+	// Only from `machine.put`. Valid parts of the definition that may be mistakes.
 	Warnings []Warning `json:"warnings,omitempty"`
 }
 
@@ -261,7 +261,7 @@ type MachineVersions struct {
 	} `json:"versions"`
 }
 
-// Retention is the result of keep.status.
+// Retention is the result of `keep.status`.
 type Retention struct {
 	// The machines.
 	Machines []struct {
@@ -290,7 +290,7 @@ type Hold struct {
 	Machine string `json:"machine"`
 }
 
-// ConsumerChange is the result of consumer.put.
+// ConsumerChange is the result of `consumer.put`.
 type ConsumerChange struct {
 	// True if the consumer is new.
 	Created bool `json:"created"`
@@ -353,7 +353,7 @@ type FailedEvent struct {
 	RetryAt time.Time `json:"retry_at"`
 }
 
-// Status is the result of cluster.status.
+// Status is the result of `cluster.status`.
 type Status struct {
 	// The id of the cluster.
 	ClusterID string `json:"cluster_id"`

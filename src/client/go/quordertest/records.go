@@ -4,7 +4,7 @@ package quordertest
 
 import "time"
 
-// Advanced is the result of clock.advance.
+// Advanced is the result of `clock.advance`.
 type Advanced struct {
 	// The new time.
 	At time.Time `json:"at"`

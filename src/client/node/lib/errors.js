@@ -40,6 +40,7 @@ function kind(name, number, code) {
   return Kind;
 }
 
+// generated: errors (tools/generator/update, from src/wire/errors.txt)
 exports.BadRequest = kind('BadRequest', 100, 'bad_request');
 exports.UnknownMethod = kind('UnknownMethod', 101, 'unknown_method');
 exports.Unauthorized = kind('Unauthorized', 102, 'unauthorized');
@@ -65,6 +66,7 @@ exports.Unreachable = kind('Unreachable', 600, 'unreachable');
 exports.Closed = kind('Closed', 601, 'closed');
 exports.LocalOverloaded = kind('LocalOverloaded', 602, 'local_overloaded');
 exports.WrongCluster = kind('WrongCluster', 605, 'wrong_cluster');
+// end
 
 /** The signal of a call or a feed was aborted. `cause` is the signal's reason. */
 class AbortError extends QuorderError {

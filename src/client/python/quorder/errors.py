@@ -6,6 +6,7 @@
                     request id
 
 All are subclasses of QuorderError. The details of an error are its attributes, such as `error.allowed`.
+The details of Unreachable have `settings` if the cause is the client's settings for TLS or its token file.
 """
 
 from typing import Any, Dict, List, Mapping, Optional, Sequence, Type
@@ -58,50 +59,50 @@ class UnknownOutcome(QuorderError):
     results: Optional[Sequence[Any]] = None
 
 
-# -- 100 to 199: the request is wrong --------------------------------------------------------------
-
-
+# generated: errors (tools/generator/update, from src/wire/errors.txt)
 class BadRequest(Refused):
-    """The parameter `field` is missing, unknown, out of its range or of the wrong type."""
+    """The message is invalid, or a parameter is missing, unknown, out of its range or of the wrong type."""
 
     number, code = 100, "bad_request"
-    field: str
+    field: str  # The path of the parameter, or "message".
+    # details.get("limit"): The highest valid number, size or time.
+    # details.get("reason"): "level" if the parameter needs a higher cluster level.
 
 
 class UnknownMethod(Refused):
-    """The node is older than this client and does not have this method."""
+    """The node does not have this method, or not at the cluster's level."""
 
     number, code = 101, "unknown_method"
-    method: str
+    method: str  # The name of the method.
+    # details.get("reason"): "level" if the method needs a higher cluster level.
 
 
 class Unauthorized(Refused):
-    """The token is missing or invalid."""
+    """The token is missing, invalid or revoked."""
 
     number, code = 102, "unauthorized"
 
 
 class Forbidden(Refused):
-    """The program is not permitted to do this. `needs` is the name of the missing permission. It is "role"
-    if the program is missing a role, "machine" if it has no access to the machine, and "tls" if TLS
-    is required."""
+    """The principal is not permitted to do this."""
 
     number, code = 103, "forbidden"
+    # The missing right, or "role", "machine" (it may not use orders of this machine) or "tls" (the node
+    # requires TLS).
     needs: str
 
     @property
     def roles(self) -> Optional[Sequence[str]]:
-        """If `needs` is "role", the program needs one of these roles."""
+        """If `needs` is "role": the principal needs one of these roles."""
         return self.details.get("roles")
 
 
-# -- 200 to 299: the state does not allow it -------------------------------------------------------
-
-
 class NotFound(Refused):
-    """Something does not exist. `what` is its kind: order, machine, version and so on."""
+    """An order, a machine or another object does not exist."""
 
     number, code = 200, "not_found"
+    # The kind of the object, such as "order", "machine", "version", "state", "attribute", "subscription",
+    # "history" or "hold".
     what: str
 
 
@@ -109,128 +110,129 @@ class AlreadyExists(Refused):
     """Another request has created the order."""
 
     number, code = 201, "already_exists"
-    version: int
-    state: str
+    version: int  # The version of the order.
+    state: str  # The state of the order.
 
 
 class InvalidTransition(Refused):
-    """The order's state does not accept the event. `allowed` lists the events that it accepts."""
+    """The state of the order does not accept the event, or only under a condition, or the machine has no such
+    event."""
 
     number, code = 202, "invalid_transition"
-    event: str
-    allowed: List[str]
+    # details["from"]: The state of the order; None for a creation.
+    event: str  # The refused event.
+    allowed: List[str]  # The events that the state accepts.
 
     @property
     def when(self) -> Optional[str]:
-        """If the event was refused because its condition (`when`) is false: that condition."""
+        """If the condition of the event was false: that condition."""
         return self.details.get("when")
 
 
 class VersionConflict(Refused):
-    """`expect_version`, `expect_state` or `expect_capacity` does not match the present value."""
+    """The expected version, state or capacity differs from the present one."""
 
     number, code = 203, "version_conflict"
-    version: int
-    state: str
+    version: int  # The version of the order.
+    state: str  # The state of the order.
+    # details.get("capacity"): Only for a resource: its capacity. `version` and `state` are then missing.
 
 
 class InvalidAttribute(Refused):
-    """An attribute breaks a rule of the definition. `why` names the rule: "missing", "type", "enum",
-    "immutable", "not_accepted", "undeclared", "has", "min" or "max"."""
+    """An attribute breaks a rule of the definition."""
 
     number, code = 204, "invalid_attribute"
-    attribute: str
+    attribute: str  # The name of the attribute; in definitions without rules, the first invalid one by name.
+    # The rule: "missing", "type", "enum", "immutable", "not_accepted", "undeclared", "has", "min" or "max".
     why: str
 
 
 class NotUnique(Refused):
-    """Another order, which is not in a final state, has the same value of a unique attribute."""
+    """Another live order has the same value of a unique attribute."""
 
     number, code = 205, "not_unique"
-    attribute: str
-    held_by: str
+    attribute: str  # The name of the attribute.
+    held_by: str  # The id of the other order.
 
 
 class RequestIdReused(Refused):
-    """The request id belongs to another request."""
+    """The request id belongs to another request, whose event and time the message names."""
 
     number, code = 206, "request_id_reused"
-    seq: int
+    seq: int  # The number of the event of that request.
 
 
 class ResourceTaken(Refused):
-    """The resource is used by as many orders as its capacity allows."""
+    """Other orders use the whole capacity of the resource."""
 
     number, code = 207, "resource_taken"
-    resource: str
-    held_by: str
+    resource: str  # The kind and name of the resource.
+    held_by: str  # The id of an order that holds it; None if its capacity is 0.
 
 
 class Insufficient(Refused):
-    """The order needs more of a resource than is `available`."""
+    """The order needs more of a resource than is available, including the units that it already holds."""
 
     number, code = 208, "insufficient"
-    resource: str
-    available: int
+    resource: str  # The kind and name of the resource.
+    available: int  # The number of available units.
 
 
 class InvalidMachine(Refused):
     """The definition is invalid."""
 
     number, code = 209, "invalid_machine"
-    line: int
-    column: int
-    why: str
+    line: int  # The line of the error.
+    column: int  # The column in that line.
+    why: str  # The description of the problem.
+    # details.get("reason"): "level" if the definition needs a higher cluster level.
 
 
 class PositionLost(Refused):
-    """The requested feed position no longer exists: the cluster was restored, or the events were removed."""
+    """The feed no longer has this position: the cluster was restored, or the events were removed."""
 
     number, code = 210, "position_lost"
-    epoch: int
-    first_seq: int
-    high_seq: int
-
-
-# -- 300 to 599: no answer, no room, a defect ------------------------------------------------------
+    epoch: int  # The present epoch.
+    first_seq: int  # The number of the oldest event.
+    high_seq: int  # The number of the newest event.
 
 
 class NotLeader(Failed):
-    """The node that answered is not the leader."""
+    """The node is not the leader, and cannot forward the request now."""
 
     number, code = 300, "not_leader"
+    leader: Optional[str]  # The address of the leader, if the node knows it.
 
 
 class Unavailable(Failed):
-    """There is no leader or no majority."""
+    """The cluster has no leader or no majority. Nothing was proposed."""
 
     number, code = 301, "unavailable"
+    # details.get("retry_after_ms"): How long to wait before a retry.
 
 
 class Timeout(Failed):
-    """The time ran out."""
+    """The time limit expired during a read, or before a write was proposed."""
 
     number, code = 303, "timeout"
 
 
 class Overloaded(Failed):
-    """A queue or the disk of the cluster is full, or a rate limit is exceeded."""
+    """A queue, a rate or the disk of the cluster is at its limit. Nothing was proposed."""
 
     number, code = 400, "overloaded"
+    retry_after_ms: int  # How long to wait before a retry.
+    # details.get("reason"): The limit that was reached, such as "disk".
 
 
 class Internal(Failed):
-    """A defect of the node, whose log has the details."""
+    """A node has a defect, and has logged the cause."""
 
     number, code = 500, "internal"
 
 
-# -- From 600 on: errors of the client -------------------------------------------------------------
-
-
 class Unreachable(Failed):
-    """No node could be reached, or the connection was lost. If the cause is the client's settings for TLS or
-    its token file, `details` has `settings`."""
+    """No node could be reached, or the connection was lost."""
 
     number, code = 600, "unreachable"
 
@@ -242,7 +244,7 @@ class Closed(Failed):
 
 
 class LocalOverloaded(Failed):
-    """The client has reached its limit of calls in progress."""
+    """The client has reached its limit of calls in progress, or of their size."""
 
     number, code = 602, "local_overloaded"
 
@@ -257,6 +259,7 @@ class WrongCluster(Failed):
     """The nodes do not belong to the expected cluster, or the endpoints belong to two clusters."""
 
     number, code = 605, "wrong_cluster"
+# end
 
 
 _FAMILIES: List[Type[QuorderError]] = [QuorderError, Refused, Failed]

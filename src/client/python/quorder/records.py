@@ -95,7 +95,7 @@ class Event(Record):
 
 
 class Counts(Record):
-    """The result of order.count."""
+    """The result of `order.count`."""
 
     states: Dict[str, int]  # The numbers of orders. States without orders are omitted.
     total: int  # Their sum.
@@ -127,20 +127,20 @@ class Resource(Record):
 
 
 class Machine(Record):
-    """The result of machine.get or machine.put."""
+    """The result of `machine.get` or `machine.put`."""
 
     machine: str  # The name of the machine.
     version: int  # The version of the machine.
     checksum: str  # The checksum of the definition, in hex.
-    source: str  # Only from machine.get. The definition, in YAML.
-    changed: bool  # Only from machine.put. False if there was nothing to change.
-    # Only from machine.put. Valid parts of the definition that may be mistakes. Keys: line, column, why.
+    source: str  # Only from `machine.get`. The definition, in YAML.
+    changed: bool  # Only from `machine.put`. False if there was nothing to change.
+    # Only from `machine.put`. Valid parts of the definition that may be mistakes. Keys: line, column, why.
     warnings: Optional[List[Dict[str, Any]]]
     may_lack = frozenset({"warnings"})
 
 
 class Status(Record):
-    """The result of cluster.status."""
+    """The result of `cluster.status`."""
 
     cluster_id: str  # The id of the cluster.
     node_id: int  # The node that answered.
@@ -208,7 +208,7 @@ class FailedEvent(Record):
 
 
 class Erasure(Record):
-    """The result of order.forget."""
+    """The result of `order.forget`."""
 
     forgotten: int  # The number of ended orders, whose data is now erased.
     waiting: int  # The number of live orders, which are forgotten when they have ended.
@@ -227,7 +227,7 @@ class Erasure(Record):
 
 
 class Retention(Record):
-    """The result of keep.status."""
+    """The result of `keep.status`."""
 
     machines: List[Dict[str, Any]]  # The machines. Keys: machine, keep, first_seq, orders, complete.
     holds: List[Dict[str, Any]]  # The holds. Keys: name, seq, machine.

@@ -131,6 +131,7 @@ record Fault(int number, String code, String message, Map<String, Object> detail
 
   QuorderException toException() {
     return switch (code) {
+      // generated: errors (tools/generator/update)
       case "bad_request" -> new BadRequestException(this);
       case "unknown_method" -> new UnknownMethodException(this);
       case "unauthorized" -> new UnauthorizedException(this);
@@ -155,8 +156,9 @@ record Fault(int number, String code, String message, Map<String, Object> detail
       case "closed" -> new ClosedException(this);
       case "local_overloaded" -> new LocalOverloadedException(this);
       case "protocol" -> new InvalidAnswerException(this);
-      case "cancelled" -> new CancelledException(this);
       case "wrong_cluster" -> new WrongClusterException(this);
+      // end
+      case "cancelled" -> new CancelledException(this);
       case "unknown_outcome" -> new UnknownOutcomeException(this, List.of());
       default -> number < FIRST_TEMPORARY ? new RefusedException(this) : new FailedException(this);
     };

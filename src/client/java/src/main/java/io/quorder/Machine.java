@@ -11,10 +11,10 @@ import java.util.Map;
  * @param machine The name of the machine.
  * @param version The version of the machine.
  * @param checksum The checksum of the definition, in hex.
- * @param source The definition, in YAML. Only from {@code machine.get}.
- * @param changed False if there was nothing to change. Only from {@code machine.put}.
- * @param warnings Valid parts of the definition that may be mistakes. Only from {@code
- *     machine.put}. Keys: {@code line}, {@code column}, {@code why}.
+ * @param source Only from {@code machine.get}. The definition, in YAML.
+ * @param changed Only from {@code machine.put}. False if there was nothing to change.
+ * @param warnings Only from {@code machine.put}. Valid parts of the definition that may be
+ *     mistakes. Keys: {@code line}, {@code column}, {@code why}.
  */
 public record Machine(
     String machine,

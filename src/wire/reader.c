@@ -82,6 +82,13 @@ read_kind(struct wire_reader *reader, enum wire_kind kind, struct wire_token *to
 struct bytes
 wire_read_text(struct wire_reader *reader)
 {
+    /* Every key is a short string, so this case avoids the cost of a token. */
+    size_t left = reader->failed ? 0 : (size_t)(reader->end - reader->at);
+    if (left > 0 && (*reader->at & 0xe0) == 0xa0 && (*reader->at & 0x1fu) < left) {
+        struct bytes text = bytes_make(reader->at + 1, *reader->at & 0x1fu);
+        reader->at += text.size + 1;
+        return text;
+    }
     struct wire_token token;
     if (!wire_next(reader, &token) || token.kind == WIRE_NIL) {
         return BYTES_NONE;

@@ -37,6 +37,11 @@ token_read(struct bytes bytes, struct wire_token *token_out, uint64_t *size_out)
     } else if (first < 0xa0) { /* fixmap, fixarray */
         token_out->kind = first < 0x90 ? WIRE_MAP : WIRE_ARRAY;
         token_out->count = first & 0x0fu;
+    } else if (first == 0xc0) {
+        token_out->kind = WIRE_NIL;
+    } else if (first == 0xc2 || first == 0xc3) {
+        token_out->kind = WIRE_BOOLEAN;
+        token_out->boolean = first == 0xc3;
     } else {
         return token_parse(bytes, token_out, size_out);
     }

@@ -97,16 +97,10 @@ is_plain(uint8_t byte)
     return byte >= ' ' && byte <= '~' && byte != '"' && byte != '\\';
 }
 
-static inline void
-print_string(struct printer *printer, struct bytes text)
+/* Ends a string whose character at `at` needs care. */
+static void
+print_rest(struct printer *printer, struct bytes text, size_t at)
 {
-    uint8_t *to = buf_reserve(printer->out, text.size + 1);
-    size_t at = 0;
-    *to++ = '"';
-    for (; at < text.size && is_plain(text.data[at]); at++) {
-        to[at] = text.data[at];
-    }
-    printer->out->size += at + 1;
     while (at < text.size) {
         if (is_plain(text.data[at])) {
             buf_put_u8(printer->out, text.data[at++]);
@@ -115,6 +109,23 @@ print_string(struct printer *printer, struct bytes text)
         }
     }
     buf_put_u8(printer->out, '"');
+}
+
+static inline void
+print_string(struct printer *printer, struct bytes text)
+{
+    uint8_t *to = buf_reserve(printer->out, text.size + 2);
+    size_t at = 0;
+    *to++ = '"';
+    for (; at < text.size && is_plain(text.data[at]); at++) {
+        to[at] = text.data[at];
+    }
+    to[at] = '"';
+    printer->out->size += at + 2;
+    if (at < text.size) {
+        printer->out->size--;
+        print_rest(printer, text, at);
+    }
 }
 
 static void

@@ -3,7 +3,6 @@ package quorder
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -13,7 +12,6 @@ import (
 
 const (
 	nodesMax = 16 // Configured endpoints, plus the addresses that the client has learned.
-	logsMax  = 64 // Records that wait for the logger. Further ones are dropped.
 	// After an error that suggests a lost leadership, a node does not count as the leader this long.
 	suspicion = time.Second
 	// A missing leader is logged after this time. Most elections take less.
@@ -39,7 +37,6 @@ type cluster struct {
 	stop   context.CancelFunc
 	tasks  sync.WaitGroup
 	calls  atomic.Int64 // In progress.
-	logs   chan func()
 
 	mu      sync.Mutex
 	changed chan struct{} // Closed and replaced when a waiting call may be able to continue.
@@ -54,11 +51,10 @@ type cluster struct {
 }
 
 func newCluster(config Config) *cluster {
-	cl := &cluster{config: config, logs: make(chan func(), logsMax), changed: make(chan struct{})}
+	cl := &cluster{config: config, changed: make(chan struct{})}
 	cl.id = clusterID{value: config.Cluster, settled: config.Cluster != ""}
 	cl.ctx, cl.stop = context.WithCancel(context.Background())
 	cl.trouble = failure(ErrUnreachable, nil, "The time ran out before a node was reached.")
-	cl.spawn(cl.writeLogs)
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	// The random sequence spreads the requests that any node can answer.
@@ -81,24 +77,6 @@ func (cl *cluster) spawn(task func()) {
 		defer cl.tasks.Done()
 		task()
 	}()
-}
-
-// log queues a record, because the program's logger may block or call the client.
-func (cl *cluster) log(level slog.Level, message string, args ...any) {
-	select {
-	case cl.logs <- func() { cl.config.Logger.Log(context.Background(), level, message, args...) }:
-	default:
-	}
-}
-
-func (cl *cluster) writeLogs() {
-	for cl.ctx.Err() == nil || len(cl.logs) > 0 {
-		select {
-		case write := <-cl.logs:
-			write()
-		case <-cl.ctx.Done():
-		}
-	}
 }
 
 // add starts to connect to an address. The caller holds the mutex.
@@ -209,9 +187,10 @@ func (cl *cluster) greeted(n *node, c *conn, h hello) *Error {
 
 // logProgress logs the end of an outage, and the begin and end of a time without a leader.
 func (cl *cluster) logProgress(n *node, leader string) {
+	log := cl.config.Logger
 	if cl.loggedOutage {
 		cl.loggedOutage = false
-		cl.log(slog.LevelInfo, "quorder: a node responds", "node", n.address)
+		log.Info("quorder: a node responds", "node", n.address)
 	}
 	if leader != "" || cl.calls.Load() == 0 {
 		cl.leaderlessSince = time.Time{}
@@ -219,11 +198,11 @@ func (cl *cluster) logProgress(n *node, leader string) {
 		cl.leaderlessSince = time.Now()
 	} else if !cl.loggedLeaderless && time.Since(cl.leaderlessSince) > leaderlessMax {
 		cl.loggedLeaderless = true
-		cl.log(slog.LevelWarn, "quorder: no node knows a leader; calls that need one wait until their deadline")
+		log.Warn("quorder: no node knows a leader; calls that need one wait until their deadline")
 	}
 	if leader != "" && cl.loggedLeaderless {
 		cl.loggedLeaderless = false
-		cl.log(slog.LevelInfo, "quorder: the cluster has a leader", "node", leader)
+		log.Info("quorder: the cluster has a leader", "node", leader)
 	}
 }
 
@@ -269,7 +248,7 @@ func (cl *cluster) lose(n *node, why *Error) int {
 	}
 	if !cl.loggedOutage && !slices.ContainsFunc(cl.nodes, func(n *node) bool { return !n.unreachable }) {
 		cl.loggedOutage = true
-		cl.log(slog.LevelWarn, "quorder: no node responds; calls wait until their deadline", "error", why.Message)
+		cl.config.Logger.Warn("quorder: no node responds; calls wait until their deadline", "error", why.Message)
 	}
 	cl.notify()
 	return n.failures - 1

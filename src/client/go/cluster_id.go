@@ -2,7 +2,6 @@ package quorder
 
 import (
 	"cmp"
-	"log/slog"
 	"slices"
 	"time"
 )
@@ -44,7 +43,7 @@ func (cl *cluster) checkID(n *node, h hello) *Error {
 			id.source, id.value, n.address, h.ClusterID)
 	case !id.warned:
 		id.warned = true
-		cl.log(slog.LevelWarn, "quorder: the client skips an endpoint", "error", other.Message)
+		cl.config.Logger.Warn("quorder: the client skips an endpoint", "error", other.Message)
 	}
 	return other
 }

@@ -33,6 +33,7 @@ paths_lead_to_their_routes(void **state)
         char methods[METHODS_SIZE];
         const struct route *route =
             route_find(routes, table[i].method, table[i].path, words, methods);
+        assert_null(route_find(routes, "OPTIONS", table[i].path, words, methods));
         assert_string_equal(methods, table[i].methods);
         assert_string_equal(route != NULL ? route->path : "none",
                             table[i].route != NULL ? table[i].route : "none");

@@ -53,7 +53,6 @@ const struct route *
 route_find(const struct route *routes, const char *method, const char *path,
            struct bytes words_out[PATH_WORDS_MAX], char methods_out[METHODS_SIZE])
 {
-    const struct route *found = NULL;
     const char *wanted = strcmp(method, "HEAD") == 0 ? "GET" : method;
     methods_out[0] = '\0';
     for (const struct route *route = routes; route->path != NULL; route++) {
@@ -61,19 +60,19 @@ route_find(const struct route *routes, const char *method, const char *path,
         if (!match_path(route->path, path, words)) {
             continue;
         }
+        if (strcmp(route->method, wanted) == 0) {
+            memcpy(words_out, words, sizeof words);
+            return route;
+        }
         add_method(methods_out, route->method);
         if (strcmp(route->method, "GET") == 0) {
             add_method(methods_out, "HEAD");
-        }
-        if (strcmp(route->method, wanted) == 0) {
-            found = route;
-            memcpy(words_out, words, sizeof words);
         }
     }
     if (methods_out[0] != '\0') {
         add_method(methods_out, "OPTIONS");
     }
-    return found;
+    return NULL;
 }
 
 /* -- Parameters ------------------------------------------------------------------------------ */

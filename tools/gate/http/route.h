@@ -40,8 +40,9 @@ struct route {
 
 /* Returns the route for an HTTP method and a URL-encoded path, or NULL if there is none. HEAD uses
  * the route of GET. `routes` ends with a route without a path. For each placeholder such as {id},
- * `words_out` gets the matching segment of `path`, still encoded. `methods_out` gets the HTTP
- * methods of the path, formatted for the header Allow, or "" if no route has the path. */
+ * `words_out` gets the matching segment of `path`, still encoded. Without a route, `methods_out`
+ * gets the HTTP methods of the path, formatted for the header Allow, or "" if no route has the
+ * path. */
 enum { METHODS_SIZE = 64 };
 const struct route *route_find(const struct route *routes, const char *method, const char *path,
                                struct bytes words_out[PATH_WORDS_MAX],

@@ -154,7 +154,7 @@ class Library(integration.Test):
             self.q.consume("async", asyncio.Queue().put, wait=0)
 
     def test_values_keep_their_meaning(self):
-        wanted = types.MappingProxyType({"size": Size.X_LARGE, "grace": timedelta(minutes=30)})
+        wanted = types.MappingProxyType({"size": Size.X_LARGE, "grace": 1_800_000_000})
         notes = {Size.X_LARGE: (None, b"a", True, 2**63 - 1, datetime.fromtimestamp(1, timezone.utc))}
         self.q.create("v-1", "box", wanted, notes=notes)
         self.q.batch([{"op": "create", "id": "v-2", "machine": "box", "attributes": wanted}], atomic=True)
@@ -165,7 +165,7 @@ class Library(integration.Test):
 
     def test_other_values_are_rejected_with_their_field(self):
         for value in (Colour.RED, decimal.Decimal("19.99"), uuid.uuid4(), date.today(), datetime.now(), {1},
-                      2**64, float("nan"), "\ud800", b"\xff", {1: 2}):
+                      timedelta(1), 2**64, float("nan"), "\ud800", b"\xff", {1: 2}):
             operation = {"op": "create", "id": "v-3", "machine": "box", "attributes": {"notes": [value]}}
             with self.subTest(value=ascii(value)), self.assertRaisesRegex(
                     quorder.BadRequest, r"^`operations\[0\].attributes.notes\[0\]` .*; "):

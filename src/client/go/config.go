@@ -36,7 +36,8 @@ type Config struct {
 	ConnectTimeout time.Duration
 	// Name identifies the program to the nodes.
 	Name string
-	// Logger receives outages and failed events. The default is [slog.Default].
+	// Logger receives outages and failed events. It must not call the client.
+	// The default is [slog.Default].
 	Logger *slog.Logger
 
 	// Token, or the content of TokenFile, authenticates the program. If both are empty, they are

@@ -4,18 +4,16 @@
 // fakes. The client must keep real time to talk to a real node, so it uses none of these.
 'use strict';
 
-// A bundle that is an ES module has no `require`. From Node.js 20.16 on, this function replaces it.
-/** @type {(name: string) => undefined} */
-const builtin = (name) => /** @type {any} */ (process).getBuiltinModule?.(name);
+const imported = require('./imported.js');
 
-const { spawn } = builtin('node:child_process') ?? require('node:child_process');
-const { randomUUID } = builtin('node:crypto') ?? require('node:crypto');
-const { readFileSync } = builtin('node:fs') ?? require('node:fs');
-const net = builtin('node:net') ?? require('node:net');
-const { performance } = builtin('node:perf_hooks') ?? require('node:perf_hooks');
-const timers = builtin('node:timers') ?? require('node:timers');
-const tls = builtin('node:tls') ?? require('node:tls');
-const { types } = builtin('node:util') ?? require('node:util');
+const { spawn } = imported.childProcess ?? require('node:child_process');
+const { randomUUID } = imported.crypto ?? require('node:crypto');
+const { readFileSync } = imported.fs ?? require('node:fs');
+const net = imported.net ?? require('node:net');
+const { performance } = imported.perfHooks ?? require('node:perf_hooks');
+const timers = imported.timers ?? require('node:timers');
+const tls = imported.tls ?? require('node:tls');
+const { types } = imported.util ?? require('node:util');
 
 const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = timers;
 /** Returns milliseconds of a clock that never jumps. */

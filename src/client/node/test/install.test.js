@@ -115,6 +115,7 @@ test('both package.json agree, and the lock file names no registry', async () =>
   for (const key of ['name', 'version', 'license', 'type', 'engines', 'dependencies']) {
     assert.deepEqual(top[key], own[key], key);
   }
+  assert.equal(JSON.stringify(top.exports).replaceAll('src/client/node/', ''), JSON.stringify(own.exports));
   const lock = await readFile(join(root, 'src/client/node/package-lock.json'), 'utf8');
   assert.ok(!lock.includes('"resolved"'));
 });

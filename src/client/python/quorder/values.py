@@ -13,9 +13,8 @@ Path = Tuple[Any, ...]  # The keys and indexes that lead from the parameters to 
 DEPTH_MAX = 32  # Stops a list or map that contains itself. The nodes have a lower limit.
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
-_WITH_ATTRIBUTES = ("attributes", "match", "first_of", "value")  # Other durations are in milliseconds.
 _REMEDIES: Tuple[Tuple[Any, str], ...] = (
-    (timedelta, "pass an int, in the unit of this parameter"),
+    (timedelta, "pass an int in the intended unit; rules count in microseconds"),
     (date, "pass a datetime with a time zone, or isoformat()"),
     (Enum, "pass its name or its value"),
     ((set, frozenset), "pass a list, such as sorted(value)"),
@@ -42,7 +41,7 @@ def _key(key: Any, path: Path) -> str:
 
 
 def _number(value: Any, path: Path) -> Any:
-    """Converts numbers, times and durations, and rejects all other types."""
+    """Converts numbers and times, and rejects all other types."""
     if isinstance(value, int):
         if not -2**63 <= value < 2**64:
             raise _rejection(path, "needs more than 64 bits; pass a str")
@@ -56,9 +55,6 @@ def _number(value: Any, path: Path) -> Any:
             raise _rejection(path, f"is invalid: the time {value} has no time zone; add one, as in "
                                    "datetime.now(timezone.utc)")
         return (value - EPOCH) // timedelta(microseconds=1)
-    parameter = path[2] if path[0] == "operations" and len(path) > 2 else path[0]
-    if isinstance(value, timedelta) and parameter in _WITH_ATTRIBUTES:
-        return _number(value // timedelta(microseconds=1), path)
     remedy = next(remedy for kind, remedy in _REMEDIES if isinstance(value, kind))
     raise _rejection(path, f"cannot have the type {type(value).__name__}; {remedy}")
 

@@ -71,8 +71,6 @@ final class Codec {
       }
     } else if (value instanceof Instant time) {
       out.packLong(Times.toMicros(time));
-    } else if (value instanceof Duration time) {
-      out.packLong(time.dividedBy(Duration.ofNanos(1_000)));
     } else if (value instanceof Enum<?> constant) {
       out.packString(nameOf(constant));
     } else if (value instanceof BigInteger integer) {
@@ -108,10 +106,13 @@ final class Codec {
     if (value instanceof Number) {
       return "use a Long, such as an amount in cents, or a String";
     }
+    if (value instanceof Duration) { // Only the program knows the unit of an integer.
+      return "use a Long in the intended unit; rules count in microseconds";
+    }
     if (value instanceof Temporal || value instanceof Date) {
       return "convert it to an Instant or a String";
     }
-    return "use String, Long, Double, Boolean, Instant, Duration, List, Map or NamedValue";
+    return "use String, Long, Double, Boolean, Instant, List, Map or NamedValue";
   }
 
   /**

@@ -154,7 +154,7 @@ final class Command {
     return ids;
   }
 
-  /** Rejects a request that would disturb the client's use of a connection, or has a wrong unit. */
+  /** Rejects a request that would interfere with the client's own use of a connection. */
   void validate() {
     if ((method.startsWith("feed.") && !method.equals("feed.read")) || method.startsWith("peer.")) {
       throw Fault.badRequest(
@@ -166,19 +166,5 @@ final class Command {
               "timeout_ms", "The client sets `timeout_ms`; use the option `timeout`.")
           .toException();
     }
-    params.forEach(
-        (key, value) -> {
-          if (key.endsWith("_ms") && hasDuration(value)) {
-            throw Fault.badRequest(key, "`" + key + "` is in milliseconds; use toMillis().")
-                .toException();
-          }
-        });
-  }
-
-  /** A Duration is sent as microseconds, which is the unit of attributes. */
-  private static boolean hasDuration(Object value) {
-    return value instanceof Duration
-        || (value instanceof Collection<?> list
-            && list.stream().anyMatch(Duration.class::isInstance));
   }
 }

@@ -30,9 +30,8 @@ import javax.net.ssl.SSLContext;
  * {@link UnknownOutcomeException} that it may have had one. An interrupt ends a call with {@link
  * CancelledException} or an unknown outcome, and the thread stays interrupted.
  *
- * <p>The values of attributes may be String, Long, Integer, Double, Boolean, Instant, Duration,
- * enums, {@link NamedValue}, lists and maps. Outages are logged to the {@link System.Logger}
- * "io.quorder".
+ * <p>The values of attributes may be String, Long, Integer, Double, Boolean, Instant, enums, {@link
+ * NamedValue}, lists and maps. Outages are logged to the {@link System.Logger} "io.quorder".
  */
 public final class QuorderClient implements AutoCloseable {
   /** The limit of the protocol for the ids or names of one read. */

@@ -234,10 +234,16 @@ class ClientTest {
     client.create("p", "parcel", owner);
     assertEquals("ann-lee", client.get("p").attributes().get("owner"));
     assertEquals(1, client.count("parcel", new CountOptions().match(owner)).total());
-    client.create("q", "parcel", Map.of("extra", Map.of(DayOfWeek.MONDAY, Duration.ofMinutes(30))));
-    assertEquals(Map.of("MONDAY", 1_800_000_000L), client.get("q").attributes().get("extra"));
+    client.create("q", "parcel", Map.of("extra", Map.of(DayOfWeek.MONDAY, 30)));
+    assertEquals(Map.of("MONDAY", 30L), client.get("q").attributes().get("extra"));
     for (Object value :
-        List.of(BigDecimal.ONE, LocalDate.EPOCH, Instant.MAX, Double.NaN, Map.of(1, 2))) {
+        List.of(
+            BigDecimal.ONE,
+            LocalDate.EPOCH,
+            Instant.MAX,
+            Duration.ZERO,
+            Double.NaN,
+            Map.of(1, 2))) {
       Map<String, Object> attributes = Map.of("extra", Map.of("x", List.of(value)));
       String message =
           assertThrows(BadRequestException.class, () -> client.create("r", "parcel", attributes))

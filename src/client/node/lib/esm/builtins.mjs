@@ -1,0 +1,11 @@
+import childProcess from 'node:child_process';
+import crypto from 'node:crypto';
+import fs from 'node:fs';
+import net from 'node:net';
+import perfHooks from 'node:perf_hooks';
+import timers from 'node:timers';
+import tls from 'node:tls';
+import util from 'node:util';
+import imported from '../imported.js';
+
+Object.assign(imported, { childProcess, crypto, fs, net, perfHooks, timers, tls, util });

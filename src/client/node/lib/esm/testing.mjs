@@ -1,0 +1,3 @@
+import './builtins.mjs';
+
+export * from '../testing.js';

@@ -40,10 +40,25 @@ paths_lead_to_their_routes(void **state)
     }
 }
 
+static json_t *
+load_document(void)
+{
+    char *text = openapi_make(routes);
+    json_t *document = json_loads(text, 0, NULL);
+    free(text);
+    return document;
+}
+
+static json_t *
+schemas_of(json_t *document)
+{
+    return json_object_get(json_object_get(document, "components"), "schemas");
+}
+
 static void
 every_route_is_complete(void **state)
 {
-    json_t *schemas = openapi_load_schemas();
+    json_t *document = load_document(), *schemas = schemas_of(document);
     (void)state;
     for (const struct route *route = routes; route->path != NULL; route++) {
         uint32_t words = 0;
@@ -58,7 +73,7 @@ every_route_is_complete(void **state)
             fail_msg("%s %s: schemas.json has no %s", route->method, route->path, route->type);
         }
     }
-    json_decref(schemas);
+    json_decref(document);
 }
 
 /* Generated clients have a function for each name, such as createOrder(). */
@@ -78,9 +93,7 @@ operations_have_different_names(void **state)
 static void
 failed_events_have_their_own_schema(void **state)
 {
-    json_t *schemas = openapi_load_schemas();
-    char *text = openapi_make(routes, schemas);
-    json_t *document = json_loads(text, 0, NULL);
+    json_t *document = load_document(), *schemas = schemas_of(document);
     const char *item = NULL;
     (void)state;
     assert_int_equal(json_unpack(document, "{s:{s:{s:{s:{s:{s:{s:{s:{s:{s:{s:s}}}}}}}}}}}", "paths",
@@ -91,8 +104,6 @@ failed_events_have_their_own_schema(void **state)
     assert_string_equal(item, "#/components/schemas/Failure");
     assert_non_null(json_object_get(schemas, "Failure"));
     json_decref(document);
-    free(text);
-    json_decref(schemas);
 }
 
 int

@@ -11,10 +11,11 @@ import blocks
 import examples
 from description import BASIC, ROOT, Description, Record, Type
 from examples import Answer
+from programs import EVERYWHERE
+from text import from_level
 
 REFERENCE = ROOT / "docs" / "reference"
 SHARED = ("Receipt", "Order", "Event", "Resource")  # The records that types.md describes.
-EVERYWHERE = ("trace", "timeout_ms")  # The parameters that methods.md describes.
 REPEATS = {"none": "repeats are not recognised", "idempotent": "a repeat changes nothing more",
            "lease": "repeats are recognised by `lease`",
            **dict.fromkeys(("order_request", "batch_request", "consumer_request"),
@@ -32,10 +33,6 @@ def table(head: str, rows: Iterable[Iterable[object]]) -> str:
 
 def quoted(names: Iterable[str]) -> str:
     return ", ".join(f"`{name}`" for name in names)
-
-
-def from_level(about: str, level: int, otherwise: int) -> str:
-    return f"{about} From level {level} on." if level > otherwise else about
 
 
 def type_of_param(param: dict[str, Any]) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pathlib
 from typing import Any
 
+import java_options
 import openapi
 import time_keys
 import to_go
@@ -18,7 +19,7 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
     description.check_errors(tables["errors"])
     with_gateway = Description(RESULTS, openapi.GATE / "schemas.txt")
     found = {openapi.GATE / "schemas.json": openapi.schemas(with_gateway),
-             time_keys.PATH: time_keys.source(with_gateway)}
+             time_keys.PATH: time_keys.source(with_gateway), **java_options.files(tables)}
     for language in (to_go.files, to_java.files, to_node.files, to_python.files):
         found.update(language(description, tables))
     return found

@@ -8,7 +8,8 @@ from typing import Any
 
 import blocks
 from description import ROOT, Description, Key, Record, Type
-from text import camel_case, doc_comment, pascal_case, with_nil_as
+from programs import own_options
+from text import camel_case, doc_comment, from_level, pascal_case, with_nil_as
 
 NODE = ROOT / "src" / "client" / "node"
 
@@ -32,6 +33,12 @@ KEY_TYPES = {
     "invalid_transition.from": "string", "resource_taken.held_by": "string",
     "invalid_attribute.why": "'missing' | 'type' | 'enum' | 'immutable' | 'not_accepted' | 'undeclared' | "
                              "'has' | 'min' | 'max'"}
+# The types of the parameters in the table of methods.
+PARAM_TYPES = {
+    "string": "string", "boolean": "boolean", "integer": "number", "unsigned integer": "number",
+    "list of names": "readonly string[]", "list of integers": "readonly number[]",
+    "map of strings": "{ readonly [name: string]: string }",
+    "map of attributes without nil": "{ readonly [name: string]: string | number | boolean }"}
 
 
 def interface_of(name: str) -> str | None:
@@ -81,6 +88,12 @@ def typescript_results(description: Description, methods: list[str]) -> str:
                               f"export interface MethodResults {{\n{''.join(rows)}}}\n"])
 
 
+def options(tables: dict[str, Any], method: str) -> str:
+    return "".join(comment(from_level(one["about"], one["level"], 1), "  ")
+                   + f"  {camel_case(one['name'])}?: {PARAM_TYPES[one['type']]};\n"
+                   for one in own_options(tables, method))
+
+
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
     rows = "".join("  ['{name}', ['{kind}', '{repeat}']],\n".format(**one) for one in tables["methods"])
     subscriptions = ("feed.subscribe", "feed.credit", "feed.unsubscribe")
@@ -92,6 +105,7 @@ def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path
     classes = "".join(declaration(description, one, f"class {name} extends QuorderError")
                       for name, one in errors.items() if name != "UnknownOutcome")
     results = typescript_results(description, callable_methods)
-    return (blocks.replaced(NODE / "index.d.ts", results=results, errors=classes)
+    return (blocks.replaced(NODE / "index.d.ts", results=results, errors=classes,
+                            consumer=options(tables, "consumer.put"))
             | blocks.replaced(NODE / "lib" / "methods.js", methods=rows)
             | blocks.replaced(NODE / "lib" / "errors.js", errors=kinds))

@@ -5,41 +5,45 @@ import java.util.Map;
 /** The changes and options of a manual correction. */
 public final class AmendOptions extends Options<AmendOptions> {
 
-  /** Moves the order to this state. */
+  // generated: setters (tools/generator/update)
+
+  /** The new state; default: no change. */
   public AmendOptions state(String state) {
     return param("state", state);
   }
 
-  /** Sets attributes; null removes one. */
+  /** Values to set; null removes an attribute. */
   public AmendOptions attributes(Map<String, ?> attributes) {
     return param("attributes", attributes);
   }
 
-  /** Moves the order to this version of its machine. */
-  public AmendOptions machineVersion(long version) {
-    return param("machine_version", version);
+  /** The new version; default: no change. */
+  public AmendOptions machineVersion(long machineVersion) {
+    return param("machine_version", machineVersion);
   }
 
-  /** Refuses the write unless the order has this version. */
-  public AmendOptions expectVersion(long version) {
-    return param("expect_version", version);
+  /** The version that the order must have. */
+  public AmendOptions expectVersion(long expectVersion) {
+    return param("expect_version", expectVersion);
   }
 
   /**
-   * Sets the id by which the cluster recognises a repeat. The default is random, and covers only
+   * Identifies the command, so that repeats are harmless. The default is random, and covers only
    * the retries of this call.
    */
-  public AmendOptions requestId(String id) {
-    return param("request_id", id);
+  public AmendOptions requestId(String requestId) {
+    return param("request_id", requestId);
   }
 
-  /** Stores a trace context with the event. */
+  /** Stored with the event and never interpreted, such as a W3C {@code traceparent}. */
   public AmendOptions trace(String trace) {
     return param("trace", trace);
   }
 
-  /** Names the person or program that sends the command. */
+  /** The person or program that sends the command. */
   public AmendOptions actor(String actor) {
     return param("actor", actor);
   }
+
+  // end
 }

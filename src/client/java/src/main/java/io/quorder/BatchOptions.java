@@ -3,21 +3,25 @@ package io.quorder;
 /** Options of a batch. */
 public final class BatchOptions extends Options<BatchOptions> {
 
-  /** Executes all operations or none. */
+  // generated: setters (tools/generator/update)
+
+  /** Execute all operations or none. */
   public BatchOptions atomic() {
     return param("atomic", true);
   }
 
   /**
-   * Sets the id by which the cluster recognises a repeat of an atomic batch. The default is random,
-   * and covers only the retries of this call.
+   * The request id of an atomic batch. The default is random, and covers only the retries of this
+   * call.
    */
-  public BatchOptions requestId(String id) {
-    return param("request_id", id);
+  public BatchOptions requestId(String requestId) {
+    return param("request_id", requestId);
   }
 
-  /** Stores a trace context with the event. */
+  /** Stored with the event and never interpreted, such as a W3C {@code traceparent}. */
   public BatchOptions trace(String trace) {
     return param("trace", trace);
   }
+
+  // end
 }

@@ -8,95 +8,100 @@ import java.util.stream.Stream;
 /** The definition of a consumer. Omitted settings get their defaults. */
 public final class ConsumerConfig extends Options<ConsumerConfig> {
 
-  /** Selects the events of these machines. */
+  // generated: setters (tools/generator/update)
+
+  /** Only events of these machines. */
   public ConsumerConfig machines(String... machines) {
     return param("machines", List.of(machines));
   }
 
-  /** Selects the events that lead to these states. */
+  /** Only events that lead to these states. */
   public ConsumerConfig states(String... states) {
     return param("states", List.of(states));
   }
 
-  /** Selects the events by which an order enters one of these states from another. */
-  public ConsumerConfig enters(String... states) {
-    return param("enters", List.of(states));
-  }
-
-  /** Selects the events of orders that have all these attributes. */
-  public ConsumerConfig match(Map<String, ?> values) {
-    return param("match", values);
-  }
-
-  /** Omits the events of imports. */
-  public ConsumerConfig skipImported() {
-    return param("skip_imported", true);
-  }
-
-  /** Selects the events with these names. */
+  /** Only events with these names. */
   public ConsumerConfig events(String... events) {
     return param("events", List.of(events));
   }
 
-  /** Starts a new consumer at this event; 1 is the oldest. The default is the next new event. */
-  public ConsumerConfig fromSeq(long seq) {
-    return param("from_seq", seq);
-  }
-
-  /** Adds {@link Event#order} with these attributes to each event; "*" stands for all. */
-  public ConsumerConfig include(String... attributes) {
-    return param("include", List.of(attributes));
-  }
-
   /**
-   * Lets a worker handle up to this many events of a lease at once, from 1 (the default) to 256.
+   * The first event; 0 and 1: the oldest; default: the next. An existing consumer keeps its
+   * position.
    */
-  public ConsumerConfig concurrency(int events) {
-    return param("concurrency", events);
+  public ConsumerConfig fromSeq(long fromSeq) {
+    return param("from_seq", fromSeq);
   }
 
-  /** Sets the length of a lease. */
-  public ConsumerConfig lease(Duration length) {
-    return param("lease_ms", length.toMillis());
+  /** The length of a lease; default: 30,000. From 1,000 to 3,600,000 ms. */
+  public ConsumerConfig lease(Duration lease) {
+    return param("lease_ms", lease.toMillis());
   }
 
-  /** Sets the delay before each retry of a failed event. */
-  public ConsumerConfig retries(Duration... delays) {
-    return param("retry_ms", Stream.of(delays).map(Duration::toMillis).toList());
+  /** The delay before each retry; default: 1 s, 10 s, 1 min, 10 min, 1 h. */
+  public ConsumerConfig retries(Duration... retries) {
+    return param("retry_ms", Stream.of(retries).map(Duration::toMillis).toList());
   }
 
-  /** Limits the number of leases at a time. */
-  public ConsumerConfig maxLeases(int leases) {
-    return param("max_leases", leases);
+  /** The number of leases at a time; default: the number of shards. From 1 to 256. */
+  public ConsumerConfig maxLeases(int maxLeases) {
+    return param("max_leases", maxLeases);
   }
 
-  /** Blocks the consumer after this many failures in a row. */
-  public ConsumerConfig maxFailures(int failures) {
-    return param("max_failures", failures);
+  /** Failures in a row until it is blocked; default: 100. From 1 to 10,000. */
+  public ConsumerConfig maxFailures(int maxFailures) {
+    return param("max_failures", maxFailures);
   }
 
-  /** Sets whether an order continues after a dead letter. */
-  public ConsumerConfig skipDead(boolean skip) {
-    return param("skip_dead", skip);
+  /** Whether orders continue after dead letters; default: false. */
+  public ConsumerConfig skipDead(boolean skipDead) {
+    return param("skip_dead", skipDead);
   }
 
-  /** Lets gateways deliver the events to this address as webhooks. */
+  /** The address that receives the events. Gateways deliver them as webhooks. */
   public ConsumerConfig url(String url) {
     return param("url", url);
   }
 
-  /** Sets the version of the secret that signs webhooks. */
-  public ConsumerConfig secretVersion(long version) {
-    return param("secret_version", version);
+  /** The version of the secret for {@code url}; default: no change. */
+  public ConsumerConfig secretVersion(long secretVersion) {
+    return param("secret_version", secretVersion);
   }
 
-  /** Sets headers for the requests of the webhook. If omitted, a consumer keeps its headers. */
+  /** Only events by which an order enters one of these states. */
+  public ConsumerConfig enters(String... enters) {
+    return param("enters", List.of(enters));
+  }
+
+  /** Omit events "@import". */
+  public ConsumerConfig skipImported() {
+    return param("skip_imported", true);
+  }
+
+  /** Only events of orders with all these attributes. */
+  public ConsumerConfig match(Map<String, ?> match) {
+    return param("match", match);
+  }
+
+  /** Add the {@code order} with these attributes to each event; {@code *}: all. */
+  public ConsumerConfig include(String... include) {
+    return param("include", List.of(include));
+  }
+
+  /** Events of a lease that a worker handles at once; default: 1. From 1 to 256. */
+  public ConsumerConfig concurrency(int concurrency) {
+    return param("concurrency", concurrency);
+  }
+
+  /** Headers of the requests to {@code url}; default: no change. */
   public ConsumerConfig headers(Map<String, String> headers) {
     return param("headers", headers);
   }
 
-  /** Names the principals that may work for the consumer. If omitted, it keeps its list. */
-  public ConsumerConfig workers(String... principals) {
-    return param("workers", List.of(principals));
+  /** The only principals that need no {@code operate} to work; default: no change. */
+  public ConsumerConfig workers(String... workers) {
+    return param("workers", List.of(workers));
   }
+
+  // end
 }

@@ -5,9 +5,11 @@ import java.util.Map;
 /** Options for counting orders. */
 public final class CountOptions extends Options<CountOptions> {
 
-  /** Selects the orders that have all these values of indexed or unique attributes. */
-  public CountOptions match(Map<String, ?> values) {
-    return param("match", values);
+  // generated: setters (tools/generator/update)
+
+  /** Only orders with all these attributes. They must be indexed or unique. */
+  public CountOptions match(Map<String, ?> match) {
+    return param("match", match);
   }
 
   /** Lets any node answer from its own copy, which may be stale. */
@@ -16,10 +18,12 @@ public final class CountOptions extends Options<CountOptions> {
   }
 
   /**
-   * Waits until the node has this event, so that a local read sees the write with this {@link
-   * Receipt#seq}.
+   * Wait until this node has applied this event. A local read then sees the write whose receipt has
+   * this {@code seq}.
    */
-  public CountOptions minSeq(long seq) {
-    return param("min_seq", seq);
+  public CountOptions minSeq(long minSeq) {
+    return param("min_seq", minSeq);
   }
+
+  // end
 }

@@ -5,18 +5,22 @@ import java.util.List;
 /** Options for erasing personal data. */
 public final class ForgetOptions extends Options<ForgetOptions> {
 
-  /** Names the person or program that sends the command. */
+  // generated: setters (tools/generator/update)
+
+  /** The person or program that sends the command. */
   public ForgetOptions actor(String actor) {
     return param("actor", actor);
   }
 
-  /** Erases only the orders with these spellings, of those that a loose index finds. */
+  /** Of the orders that a loose index finds, only those with these spellings. */
   public ForgetOptions spellings(String... spellings) {
     return param("spellings", List.of(spellings));
   }
 
-  /** Changes nothing, and returns the result that the call would have. */
+  /** Return the result, but erase nothing. */
   public ForgetOptions dryRun() {
     return param("dry_run", true);
   }
+
+  // end
 }

@@ -3,12 +3,14 @@ package io.quorder;
 /** Options for reading the events of an order. */
 public final class HistoryOptions extends Options<HistoryOptions> {
 
-  /** Starts at this version. */
-  public HistoryOptions fromVersion(long version) {
-    return param("from_version", version);
+  // generated: setters (tools/generator/update)
+
+  /** The first event; default: 1, or the newest if {@code descending}. */
+  public HistoryOptions fromVersion(long fromVersion) {
+    return param("from_version", fromVersion);
   }
 
-  /** Returns the newest event first. */
+  /** Return the newest first. */
   public HistoryOptions descending() {
     return param("descending", true);
   }
@@ -19,10 +21,12 @@ public final class HistoryOptions extends Options<HistoryOptions> {
   }
 
   /**
-   * Waits until the node has this event, so that a local read sees the write with this {@link
-   * Receipt#seq}.
+   * Wait until this node has applied this event. A local read then sees the write whose receipt has
+   * this {@code seq}.
    */
-  public HistoryOptions minSeq(long seq) {
-    return param("min_seq", seq);
+  public HistoryOptions minSeq(long minSeq) {
+    return param("min_seq", minSeq);
   }
+
+  // end
 }

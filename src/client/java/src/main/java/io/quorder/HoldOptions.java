@@ -3,7 +3,12 @@ package io.quorder;
 /** The scope of a hold. By default, it keeps all data that still exists. */
 public final class HoldOptions extends Options<HoldOptions> {
 
-  /** Keeps the events after this one, and the orders that ended after it. */
+  // generated: setters (tools/generator/update)
+
+  /**
+   * Keep the events after this one; default: all that exist. Orders that ended after it are kept
+   * too.
+   */
   public HoldOptions seq(long seq) {
     return param("seq", seq);
   }
@@ -12,4 +17,6 @@ public final class HoldOptions extends Options<HoldOptions> {
   public HoldOptions machine(String machine) {
     return param("machine", machine);
   }
+
+  // end
 }

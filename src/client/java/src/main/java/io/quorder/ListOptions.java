@@ -10,37 +10,39 @@ import java.util.Map;
  */
 public final class ListOptions extends Options<ListOptions> {
 
-  /** Selects the orders in this state. */
-  public ListOptions state(String state) {
-    return param("state", state);
-  }
-
-  /** Selects the orders in these states. */
-  public ListOptions states(String... states) {
-    return param("states", List.of(states));
-  }
-
-  /** Selects the orders that have all these values of indexed or unique attributes. */
-  public ListOptions match(Map<String, ?> values) {
-    return param("match", values);
-  }
-
   /** Selects the live order that has this value of a unique attribute. */
   public ListOptions unique(String attribute, Object value) {
     return param("value", value).param("attribute", attribute);
   }
 
-  /** Selects the orders that entered their state after this time. */
-  public ListOptions enteredAfter(Instant time) {
-    return param("entered_after", time);
+  // generated: setters (tools/generator/update)
+
+  /** Only orders in this state. */
+  public ListOptions state(String state) {
+    return param("state", state);
   }
 
-  /** Selects the orders that entered their state before this time. */
-  public ListOptions enteredBefore(Instant time) {
-    return param("entered_before", time);
+  /** Only orders in these states. */
+  public ListOptions states(String... states) {
+    return param("states", List.of(states));
   }
 
-  /** Returns the newest order first. */
+  /** Only orders with all these attributes. They must be indexed or unique. */
+  public ListOptions match(Map<String, ?> match) {
+    return param("match", match);
+  }
+
+  /** Only orders that entered their state later. */
+  public ListOptions enteredAfter(Instant enteredAfter) {
+    return param("entered_after", enteredAfter);
+  }
+
+  /** Only orders that entered their state earlier. */
+  public ListOptions enteredBefore(Instant enteredBefore) {
+    return param("entered_before", enteredBefore);
+  }
+
+  /** Return the newest first. */
   public ListOptions descending() {
     return param("descending", true);
   }
@@ -51,10 +53,12 @@ public final class ListOptions extends Options<ListOptions> {
   }
 
   /**
-   * Waits until the node has this event, so that a local read sees the write with this {@link
-   * Receipt#seq}.
+   * Wait until this node has applied this event. A local read then sees the write whose receipt has
+   * this {@code seq}.
    */
-  public ListOptions minSeq(long seq) {
-    return param("min_seq", seq);
+  public ListOptions minSeq(long minSeq) {
+    return param("min_seq", minSeq);
   }
+
+  // end
 }

@@ -5,21 +5,25 @@ import java.time.Instant;
 /** Options of a read. By default, a read is never stale. */
 public final class ReadOptions extends Options<ReadOptions> {
 
+  // generated: setters (tools/generator/update)
+
   /** Lets any node answer from its own copy, which may be stale. */
   public ReadOptions local() {
     return param("consistency", "local");
   }
 
   /**
-   * Waits until the node has this event, so that a local read sees the write with this {@link
-   * Receipt#seq}.
+   * Wait until this node has applied this event. A local read then sees the write whose receipt has
+   * this {@code seq}.
    */
-  public ReadOptions minSeq(long seq) {
-    return param("min_seq", seq);
+  public ReadOptions minSeq(long minSeq) {
+    return param("min_seq", minSeq);
   }
 
-  /** Reads a single order as it was at this time. */
-  public ReadOptions asOf(Instant time) {
-    return param("as_of", time);
+  /** Read the order as of this time. Only for a single order. */
+  public ReadOptions asOf(Instant asOf) {
+    return param("as_of", asOf);
   }
+
+  // end
 }

@@ -5,17 +5,19 @@ import java.util.List;
 /** Selects refused operations. */
 public final class RefusalOptions extends Options<RefusalOptions> {
 
-  /** Selects those of one machine. */
+  // generated: setters (tools/generator/update)
+
+  /** Only refusals of this machine. */
   public RefusalOptions machine(String machine) {
     return param("machine", machine);
   }
 
-  /** Selects those of one order. */
-  public RefusalOptions order(String id) {
-    return param("id", id);
+  /** Only refusals of this order. */
+  public RefusalOptions order(String order) {
+    return param("id", order);
   }
 
-  /** Selects those with these error codes. */
+  /** Only refusals with these error codes. */
   public RefusalOptions codes(String... codes) {
     return param("codes", List.of(codes));
   }
@@ -26,10 +28,12 @@ public final class RefusalOptions extends Options<RefusalOptions> {
   }
 
   /**
-   * Waits until the node has this event, so that a local read sees the write with this {@link
-   * Receipt#seq}.
+   * Wait until this node has applied this event. A local read then sees the write whose receipt has
+   * this {@code seq}.
    */
-  public RefusalOptions minSeq(long seq) {
-    return param("min_seq", seq);
+  public RefusalOptions minSeq(long minSeq) {
+    return param("min_seq", minSeq);
   }
+
+  // end
 }

@@ -3,8 +3,12 @@ package io.quorder;
 /** Options for setting a capacity. */
 public final class ResourceOptions extends Options<ResourceOptions> {
 
-  /** Refuses the write unless the resource has this capacity. */
-  public ResourceOptions expectCapacity(long capacity) {
-    return param("expect_capacity", capacity);
+  // generated: setters (tools/generator/update)
+
+  /** The capacity that it must have before. */
+  public ResourceOptions expectCapacity(long expectCapacity) {
+    return param("expect_capacity", expectCapacity);
   }
+
+  // end
 }

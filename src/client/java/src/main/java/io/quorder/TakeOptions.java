@@ -6,28 +6,32 @@ import java.util.Map;
 /** Options for taking orders from a queue. */
 public final class TakeOptions extends Options<TakeOptions> {
 
-  /** Sends attributes with the event. */
+  // generated: setters (tools/generator/update)
+
+  /** Values to set; null removes an attribute. */
   public TakeOptions attributes(Map<String, ?> attributes) {
     return param("attributes", attributes);
   }
 
-  /** Selects the orders that have all these values of indexed or unique attributes. */
-  public TakeOptions match(Map<String, ?> values) {
-    return param("match", values);
+  /** Only orders with all these attributes. They must be indexed or unique. */
+  public TakeOptions match(Map<String, ?> match) {
+    return param("match", match);
   }
 
-  /** Takes up to this many orders, at most 100. The default is 1. */
-  public TakeOptions limit(int orders) {
-    return param("limit", orders);
+  /** The number of orders to take; default: 1. From 1 to 100. */
+  public TakeOptions limit(int limit) {
+    return param("limit", limit);
   }
 
-  /** Waits this long for an order, at most a minute. The default is not to wait. */
-  public TakeOptions maxWait(Duration time) {
-    return param("wait_ms", time.toMillis());
+  /** How long to wait for a result; default: 0. From 0 to 60,000 ms. */
+  public TakeOptions maxWait(Duration maxWait) {
+    return param("wait_ms", maxWait.toMillis());
   }
 
-  /** Names the person or program that sends the command. */
+  /** The person or program that sends the command. */
   public TakeOptions actor(String actor) {
     return param("actor", actor);
   }
+
+  // end
 }

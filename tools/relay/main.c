@@ -20,6 +20,7 @@
 #include "tools/endpoints.h"
 #include "tools/options.h"
 #include "tools/target.h"
+#include "tools/times.h"
 #include "wire/reader.h"
 
 enum {
@@ -34,6 +35,7 @@ enum {
     KEY_FILE_SECONDS,
     KEY_WITHOUT_PERSONAL,
     KEY_START_OVER,
+    KEY_REPLAY_FROM,
     KEY_ENDPOINTS,
     KEY_CLUSTER,
     KEY_V,
@@ -51,6 +53,8 @@ static const struct option_spec specs[] = {
     {KEY_TO, 0, "to", "ADDRESS", "out: the topic, exchange, database or directory for events"},
     {KEY_FROM, 0, "from", "ADDRESS", "in: the topic or queue with messages"},
     {KEY_REFUSED, 0, "refused", "NAME", "in: the topic or queue for refused messages"},
+    {KEY_REPLAY_FROM, 0, "replay-from", "TIME",
+     "in: after a restore, move the Kafka consumer group back to\nthis time, and exit"},
     {KEY_KAFKA_CONFIG, 0, "kafka-config", "FILE",
      "settings of librdkafka, such as TLS and login, with one\nNAME=VALUE on each line"},
     {KEY_PASSWORD_FILE, 0, "password-file", "FILE", "password of the AMQP user"},
@@ -129,6 +133,9 @@ read_relay_option(struct program *program, int key, const char *value)
         relay->file_seconds = (uint32_t)seconds;
     } else if (key == KEY_WITHOUT_PERSONAL) {
         relay->without_personal = true;
+    } else if (key == KEY_REPLAY_FROM) {
+        is_valid = parse_time_us("--replay-from", value, &relay->replay_from_us);
+        relay->replay_from_us = relay->replay_from_us > 0 ? relay->replay_from_us : 1;
     } else if (key == KEY_START_OVER) {
         program->may_start_over = true;
     } else if (key == KEY_ENDPOINTS) {
@@ -163,6 +170,8 @@ find_conflict(const struct program *program)
                                  ? !address_is_topic(refused)
                                  : refused[0] == '\0' || strlen(refused) >= ADDRESS_NAME_SIZE),
          "--refused needs the name of a topic or queue"},
+        {relay->replay_from_us != 0 && (!program->is_in || address->kind != ADDRESS_KAFKA),
+         "--replay-from is only for in with kafka://"},
         {relay->kafka_config != NULL && address->kind != ADDRESS_KAFKA,
          "--kafka-config is only for kafka://"},
         {relay->password_file != NULL && address->kind != ADDRESS_AMQP,

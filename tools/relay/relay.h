@@ -25,6 +25,7 @@ struct relay {
     const char *kafka_config, *password_file, *amqp_ca_file; /* Each may be NULL. */
     bool without_personal, require_queue;
     uint32_t file_seconds;
+    int64_t replay_from_us; /* 0 without --replay-from. */
 
     struct qo_client *client;
     struct leases *leases;

@@ -38,9 +38,6 @@
 #define RELAY_BACKOFF_MS_MAX 30000
 #define RELAY_ANNOUNCE_MS 1000 /* Between reports of a broker's problem to the cluster. */
 
-/* Incoming messages that are not acknowledged yet. */
-#define RELAY_INCOMING_MAX 256
-
 /* --metrics-listen. A relay without progress for RELAY_STALLED_MS is not ready. */
 #define RELAY_STALLED_MS 30000
 #define RELAY_HTTP_CONNECTIONS_MAX 64U

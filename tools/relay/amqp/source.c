@@ -2,69 +2,37 @@
  * confirmations do not mix with deliveries. Thread: the worker. */
 #include <string.h>
 
-#include "amqp/connection.h"
+#include "amqp/refused.h"
+#include "common/assert.h"
 #include "in/source.h"
+#include "metrics.h"
+
+struct delivery {
+    uint64_t tag;
+    amqp_pool_t pool; /* Owns `properties`. */
+    amqp_basic_properties_t *properties;
+    struct buf body;
+    struct delivery *next;
+};
 
 struct amqp_in {
     struct rabbit *consumer;
     struct rabbit *publisher; /* For --refused; NULL until it is needed. */
+    bool is_publishing;
+    bool is_unreadable;       /* The library cannot decode a message. */
+    uint32_t consumers_count; /* Of the queue, at the last confirm_queue(). */
+    /* Deliveries that the caller has not received yet; at most IN_MESSAGES_MAX. */
+    struct delivery *first, *last;
 };
 
-struct delivery {
-    uint64_t tag;
-    amqp_message_t content;
-};
-
-/* Fails unless the queue exists and has at most `own` consumers. */
-static bool
-check_consumers(struct rabbit *rabbit, uint32_t own)
-{
-    const char *queue = rabbit->relay->address.name;
-    const amqp_queue_declare_ok_t *found = amqp_queue_declare(
-        rabbit->state, RABBIT_CHANNEL, amqp_cstring_bytes(queue), 1, 0, 0, 0, amqp_empty_table);
-    if (found == NULL) {
-        return rabbit_check_reply(rabbit);
-    }
-    if (found->consumer_count > own) {
-        relay_problem(SUBJECT_BROKER, "waiting: another consumer reads the queue '%s'", queue);
-    }
-    return found->consumer_count <= own;
-}
-
-/* Quorum queues ignore the flag `exclusive`, so the relay also counts the consumers. */
-static bool
-start_consuming(struct rabbit *rabbit)
-{
-    if (!check_consumers(rabbit, 0)) {
-        return false;
-    }
-    if (amqp_basic_qos(rabbit->state, RABBIT_CHANNEL, 0, RELAY_INCOMING_MAX, 0) != NULL) {
-        (void)amqp_basic_consume(
-            rabbit->state, RABBIT_CHANNEL, amqp_cstring_bytes(rabbit->relay->address.name),
-            amqp_cstring_bytes(rabbit->relay->name), 0, 0, 1, amqp_empty_table);
-    }
-    return rabbit_check_reply(rabbit) && check_consumers(rabbit, 1);
-}
-
-static void *
-open_queue(struct relay *relay)
-{
-    struct rabbit *rabbit = rabbit_open(relay);
-    if (rabbit == NULL || !start_consuming(rabbit)) {
-        rabbit_close(rabbit);
-        return NULL;
-    }
-    struct amqp_in *in = mem_zalloc(sizeof *in);
-    in->consumer = rabbit;
-    return in;
-}
+/* -- Receiving ------------------------------------------------------------------------------- */
 
 /* Reading also notices that the broker has closed an idle publisher. */
 static void
 serve_publisher(struct amqp_in *in)
 {
     amqp_frame_t frame;
-    if (in->publisher != NULL &&
+    if (in->publisher != NULL && !in->is_publishing &&
         (in->publisher->is_broken || !rabbit_next_frame(in->publisher, 0, &frame))) {
         rabbit_close(in->publisher);
         in->publisher = NULL;
@@ -80,12 +48,86 @@ keep_queue_alive(void *connection)
 }
 
 static void
+free_delivery(void *message)
+{
+    struct delivery *delivery = message;
+    empty_amqp_pool(&delivery->pool);
+    buf_free(&delivery->body);
+    mem_free(delivery);
+}
+
+static bool
+read_content_frame(struct amqp_in *in, uint8_t type, amqp_frame_t *frame_out)
+{
+    struct rabbit *rabbit = in->consumer;
+    int status = amqp_simple_wait_frame(rabbit->state, frame_out);
+    in->is_unreadable = type == AMQP_FRAME_HEADER && status == AMQP_STATUS_BAD_AMQP_DATA;
+    return rabbit_check_status(rabbit, status) &&
+           (frame_out->frame_type == type ||
+            rabbit_fail(rabbit, "the connection ended inside a message"));
+}
+
+/* Replaces amqp_read_message(), which fails if the name of a header is empty. */
+static bool
+read_content(struct amqp_in *in, struct delivery *delivery)
+{
+    amqp_frame_t frame;
+    if (!read_content_frame(in, AMQP_FRAME_HEADER, &frame)) {
+        return false;
+    }
+    uint64_t body_size = frame.payload.properties.body_size;
+    amqp_bytes_t raw;
+    void *decoded = NULL;
+    amqp_pool_alloc_bytes(&delivery->pool, frame.payload.properties.raw.len, &raw);
+    QO_ASSERT(raw.bytes != NULL);
+    memcpy(raw.bytes, frame.payload.properties.raw.bytes, raw.len);
+    int status = amqp_decode_properties(AMQP_BASIC_CLASS, &delivery->pool, raw, &decoded);
+    delivery->properties = decoded;
+    bool is_read = rabbit_check_status(in->consumer, status);
+    while (is_read && delivery->body.size < body_size) {
+        is_read = read_content_frame(in, AMQP_FRAME_BODY, &frame);
+        if (is_read) {
+            buf_append(&delivery->body, frame.payload.body_fragment.bytes,
+                       frame.payload.body_fragment.len);
+        }
+    }
+    return is_read;
+}
+
+/* Reads the next method, and sets `method_out` to 0 if none arrives. Queues a delivery. */
+static bool
+read_method(struct amqp_in *in, int wait_ms, amqp_method_number_t *method_out)
+{
+    enum { POOL_PAGE_SIZE = 1024 };
+    amqp_frame_t frame;
+    if (!rabbit_next_frame(in->consumer, wait_ms, &frame)) {
+        return false;
+    }
+    *method_out = frame.frame_type == AMQP_FRAME_METHOD ? frame.payload.method.id : 0;
+    if (*method_out == AMQP_QUEUE_DECLARE_OK_METHOD) {
+        in->consumers_count =
+            ((const amqp_queue_declare_ok_t *)frame.payload.method.decoded)->consumer_count;
+    }
+    if (*method_out != AMQP_BASIC_DELIVER_METHOD) {
+        return true;
+    }
+    struct delivery *delivery = mem_zalloc(sizeof *delivery);
+    delivery->tag = ((const amqp_basic_deliver_t *)frame.payload.method.decoded)->delivery_tag;
+    init_amqp_pool(&delivery->pool, POOL_PAGE_SIZE);
+    if (!read_content(in, delivery)) {
+        free_delivery(delivery);
+        return false;
+    }
+    *(in->first == NULL ? &in->first : &in->last->next) = delivery;
+    in->last = delivery;
+    return true;
+}
+
+static void
 describe_delivery(struct delivery *delivery, struct incoming *incoming_out)
 {
-    const amqp_basic_properties_t *properties = &delivery->content.properties;
-    *incoming_out = (struct incoming){
-        .body = bytes_make(delivery->content.body.bytes, delivery->content.body.len),
-        .message = delivery};
+    const amqp_basic_properties_t *properties = delivery->properties;
+    *incoming_out = (struct incoming){.body = buf_bytes(&delivery->body), .message = delivery};
     if ((properties->_flags & AMQP_BASIC_MESSAGE_ID_FLAG) != 0 && properties->message_id.len > 0) {
         incoming_out->id_size = properties->message_id.len; /* At most 255 in AMQP. */
         memcpy(incoming_out->id, properties->message_id.bytes, incoming_out->id_size);
@@ -99,78 +141,27 @@ static enum received
 receive_from_queue(void *connection, int wait_ms, struct incoming *incoming_out)
 {
     struct amqp_in *in = connection;
-    struct rabbit *rabbit = in->consumer;
-    amqp_frame_t frame;
+    amqp_method_number_t method = 0;
     if (wait_ms > 0) {
         serve_publisher(in);
     }
-    if (rabbit->is_broken || !rabbit_next_frame(rabbit, wait_ms, &frame)) {
+    if (in->consumer->is_broken || (in->first == NULL && !read_method(in, wait_ms, &method))) {
         return RECEIVED_FAILURE;
     }
-    if (frame.frame_type != AMQP_FRAME_METHOD ||
-        frame.payload.method.id != AMQP_BASIC_DELIVER_METHOD) {
+    struct delivery *delivery = in->first;
+    if (delivery == NULL) {
+        if (wait_ms > 0) {
+            relay_resolved(SUBJECT_BROKER, "the broker delivers messages");
+            metrics_progress();
+        }
         return RECEIVED_NOTHING;
     }
-    struct delivery *delivery = mem_zalloc(sizeof *delivery);
-    delivery->tag = ((const amqp_basic_deliver_t *)frame.payload.method.decoded)->delivery_tag;
-    if (amqp_read_message(rabbit->state, RABBIT_CHANNEL, &delivery->content, 0).reply_type !=
-        AMQP_RESPONSE_NORMAL) {
-        mem_free(delivery);
-        (void)rabbit_fail(rabbit, "the connection ended inside a message");
-        return RECEIVED_FAILURE;
-    }
+    in->first = delivery->next;
     describe_delivery(delivery, incoming_out);
     return RECEIVED_MESSAGE;
 }
 
-/* The broker would also route the copy to the queues in the header CC. */
-static bool
-is_copied_header(amqp_bytes_t key)
-{
-    struct bytes name = bytes_make(key.bytes, key.len);
-    return !bytes_equal(name, bytes_text(HEADER_CODE)) &&
-           !bytes_equal(name, bytes_text(HEADER_ERROR)) && !bytes_equal(name, bytes_text("CC"));
-}
-
-static amqp_table_entry_t
-text_header(const char *name, const char *value)
-{
-    return (amqp_table_entry_t){
-        amqp_cstring_bytes(name),
-        {.kind = AMQP_FIELD_KIND_UTF8, .value.bytes = amqp_cstring_bytes(value)}};
-}
-
-/* Returns whether the broker has confirmed the copy. */
-static bool
-publish_copy(struct rabbit *rabbit, const amqp_message_t *content, const char *code,
-             const char *error)
-{
-    amqp_basic_properties_t properties = content->properties;
-    amqp_table_t original =
-        (properties._flags & AMQP_BASIC_HEADERS_FLAG) != 0 ? properties.headers : amqp_empty_table;
-    amqp_table_entry_t *headers = mem_alloc(((size_t)original.num_entries + 2) * sizeof *headers);
-    int count = 0;
-    for (int i = 0; i < original.num_entries; i++) {
-        if (is_copied_header(original.entries[i].key)) {
-            headers[count++] = original.entries[i];
-        }
-    }
-    headers[count++] = text_header(HEADER_CODE, code);
-    headers[count++] = text_header(HEADER_ERROR, error);
-    properties.headers = (amqp_table_t){count, headers};
-    properties.delivery_mode = AMQP_DELIVERY_PERSISTENT;
-    properties._flags |= AMQP_BASIC_HEADERS_FLAG | AMQP_BASIC_DELIVERY_MODE_FLAG;
-    /* The copy must not expire, and the broker rejects the `user_id` of another user. */
-    properties._flags &= ~(amqp_flags_t)(AMQP_BASIC_EXPIRATION_FLAG | AMQP_BASIC_USER_ID_FLAG);
-    int status = amqp_basic_publish(rabbit->state, RABBIT_CHANNEL, amqp_empty_bytes,
-                                    amqp_cstring_bytes(rabbit->relay->refused), 1, 0, &properties,
-                                    content->body);
-    rabbit->published++;
-    mem_free(headers);
-    struct outgoing copy = {.is_confirmed = false}, *wave = &copy;
-    return rabbit_check_status(rabbit, status) && rabbit_await_confirms(rabbit, &wave, 1) &&
-           copy.is_confirmed;
-}
+/* -- Settling -------------------------------------------------------------------------------- */
 
 static bool
 refuse_to_queue(void *connection, const struct incoming *incoming, const char *code,
@@ -184,7 +175,12 @@ refuse_to_queue(void *connection, const struct incoming *incoming, const char *c
         if (in->publisher == NULL) {
             in->publisher = rabbit_open(relay);
         }
-        if (in->publisher != NULL && publish_copy(in->publisher, &delivery->content, code, error)) {
+        in->is_publishing = true;
+        bool is_stored =
+            in->publisher != NULL && rabbit_publish_refused(in->publisher, delivery->properties,
+                                                            &delivery->body, code, error);
+        in->is_publishing = false;
+        if (is_stored) {
             return true;
         }
         relay_pause(relay, RELAY_RETRY_MS);
@@ -201,31 +197,147 @@ acknowledge_to_queue(void *connection, const struct incoming *incoming)
 {
     struct amqp_in *in = connection;
     const struct delivery *delivery = incoming->message;
+    metrics_progress();
     return rabbit_check_status(
         in->consumer, amqp_basic_ack(in->consumer->state, RABBIT_CHANNEL, delivery->tag, 0));
 }
 
-static void
-free_delivery(void *message)
+/* An acknowledgement has no reply. A passive declaration has one, and takes the same way to the
+ * queue. The library's own call would keep the deliveries that arrive meanwhile in a pool, which it
+ * cannot release under a steady load. */
+static bool
+confirm_queue(void *connection)
 {
-    struct delivery *delivery = message;
-    amqp_destroy_message(&delivery->content);
-    mem_free(delivery);
+    struct amqp_in *in = connection;
+    struct rabbit *rabbit = in->consumer;
+    amqp_queue_declare_t declare = {.queue = amqp_cstring_bytes(rabbit->relay->address.name),
+                                    .passive = 1};
+    amqp_method_number_t method = 0;
+    if (rabbit->is_broken ||
+        !rabbit_check_status(rabbit, amqp_send_method(rabbit->state, RABBIT_CHANNEL,
+                                                      AMQP_QUEUE_DECLARE_METHOD, &declare))) {
+        return false;
+    }
+    while (method != AMQP_QUEUE_DECLARE_OK_METHOD && read_method(in, RELAY_CALL_MS, &method)) {
+        if (method == 0 && relay_is_overdue(rabbit->relay)) {
+            return rabbit_fail(rabbit, "it does not answer");
+        }
+        if (method == 0) {
+            relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: it does not answer",
+                          rabbit->relay->address.brokers);
+        }
+    }
+    return !rabbit->is_broken;
 }
 
-static void
+/* -- Opening and closing --------------------------------------------------------------------- */
+
+/* Fails unless the queue exists and has at most `own` consumers. */
+static bool
+check_consumers(struct amqp_in *in, uint32_t own)
+{
+    if (!confirm_queue(in)) {
+        return false;
+    }
+    if (in->consumers_count > own) {
+        relay_problem(SUBJECT_BROKER, "waiting: another consumer reads the queue '%s'",
+                      in->consumer->relay->address.name);
+        metrics_progress(); /* This relay stands by. */
+    }
+    return in->consumers_count <= own;
+}
+
+static bool
+is_access_refused(amqp_rpc_reply_t reply)
+{
+    return reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION &&
+           reply.reply.id == AMQP_CHANNEL_CLOSE_METHOD &&
+           ((const amqp_channel_close_t *)reply.reply.decoded)->reply_code == AMQP_ACCESS_REFUSED;
+}
+
+/* Quorum queues ignore the flag `exclusive`, so the relay also counts the consumers. If the broker
+ * refuses the flag, clears `*is_exclusive` and logs nothing. */
+static bool
+start_consuming(struct amqp_in *in, bool *is_exclusive)
+{
+    struct rabbit *rabbit = in->consumer;
+    amqp_connection_state_t state = rabbit->state;
+    /* RabbitMQ ignores the agreed frame size when it delivers headers, and adds some of its own. */
+    int status = amqp_tune_connection(state, amqp_get_channel_max(state), IN_AMQP_FRAME_MAX,
+                                      amqp_get_heartbeat(state));
+    if (!rabbit_check_status(rabbit, status) || !check_consumers(in, 0)) {
+        return false;
+    }
+    if (amqp_basic_qos(state, RABBIT_CHANNEL, 0, IN_MESSAGES_MAX, 0) != NULL) {
+        (void)amqp_basic_consume(
+            state, RABBIT_CHANNEL, amqp_cstring_bytes(rabbit->relay->address.name),
+            amqp_cstring_bytes(rabbit->relay->name), 0, 0, *is_exclusive, amqp_empty_table);
+    }
+    if (*is_exclusive && is_access_refused(amqp_get_rpc_reply(state))) {
+        *is_exclusive = false;
+        rabbit->is_broken = true;
+        return false;
+    }
+    return rabbit_check_reply(rabbit) && check_consumers(in, 1);
+}
+
+static bool
 close_queue(void *connection)
 {
     struct amqp_in *in = connection;
+    bool can_continue = !in->is_unreadable;
+    if (in->is_unreadable) {
+        /* Each new connection would count towards the delivery limit of the other messages. */
+        relay_log("cannot decode the headers of a message in the queue '%s'; move this message "
+                  "away with another client, and start the relay again",
+                  in->consumer->relay->address.name);
+    }
+    while (in->first != NULL) {
+        struct delivery *next = in->first->next;
+        free_delivery(in->first);
+        in->first = next;
+    }
     rabbit_close(in->consumer);
     rabbit_close(in->publisher);
     mem_free(in);
+    return can_continue;
 }
 
-const struct source amqp_source = {.open = open_queue,
-                                   .receive = receive_from_queue,
-                                   .refuse = refuse_to_queue,
-                                   .acknowledge = acknowledge_to_queue,
-                                   .free_message = free_delivery,
-                                   .keep_alive = keep_queue_alive,
-                                   .close = close_queue};
+static struct amqp_in *
+open_consumer(struct relay *relay, bool *is_exclusive)
+{
+    struct rabbit *consumer = rabbit_open(relay);
+    if (consumer == NULL) {
+        return NULL;
+    }
+    struct amqp_in *in = mem_zalloc(sizeof *in);
+    in->consumer = consumer;
+    /* After an unreadable message, the first receive fails, which ends the relay. */
+    if (!start_consuming(in, is_exclusive) && !in->is_unreadable) {
+        (void)close_queue(in);
+        return NULL;
+    }
+    return in;
+}
+
+static void *
+open_queue(struct relay *relay, uint64_t epoch)
+{
+    (void)epoch; /* A queue has no place for it. */
+    bool is_exclusive = true;
+    struct amqp_in *in = open_consumer(relay, &is_exclusive);
+    /* A classic queue with x-single-active-consumer refuses the flag. */
+    return is_exclusive ? in : open_consumer(relay, &is_exclusive);
+}
+
+const struct source amqp_source = {
+    .open = open_queue,
+    .receive = receive_from_queue,
+    .refuse = refuse_to_queue,
+    .acknowledge = acknowledge_to_queue,
+    .confirm = confirm_queue,
+    .free_message = free_delivery,
+    .keep_alive = keep_queue_alive,
+    .close = close_queue,
+    .remedy_for_restore = "the queue no longer has the messages since the backup, so let their "
+                          "senders publish them again, and start the relay again"};

@@ -2,8 +2,11 @@
  * in: applies the messages of a broker to the cluster.
  *
  * The worker sends consecutive messages as one batch, and acknowledges them when their outcomes are
- * known. A batch has at most one message of each order. Otherwise a repeat after a failover could
- * apply a refused message after a later one that was accepted.
+ * known. The cluster does not remember refusals, so a refused message must never be sent again
+ * after a later message of its order. Three rules ensure this:
+ *   - A batch has at most one message of each order.
+ *   - After a refusal, the next batch waits until the broker has the acknowledgement.
+ *   - After any delay, the broker must confirm that no other relay has got the messages.
  *
  * Thread: the worker.
  */
@@ -13,8 +16,10 @@
 #include "common/clock.h"
 #include "common/hash.h"
 #include "common/source.h"
+#include "in/relative_time.h"
 #include "in/source.h"
 #include "machines.h"
+#include "metrics.h"
 #include "tools/json.h"
 #include "tools/operations.h"
 #include "tools/options.h"
@@ -23,18 +28,22 @@
 struct refusal {
     const char *code; /* NULL if the message was applied. */
     json_t *error;    /* A string. */
+    uint64_t seq;     /* With request_id_reused: the event that has the request id. */
 };
 
 struct in {
     struct relay *relay;
     const struct source *source;
+    int status;         /* The exit status. The worker ends when it is not EXIT_OK. */
+    uint64_t epoch;     /* The cluster's epoch at the start. */
+    int64_t checked_us; /* When check_claim() last asked the broker. */
     struct machines machines;
     /* The last lookup of a latest version in this batch, because most creations name the same. */
     const struct machine *latest;
-    struct incoming messages[RELAY_INCOMING_MAX];
+    struct incoming messages[IN_MESSAGES_MAX];
     size_t count;
     struct operations batch;
-    struct refusal refusals[RELAY_INCOMING_MAX]; /* One for each line of `batch`. */
+    struct refusal refusals[IN_MESSAGES_MAX]; /* One for each line of `batch`. */
 };
 
 /* -- Lookups for the types of attributes ----------------------------------------------------- */
@@ -99,7 +108,8 @@ has_order(const struct operations *batch, const char *id)
 static void
 set_refusal(struct in *in, uint32_t index, enum qo_code code, const char *error)
 {
-    in->refusals[index] = (struct refusal){qo_code_name(code), operations_shorten(error)};
+    in->refusals[index] =
+        (struct refusal){.code = qo_code_name(code), .error = operations_shorten(error)};
 }
 
 /* Gives the last line the id of its message, or a hash of it if it is not a valid request id. */
@@ -137,8 +147,7 @@ fill_batch(struct in *in, size_t first)
         }
         operations_add(batch, &item);
         struct line *line = &batch->lines[batch->count - 1];
-        /* With the sender's time, `now` has the same value if the message is delivered again. */
-        line->now_us = message->sent_us > 0 ? message->sent_us : clock_wall_us();
+        line->now_us = message->sent_us;
         if (line->problem == NULL && batch->items[batch->count - 1].request_id == NULL) {
             derive_request_id(in, message);
         }
@@ -162,7 +171,92 @@ clear_batch(struct in *in)
     operations_clear(&in->batch);
 }
 
+/* -- The epoch, and the claim to the messages ------------------------------------------------ */
+
+void
+in_report_restore(const struct source *source, uint64_t old_epoch, uint64_t epoch)
+{
+    relay_log("the cluster was restored, or is another one: its epoch is %llu, but messages were "
+              "applied in epoch %llu; %s",
+              (unsigned long long)epoch, (unsigned long long)old_epoch, source->remedy_for_restore);
+}
+
+/* Waits for the cluster. Returns false if it was restored, or if the relay is stopping. */
+static bool
+check_epoch(struct in *in)
+{
+    const struct qo_request hello = {.method = QO_METHOD_HELLO};
+    do {
+        struct qo_result *result = relay_try(in->relay, &hello);
+        if (result == NULL) {
+            continue;
+        }
+        uint64_t epoch = qo_result_hello(result) != NULL ? qo_result_hello(result)->epoch : 0;
+        qo_result_free(result);
+        in->epoch = in->epoch != 0 ? in->epoch : epoch;
+        if (epoch > in->epoch) {
+            in_report_restore(in->source, in->epoch, epoch);
+            in->status = EXIT_ERROR;
+            return false;
+        }
+        if (epoch != 0 && epoch == in->epoch) {
+            return true;
+        }
+        relay_problem(SUBJECT_CLUSTER, "waiting for the cluster: a node %s",
+                      epoch == 0 ? "has no epoch yet, because it is new or restored"
+                                 : "has an older epoch; it is outdated, or of another cluster");
+        relay_pause(in->relay, RELAY_RETRY_MS);
+    } while (!relay_is_stopping(in->relay));
+    return false;
+}
+
+/* Reports whether the relay may send the messages that it holds. */
+static bool
+check_claim(struct in *in)
+{
+    if (clock_monotonic_us() - in->checked_us < IN_CHECK_MS * INT64_C(1000)) {
+        return true;
+    }
+    if (!check_epoch(in)) {
+        return false;
+    }
+    in->checked_us = clock_monotonic_us();
+    return in->source->confirm(in->relay->connection);
+}
+
 /* -- Applying -------------------------------------------------------------------------------- */
+
+/* Reports whether all operations took effect in `epoch`. A replayed receipt does not show the
+ * cluster's present epoch, but that of its event. */
+static bool
+is_applied_in(const struct qo_result *result, uint64_t epoch)
+{
+    size_t count = 0;
+    const struct qo_item *items = qo_result_items(result, &count);
+    for (size_t i = 0; i < count; i++) {
+        const struct qo_receipt *receipt = items[i].receipt;
+        if (receipt == NULL || receipt->replayed || receipt->epoch != epoch) {
+            return false;
+        }
+    }
+    return count > 0;
+}
+
+/* Returns the final result from the relay's epoch, or NULL if the messages must be given up. */
+static struct qo_result *
+send_request(struct in *in, const struct qo_request *request)
+{
+    struct qo_result *result = NULL;
+    while (result == NULL && !relay_is_stopping(in->relay) && check_claim(in)) {
+        result = relay_try(in->relay, request);
+    }
+    /* The cluster may have been restored during the call. */
+    if (result != NULL && !is_applied_in(result, in->epoch) && !check_epoch(in)) {
+        qo_result_free(result);
+        return NULL;
+    }
+    return result;
+}
 
 /* `indexes` has the line of each operation of the request. */
 static void
@@ -175,16 +269,19 @@ store_refusals(struct in *in, const struct qo_result *result, const uint32_t *in
             i < items_count ? items[i].failure : qo_result_failure(result);
         if (failure != NULL) {
             set_refusal(in, indexes[i], failure->code, failure->message);
+            in->refusals[indexes[i]].seq =
+                failure->code == QO_CODE_REQUEST_ID_REUSED ? failure->seq : 0;
         }
     }
 }
 
-/* Sends the valid lines, and stores their refusals. Returns false if the relay is stopping. */
+/* Sends the valid lines, and stores their refusals. Sends nothing after a signal, which may have
+ * ended the lookups of fill_batch() and left attributes unconverted. */
 static bool
 apply_batch(struct in *in)
 {
-    struct qo_operation operations[RELAY_INCOMING_MAX];
-    uint32_t indexes[RELAY_INCOMING_MAX];
+    struct qo_operation operations[IN_MESSAGES_MAX];
+    uint32_t indexes[IN_MESSAGES_MAX];
     size_t count = 0;
     for (uint32_t i = 0; i < in->batch.count; i++) {
         if (in->refusals[i].code == NULL) {
@@ -195,7 +292,7 @@ apply_batch(struct in *in)
     for (size_t done = 0, size = count; done < count;) {
         const struct qo_request request = {
             .method = QO_METHOD_BATCH, .operations = operations + done, .operations_count = size};
-        struct qo_result *result = relay_call(in->relay, &request);
+        struct qo_result *result = send_request(in, &request);
         if (result == NULL) {
             return false;
         }
@@ -212,54 +309,123 @@ apply_batch(struct in *in)
     return true;
 }
 
+/* Gives messages that may be repeats the `now` of their originals, and applies the batch again. The
+ * cluster then decides whether the whole content is the same. */
+static bool
+apply_repeats(struct in *in, size_t first)
+{
+    bool has_changed = false;
+    for (uint32_t i = 0; i < in->batch.count; i++) {
+        uint64_t seq = in->refusals[i].seq;
+        int64_t now_us =
+            seq != 0 ? relative_time_find_now(in->relay, in->batch.lines[i].json, seq) : 0;
+        if (seq != 0 && relay_is_stopping(in->relay)) {
+            return false;
+        }
+        if (now_us != 0) {
+            in->messages[first + i].sent_us = now_us;
+            has_changed = true;
+        }
+    }
+    if (!has_changed) {
+        return true;
+    }
+    clear_batch(in);
+    fill_batch(in, first);
+    return apply_batch(in);
+}
+
 static bool
 settle_batch(struct in *in, size_t first)
 {
     void *connection = in->relay->connection;
+    bool needs_confirm = first + in->batch.count == in->count;
     for (uint32_t i = 0; i < in->batch.count; i++) {
         const struct incoming *message = &in->messages[first + i];
         const struct refusal *refusal = &in->refusals[i];
-        if ((refusal->code != NULL && !in->source->refuse(connection, message, refusal->code,
-                                                          json_string_value(refusal->error))) ||
+        bool is_refused = refusal->code != NULL;
+        if ((is_refused && !in->source->refuse(connection, message, refusal->code,
+                                               json_string_value(refusal->error))) ||
             !in->source->acknowledge(connection, message)) {
             return false;
         }
+        metrics_count(is_refused ? COUNTER_MESSAGES_REFUSED : COUNTER_MESSAGES_APPLIED, 1);
+        needs_confirm = needs_confirm || is_refused;
+    }
+    if (needs_confirm && !in->source->confirm(connection)) {
+        return false;
     }
     relay_resolved(SUBJECT_BROKER, "the broker delivers messages");
     return true;
 }
 
-/* Returns false if the connection is broken or the relay is stopping. */
+/* Returns false if the connection must be closed. */
 static bool
 process_messages(struct in *in)
 {
     bool continues = true;
     for (size_t first = 0; continues && first < in->count;) {
         fill_batch(in, first);
-        /* A signal ends the lookups of fill_batch(), which leaves attributes unconverted. */
-        continues = !relay_is_stopping(in->relay) && apply_batch(in) && settle_batch(in, first);
+        continues = !relay_is_stopping(in->relay) && apply_batch(in) && apply_repeats(in, first) &&
+                    settle_batch(in, first);
         first += in->batch.count;
         clear_batch(in);
     }
     return continues;
 }
 
+/* -- Receiving ------------------------------------------------------------------------------- */
+
+static void
+free_messages(struct in *in)
+{
+    while (in->count > 0) {
+        in->source->free_message(in->messages[--in->count].message);
+    }
+}
+
 /* Waits for one message, and adds those that have arrived with it. */
 static bool
 receive_messages(struct in *in)
 {
+    enum received received = RECEIVED_MESSAGE;
     size_t bytes = 0;
-    while (in->count < RELAY_INCOMING_MAX && bytes < LINES_BYTES_MAX) {
+    while (received == RECEIVED_MESSAGE && in->count < IN_MESSAGES_MAX && bytes < LINES_BYTES_MAX) {
         struct incoming *message = &in->messages[in->count];
-        enum received received =
+        received =
             in->source->receive(in->relay->connection, in->count == 0 ? RELAY_WAIT_MS : 0, message);
-        if (received != RECEIVED_MESSAGE) {
-            return received == RECEIVED_NOTHING;
+        if (received == RECEIVED_MESSAGE) {
+            message->sent_us = message->sent_us > 0 ? message->sent_us : clock_wall_us();
+            bytes += message->body.size;
+            in->count++;
         }
-        bytes += message->body.size;
-        in->count++;
     }
-    return true;
+    if (received == RECEIVED_REVOKED) {
+        free_messages(in);
+    }
+    return received != RECEIVED_FAILURE;
+}
+
+/* Opens the source, and applies its messages until the connection must be closed. */
+static void
+serve_connection(struct in *in)
+{
+    struct relay *relay = in->relay;
+    relay->connection = in->source->open(relay, in->epoch);
+    bool continues = relay->connection != NULL;
+    while (continues && !relay_is_stopping(relay)) {
+        continues =
+            receive_messages(in) && (in->count > 0 ? process_messages(in) : check_epoch(in));
+        free_messages(in);
+    }
+    if (relay->connection != NULL && !in->source->close(relay->connection)) {
+        in->status = EXIT_ERROR;
+    }
+    relay->connection = NULL;
+    if (in->status == EXIT_OK) {
+        /* The varying part separates relays that have asked for a queue at the same moment. */
+        relay_pause(relay, RELAY_RETRY_MS + clock_monotonic_us() % RELAY_TICK_MS);
+    }
 }
 
 int
@@ -270,22 +436,15 @@ in_run(struct relay *relay, const struct source *source)
     in->source = source;
     in->batch.lookups = (struct operations_lookups){find_machine, call_for_lookup, in};
     relay->keep_alive = source->keep_alive;
-    while (!relay_is_stopping(relay)) {
-        relay->connection = source->open(relay);
-        for (bool continues = relay->connection != NULL; continues && !relay_is_stopping(relay);) {
-            continues = receive_messages(in) && process_messages(in);
-            while (in->count > 0) {
-                source->free_message(in->messages[--in->count].message);
-            }
+    if (relay->replay_from_us != 0) {
+        in->status = check_epoch(in) ? kafka_rewind(relay, in->epoch) : EXIT_ERROR;
+    } else {
+        while (in->status == EXIT_OK && !relay_is_stopping(relay) && check_epoch(in)) {
+            serve_connection(in);
         }
-        if (relay->connection != NULL) {
-            source->close(relay->connection);
-            relay->connection = NULL;
-        }
-        /* The varying part separates relays that have asked for a queue at the same moment. */
-        relay_pause(relay, RELAY_RETRY_MS + clock_monotonic_us() % RELAY_TICK_MS);
     }
+    int status = in->status;
     machines_clear(&in->machines);
     mem_free(in);
-    return EXIT_OK;
+    return status;
 }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 #include "common/bytes.h"
+#include "in/in_limits.h"
 #include "relay.h"
 
 struct incoming {
@@ -17,7 +18,7 @@ struct incoming {
     /* Identifies the message in the broker; empty if it has no id. Need not be a request id. */
     char id[2 * ADDRESS_NAME_SIZE];
     size_t id_size;
-    int64_t sent_us; /* 0 if the message has no timestamp. */
+    int64_t sent_us; /* The value of `now`. The source sets the message's timestamp, or 0. */
     void *message;   /* The library's message, which owns `body`. */
 };
 
@@ -28,25 +29,45 @@ incoming_time_us(int64_t time, int64_t unit_us)
     return time > 0 && time < INT64_C(7258118400000000) / unit_us ? time * unit_us : 0;
 }
 
-enum received { RECEIVED_MESSAGE, RECEIVED_NOTHING, RECEIVED_FAILURE };
+enum received {
+    RECEIVED_MESSAGE,
+    RECEIVED_NOTHING,
+    RECEIVED_REVOKED, /* The caller must discard the messages that it has not acknowledged. */
+    RECEIVED_FAILURE
+};
 
 struct source {
-    void *(*open)(struct relay *relay);
+    /* `epoch` is the cluster's. */
+    void *(*open)(struct relay *relay, uint64_t epoch);
+    /* `wait_ms` is 0 unless all earlier messages are acknowledged. The source, and not its caller,
+     * calls metrics_progress(), because only it knows whether messages are held up. */
     enum received (*receive)(void *connection, int wait_ms, struct incoming *incoming_out);
     /* Copies the message to --refused. Retries until the broker has confirmed the copy, the
      * connection breaks, or the relay stops. */
     bool (*refuse)(void *connection, const struct incoming *incoming, const char *code,
                    const char *error);
     bool (*acknowledge)(void *connection, const struct incoming *incoming);
+    /* Waits until the broker has all acknowledgements. Fails if it may have given the other
+     * messages to another relay. */
+    bool (*confirm)(void *connection);
     void (*free_message)(void *message);
     void (*keep_alive)(void *connection); /* May be NULL. */
-    void (*close)(void *connection);
+    /* Returns false, after logging the reason, if a new connection would fail in the same way. */
+    bool (*close)(void *connection);
+    const char *remedy_for_restore;
 };
 
 #define HEADER_CODE "quorder-code"
 #define HEADER_ERROR "quorder-error"
+#define HEADER_SHORTENED "quorder-shortened"
 
 extern const struct source kafka_source, amqp_source;
+
+/* Logs that the messages so far were applied in another epoch. */
+void in_report_restore(const struct source *source, uint64_t old_epoch, uint64_t epoch);
+
+/* Does the work of --replay-from. Returns the exit status. */
+int kafka_rewind(struct relay *relay, uint64_t epoch);
 
 /* Returns the exit status, after a signal or an error that waiting cannot resolve. */
 int in_run(struct relay *relay, const struct source *source);

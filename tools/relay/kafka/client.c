@@ -1,6 +1,8 @@
 /* See client.h. Thread: the worker; log_from_library() runs on the threads of librdkafka. */
 #include "kafka/client.h"
 
+#include <sys/socket.h>
+
 #include "kafka/settings.h"
 
 static void
@@ -27,8 +29,8 @@ handle_error(rd_kafka_t *handle, int error, const char *text, void *context)
     }
 }
 
-static void
-report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
+void
+kafka_report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
 {
     relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s", kafka->topic,
                   kafka->relay->address.brokers,
@@ -40,10 +42,11 @@ report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
 static void
 handle_rejection(struct kafka *kafka, rd_kafka_resp_err_t error)
 {
+    kafka->rejection = error;
     if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
         kafka->is_too_large = true; /* A new producer would only repeat confirmed messages. */
     } else {
-        report_topic(kafka, error);
+        kafka_report_topic(kafka, error);
         kafka->is_broken = true;
     }
 }
@@ -60,9 +63,22 @@ handle_delivery(rd_kafka_t *handle, const rd_kafka_message_t *message, void *con
     }
 }
 
+/* A producer's socket discards unsent messages when it is closed, as their lease may have ended. */
+static int
+open_producer_socket(int domain, int type, int protocol, void *context)
+{
+    int fd = socket(domain, type | SOCK_CLOEXEC, protocol);
+    (void)context;
+    if (fd >= 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
+                         sizeof(struct linger));
+    }
+    return fd;
+}
+
 /* Creates a client that knows no broker yet. */
 static struct kafka *
-create_client(struct relay *relay, rd_kafka_type_t type, bool warns)
+create_client(struct relay *relay, rd_kafka_type_t type, bool warns, kafka_rebalance_fn *rebalance)
 {
     char why[RELAY_LOG_SIZE];
     rd_kafka_conf_t *conf = kafka_settings(relay, type, warns);
@@ -76,6 +92,11 @@ create_client(struct relay *relay, rd_kafka_type_t type, bool warns)
     rd_kafka_conf_set_error_cb(conf, handle_error);
     if (type == RD_KAFKA_PRODUCER) {
         rd_kafka_conf_set_dr_msg_cb(conf, handle_delivery);
+        rd_kafka_conf_set_socket_cb(conf, open_producer_socket);
+    } else if (rebalance != NULL) {
+        rd_kafka_conf_set_rebalance_cb(conf, rebalance);
+    } else {
+        (void)rd_kafka_conf_set(conf, "enable.partition.eof", "true", why, sizeof why);
     }
     kafka->handle = rd_kafka_new(type, conf, why, sizeof why);
     if (kafka->handle == NULL) {
@@ -90,9 +111,9 @@ create_client(struct relay *relay, rd_kafka_type_t type, bool warns)
 bool
 kafka_check_options(struct relay *relay, bool is_source)
 {
-    struct kafka *producer = create_client(relay, RD_KAFKA_PRODUCER, true);
+    struct kafka *producer = create_client(relay, RD_KAFKA_PRODUCER, true, NULL);
     struct kafka *consumer =
-        producer != NULL && is_source ? create_client(relay, RD_KAFKA_CONSUMER, false) : NULL;
+        producer != NULL && is_source ? create_client(relay, RD_KAFKA_CONSUMER, false, NULL) : NULL;
     bool is_valid = producer != NULL && (consumer != NULL || !is_source);
     kafka_close(producer);
     kafka_close(consumer);
@@ -100,10 +121,11 @@ kafka_check_options(struct relay *relay, bool is_source)
 }
 
 struct kafka *
-kafka_open_consumer(struct relay *relay)
+kafka_open_consumer(struct relay *relay, const char *topic, kafka_rebalance_fn *rebalance)
 {
-    struct kafka *kafka = create_client(relay, RD_KAFKA_CONSUMER, false);
+    struct kafka *kafka = create_client(relay, RD_KAFKA_CONSUMER, false, rebalance);
     if (kafka != NULL) {
+        kafka->topic = topic;
         (void)rd_kafka_poll_set_consumer(kafka->handle);
         (void)rd_kafka_brokers_add(kafka->handle, relay->address.brokers);
     }
@@ -111,7 +133,7 @@ kafka_open_consumer(struct relay *relay)
 }
 
 static rd_kafka_resp_err_t
-look_up_topic(const struct kafka *kafka)
+look_up_topic(const struct kafka *kafka, int *partitions_count_out)
 {
     const struct rd_kafka_metadata *metadata = NULL;
     rd_kafka_topic_t *topic = rd_kafka_topic_new(kafka->handle, kafka->topic, NULL);
@@ -121,26 +143,42 @@ look_up_topic(const struct kafka *kafka)
     rd_kafka_resp_err_t error =
         rd_kafka_metadata(kafka->handle, 0, topic, &metadata, RELAY_CALL_MS);
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-        error = metadata->topic_cnt == 1 ? metadata->topics[0].err
-                                         : RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+        bool is_listed = metadata->topic_cnt == 1;
+        error = is_listed ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+        *partitions_count_out = is_listed ? metadata->topics[0].partition_cnt : 0;
         rd_kafka_metadata_destroy(metadata);
     }
     rd_kafka_topic_destroy(topic);
     return error;
 }
 
+rd_kafka_topic_partition_list_t *
+kafka_list_partitions(const struct kafka *kafka)
+{
+    int count = 0;
+    rd_kafka_resp_err_t error = look_up_topic(kafka, &count);
+    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        kafka_report_topic(kafka, error);
+        return NULL;
+    }
+    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(count);
+    rd_kafka_topic_partition_list_add_range(list, kafka->topic, 0, count - 1);
+    return list;
+}
+
 struct kafka *
 kafka_open_producer(struct relay *relay, const char *topic)
 {
-    struct kafka *kafka = create_client(relay, RD_KAFKA_PRODUCER, false);
+    struct kafka *kafka = create_client(relay, RD_KAFKA_PRODUCER, false, NULL);
     if (kafka == NULL) {
         return NULL;
     }
     kafka->topic = topic;
     (void)rd_kafka_brokers_add(kafka->handle, relay->address.brokers);
-    rd_kafka_resp_err_t error = look_up_topic(kafka);
+    int partitions_count = 0;
+    rd_kafka_resp_err_t error = look_up_topic(kafka, &partitions_count);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        report_topic(kafka, error);
+        kafka_report_topic(kafka, error);
         kafka_close(kafka);
         return NULL;
     }

@@ -22,9 +22,11 @@ static const struct setting settings[] = {
     {"delivery.report.only.error", "false", FOR_PRODUCER, true},
     {"transactional.id", NULL, FOR_PRODUCER, true},
     {"allow.auto.create.topics", "false", FOR_BOTH, true},
-    /* librdkafka commits in the background, but only the offsets that the relay has stored. */
     {"enable.auto.offset.store", "false", FOR_CONSUMER, true},
-    {"enable.auto.commit", "true", FOR_CONSUMER, true},
+    {"enable.auto.commit", "false", FOR_CONSUMER, true},
+    /* With cooperative rebalances, a member continues to read while its commits fail. */
+    {"partition.assignment.strategy", "range,roundrobin", FOR_CONSUMER, true},
+    {"group.protocol", NULL, FOR_CONSUMER, true},
     {"enable.partition.eof", "false", FOR_CONSUMER, true},
     {"group.id", NULL, FOR_CONSUMER, true},
     {"bootstrap.servers", NULL, FOR_BOTH, true},
@@ -41,7 +43,7 @@ static const struct setting settings[] = {
     {"message.timeout.ms", "30000", FOR_PRODUCER, false},
     {"message.max.bytes", "100000000", FOR_PRODUCER, false}, /* The topic's limit decides. */
     {"auto.offset.reset", "earliest", FOR_CONSUMER, false},
-    {"auto.commit.interval.ms", "100", FOR_CONSUMER, false},
+    /* check.crcs stays off: after a mismatch, librdkafka 2.0 can fail an assertion. */
     {"session.timeout.ms", "10000", FOR_CONSUMER, false}, /* The delay after a kill. */
     {"queued.max.messages.kbytes", "8192", FOR_CONSUMER, false},
     {"queued.min.messages", "20000", FOR_CONSUMER, false},

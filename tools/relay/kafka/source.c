@@ -1,54 +1,235 @@
-/* Reads a Kafka topic as a member of a consumer group. librdkafka reconnects and rejoins the group
- * by itself. Thread: the worker. */
+/* Reads a Kafka topic as a member of a consumer group, and notices messages that it cannot get.
+ * librdkafka reconnects by itself. Thread: the worker. */
 #include <stdio.h>
 
 #include "common/clock.h"
 #include "in/source.h"
-#include "kafka/client.h"
+#include "kafka/group.h"
+#include "metrics.h"
 
 struct kafka_in {
     struct relay *relay;
-    struct kafka *consumer;
+    struct group group;
     struct kafka *producer; /* For --refused; NULL until it is needed. */
+    /* The last error of a poll, until the relay has caught up. The library reports some lasting
+     * errors only once, such as a missing right. */
+    rd_kafka_resp_err_t read_error;
 };
 
 static void *
-open_kafka_in(struct relay *relay)
+open_kafka_in(struct relay *relay, uint64_t epoch)
 {
-    struct kafka *consumer = kafka_open_consumer(relay);
-    if (consumer == NULL) {
-        return NULL;
-    }
-    rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
-    (void)rd_kafka_topic_partition_list_add(topics, relay->address.name, RD_KAFKA_PARTITION_UA);
-    rd_kafka_resp_err_t error = rd_kafka_subscribe(consumer->handle, topics);
-    rd_kafka_topic_partition_list_destroy(topics);
-    if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        relay_problem(SUBJECT_BROKER, "cannot subscribe to '%s': %s", relay->address.name,
-                      rd_kafka_err2str(error));
-        kafka_close(consumer);
-        return NULL;
-    }
     struct kafka_in *in = mem_zalloc(sizeof *in);
-    *in = (struct kafka_in){.relay = relay, .consumer = consumer};
+    in->relay = relay;
+    if (!group_open(&in->group, relay, epoch)) {
+        mem_free(in);
+        return NULL;
+    }
     return in;
+}
+
+/* -- Messages that cannot be read ------------------------------------------------------------ */
+
+/* The offsets of a partition according to the last fetch; negative if they are unknown. */
+struct extent {
+    int64_t first, end;
+};
+
+static struct extent
+extent_of(const struct kafka_in *in, const struct partition *partition)
+{
+    const struct kafka *consumer = in->group.consumer;
+    struct extent extent = {RD_KAFKA_OFFSET_INVALID, RD_KAFKA_OFFSET_INVALID};
+    (void)rd_kafka_get_watermark_offsets(consumer->handle, consumer->topic,
+                                         partition->position->partition, &extent.first,
+                                         &extent.end);
+    return extent;
+}
+
+/* Logs if reading does not continue where it ended. Transactions and compaction also leave gaps,
+ * but these come after the partition's first offset. */
+static void
+check_continuity(const struct kafka_in *in, const struct partition *partition, int64_t offset)
+{
+    const char *topic = in->relay->address.name;
+    int number = partition->position->partition;
+    long long next = partition->next;
+    if (next >= 0 && offset > next && extent_of(in, partition).first > next) {
+        relay_log("missed up to %lld messages: Kafka removed the offsets %lld to %lld of '%s', "
+                  "partition %d, before they were read; their senders must publish them again",
+                  offset - next, next, (long long)offset - 1, topic, number);
+        metrics_count(COUNTER_MESSAGES_MISSED, (uint64_t)(offset - next));
+    } else if (offset < next) {
+        relay_log("'%s', partition %d, went back from offset %lld to %lld: Kafka has lost "
+                  "messages, or the topic was created again",
+                  topic, number, next, (long long)offset);
+    }
+}
+
+/* Records progress unless a partition is damaged. */
+static void
+report_progress(const struct kafka_in *in)
+{
+    for (size_t i = 0; i < in->group.count; i++) {
+        const struct partition *partition = &in->group.partitions[i];
+        if (partition->is_damaged) {
+            relay_problem(SUBJECT_CONSUMER,
+                          "waiting: '%s', partition %d, is damaged at offset %lld; repair it or "
+                          "move the group's offset past the damage, and start the relay again",
+                          in->relay->address.name, (int)partition->position->partition,
+                          (long long)partition->next);
+            return;
+        }
+    }
+    metrics_progress();
+}
+
+static void
+handle_read_error(struct kafka_in *in, const rd_kafka_message_t *error)
+{
+    struct partition *partition = group_find(&in->group, error->partition);
+    bool is_damage = error->err == RD_KAFKA_RESP_ERR__BAD_MSG ||
+                     error->err == RD_KAFKA_RESP_ERR__BAD_COMPRESSION ||
+                     error->err == RD_KAFKA_RESP_ERR__NOT_IMPLEMENTED ||
+                     error->err == RD_KAFKA_RESP_ERR_INVALID_MSG;
+    relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s", in->relay->address.name,
+                  in->relay->address.brokers, rd_kafka_message_errstr(error));
+    in->read_error = is_damage ? in->read_error : error->err;
+    /* After some of these errors, the library would continue with the next batch. */
+    if (is_damage && partition != NULL && !partition->is_damaged) {
+        partition->next = partition->next >= 0 ? partition->next : error->offset;
+        group_set_damaged(&in->group, partition);
+        report_progress(in);
+    }
+}
+
+/* -- Without messages ------------------------------------------------------------------------ */
+
+/* Moves a position past the offsets that yield no message: removed ones, the markers of
+ * transactions, and the refused messages of a replay. */
+static void
+skip_empty_offsets(struct kafka_in *in, struct partition *partition)
+{
+    const struct kafka *consumer = in->group.consumer;
+    rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
+    const rd_kafka_topic_partition_t *read =
+        rd_kafka_topic_partition_list_add(list, consumer->topic, partition->position->partition);
+    (void)rd_kafka_position(consumer->handle, list);
+    struct extent extent = extent_of(in, partition);
+    /* Without an offset, auto.offset.reset decides where a partition with messages begins. */
+    int64_t first = partition->next >= 0 || extent.first == extent.end ? extent.first : -1;
+    int64_t offset = read->offset > first ? read->offset : first;
+    rd_kafka_topic_partition_list_destroy(list);
+    if (offset >= 0 && offset > partition->next) {
+        check_continuity(in, partition, offset);
+        partition->next = offset;
+    }
+    if (partition->next > partition->position->offset) {
+        partition->position->offset = partition->next;
+        in->group.needs_commit = true;
+    }
+}
+
+static bool
+has_caught_up(const struct group *group)
+{
+    const struct kafka *consumer = group->consumer;
+    for (size_t i = 0; i < group->count; i++) {
+        int64_t low = 0, high = 0;
+        if (rd_kafka_query_watermark_offsets(consumer->handle, consumer->topic,
+                                             group->positions[i].partition, &low, &high,
+                                             RELAY_CALL_MS) != RD_KAFKA_RESP_ERR_NO_ERROR ||
+            (high > low && high > group->partitions[i].next)) {
+            return false;
+        }
+    }
+    return group->state == GROUP_JOINED;
+}
+
+/* Finds out why a poll has ended without a message. Returns false after a failed commit. */
+static bool
+handle_silence(struct kafka_in *in)
+{
+    struct group *group = &in->group;
+    rd_kafka_topic_partition_list_t *all = kafka_list_partitions(group->consumer);
+    if (all == NULL) {
+        return true;
+    }
+    rd_kafka_topic_partition_list_destroy(all);
+    if (in->read_error != RD_KAFKA_RESP_ERR_NO_ERROR && !has_caught_up(group)) {
+        kafka_report_topic(group->consumer, in->read_error);
+        return true;
+    }
+    in->read_error = RD_KAFKA_RESP_ERR_NO_ERROR;
+    if (group->state == GROUP_JOINING) {
+        if (clock_monotonic_us() - group->joining_us > IN_JOIN_MS * INT64_C(1000)) {
+            relay_problem(SUBJECT_CONSUMER,
+                          "waiting to join the group '%s': another member may be busy, or may "
+                          "have been killed",
+                          in->relay->name);
+        }
+        return true;
+    }
+    if (group->needs_commit && !group_commit(group)) {
+        return false;
+    }
+    relay_resolved(SUBJECT_BROKER, "the broker delivers messages");
+    report_progress(in);
+    return true;
+}
+
+/* -- The source ------------------------------------------------------------------------------ */
+
+/* Returns false if the message must not be applied. */
+static bool
+admit_message(struct kafka_in *in, const rd_kafka_message_t *message)
+{
+    struct partition *partition = group_find(&in->group, message->partition);
+    if (partition == NULL || partition->is_damaged) {
+        return false;
+    }
+    check_continuity(in, partition, message->offset);
+    partition->next = message->offset + 1;
+    if (partition->position->offset < 0) { /* Gives confirm() an offset to commit. */
+        partition->position->offset = message->offset;
+    }
+    return !refused_has(&in->group.refused, message);
+}
+
+static enum received
+receive_nothing(struct kafka_in *in, bool is_idle)
+{
+    struct group *group = &in->group;
+    if (group->state >= GROUP_FAILED ||
+        rd_kafka_fatal_error(group->consumer->handle, NULL, 0) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return RECEIVED_FAILURE;
+    }
+    for (size_t i = 0; is_idle && i < group->count; i++) {
+        if (!group->partitions[i].is_damaged) {
+            skip_empty_offsets(in, &group->partitions[i]);
+        }
+    }
+    if (is_idle && !handle_silence(in)) {
+        return RECEIVED_FAILURE;
+    }
+    return group->state == GROUP_JOINING ? RECEIVED_REVOKED : RECEIVED_NOTHING;
 }
 
 static enum received
 receive_from_kafka(void *connection, int wait_ms, struct incoming *incoming_out)
 {
     struct kafka_in *in = connection;
-    rd_kafka_message_t *message = rd_kafka_consumer_poll(in->consumer->handle, wait_ms);
-    if (message == NULL || message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        if (message != NULL) {
-            relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s",
-                          in->relay->address.name, in->relay->address.brokers,
-                          rd_kafka_message_errstr(message));
-            rd_kafka_message_destroy(message);
-        }
-        bool is_fatal =
-            rd_kafka_fatal_error(in->consumer->handle, NULL, 0) != RD_KAFKA_RESP_ERR_NO_ERROR;
-        return is_fatal ? RECEIVED_FAILURE : RECEIVED_NOTHING;
+    enum group_state before = in->group.state;
+    rd_kafka_message_t *message = rd_kafka_consumer_poll(in->group.consumer->handle, wait_ms);
+    if (message == NULL) {
+        return receive_nothing(in, wait_ms > 0 && in->group.state == before);
+    }
+    if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        handle_read_error(in, message);
+    }
+    if (message->err != RD_KAFKA_RESP_ERR_NO_ERROR || !admit_message(in, message)) {
+        rd_kafka_message_destroy(message);
+        return receive_nothing(in, false);
     }
     int64_t sent_ms = rd_kafka_message_timestamp(message, NULL);
     *incoming_out = (struct incoming){.body = bytes_make(message->payload, message->len),
@@ -60,63 +241,35 @@ receive_from_kafka(void *connection, int wait_ms, struct incoming *incoming_out)
     return RECEIVED_MESSAGE;
 }
 
-static rd_kafka_headers_t *
-refusal_headers(const rd_kafka_message_t *message, const char *code, const char *error)
-{
-    rd_kafka_headers_t *original = NULL;
-    rd_kafka_headers_t *headers =
-        rd_kafka_message_headers(message, &original) == RD_KAFKA_RESP_ERR_NO_ERROR
-            ? rd_kafka_headers_copy(original)
-            : rd_kafka_headers_new(2);
-    (void)rd_kafka_header_remove(headers, HEADER_CODE); /* It may have been refused before. */
-    (void)rd_kafka_header_remove(headers, HEADER_ERROR);
-    kafka_set_header(headers, HEADER_CODE, code);
-    kafka_set_header(headers, HEADER_ERROR, error);
-    return headers;
-}
-
 static bool
 refuse_to_kafka(void *connection, const struct incoming *incoming, const char *code,
                 const char *error)
 {
     struct kafka_in *in = connection;
-    const rd_kafka_message_t *message = incoming->message;
-    bool is_confirmed = false;
-    do {
-        if (in->producer == NULL) {
-            in->producer = kafka_open_producer(in->relay, in->relay->refused);
-        }
-        if (in->producer != NULL) {
-            kafka_produce(in->producer,
-                          &(struct kafka_message){.key = message->key,
-                                                  .key_size = message->key_len,
-                                                  .value = message->payload,
-                                                  .value_size = message->len,
-                                                  .headers = refusal_headers(message, code, error),
-                                                  .is_confirmed = &is_confirmed});
-            if (!kafka_flush(in->producer)) {
-                kafka_close(in->producer);
-                in->producer = NULL;
-            } else if (in->producer->is_too_large) {
-                in->producer->is_too_large = false;
-                relay_problem(SUBJECT_BROKER,
-                              "waiting for the topic '%s': the refused message %s is too large for "
-                              "it; raise its max.message.bytes",
-                              in->relay->refused, incoming->id);
-            }
-        }
-        relay_pause(in->relay, is_confirmed ? 0 : RELAY_RETRY_MS);
-    } while (!is_confirmed && !relay_is_stopping(in->relay));
-    return is_confirmed;
+    return refused_write(in->relay, &in->producer, incoming->message, code, error);
 }
 
 static bool
 acknowledge_to_kafka(void *connection, const struct incoming *incoming)
 {
+    struct kafka_in *in = connection;
     const rd_kafka_message_t *message = incoming->message;
-    (void)connection;
-    /* This fails if another relay has got the partition. That relay repeats the message. */
-    (void)rd_kafka_offset_store(message->rkt, message->partition, message->offset);
+    group_find(&in->group, message->partition)->position->offset = message->offset + 1;
+    in->group.needs_commit = true;
+    return true;
+}
+
+static bool
+confirm_to_kafka(void *connection)
+{
+    struct kafka_in *in = connection;
+    bool has_acknowledged = in->group.needs_commit;
+    if (!group_commit(&in->group)) {
+        return false;
+    }
+    if (has_acknowledged) {
+        report_progress(in);
+    }
     return true;
 }
 
@@ -126,28 +279,25 @@ free_kafka_message(void *message)
     rd_kafka_message_destroy(message);
 }
 
-/* Commits the offsets and leaves the group, unless the broker does not answer in time. */
-static void
+static bool
 close_kafka_in(void *connection)
 {
     struct kafka_in *in = connection;
-    rd_kafka_t *handle = in->consumer->handle;
-    rd_kafka_queue_t *queue = rd_kafka_queue_new(handle);
-    rd_kafka_error_t *error = rd_kafka_consumer_close_queue(handle, queue);
-    int64_t until_us = clock_monotonic_us() + RELAY_DRAIN_MS * INT64_C(1000);
-    while (error == NULL && !rd_kafka_consumer_closed(handle) && clock_monotonic_us() < until_us) {
-        (void)rd_kafka_queue_poll_callback(queue, RELAY_TICK_MS);
-    }
-    rd_kafka_error_destroy(error);
-    rd_kafka_queue_destroy(queue);
-    kafka_close(in->consumer);
+    bool is_restored = in->group.state == GROUP_RESTORED;
+    group_close(&in->group);
     kafka_close(in->producer);
     mem_free(in);
+    return !is_restored;
 }
 
-const struct source kafka_source = {.open = open_kafka_in,
-                                    .receive = receive_from_kafka,
-                                    .refuse = refuse_to_kafka,
-                                    .acknowledge = acknowledge_to_kafka,
-                                    .free_message = free_kafka_message,
-                                    .close = close_kafka_in};
+const struct source kafka_source = {
+    .open = open_kafka_in,
+    .receive = receive_from_kafka,
+    .refuse = refuse_to_kafka,
+    .acknowledge = acknowledge_to_kafka,
+    .confirm = confirm_to_kafka,
+    .free_message = free_kafka_message,
+    .close = close_kafka_in,
+    .remedy_for_restore =
+        "stop all relays of the group, run this command once with --replay-from TIME, and start "
+        "them again; TIME must be before the oldest message that was not applied at the backup"};

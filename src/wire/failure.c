@@ -50,7 +50,7 @@ static const struct field place[] = {FIELD_OR_NONE(wire_failure, "order", FIELD_
                                      FIELD_OR_NONE(wire_failure, "effect", FIELD_TEXT, effect),
                                      OPTIONAL("index", FIELD_NATURAL_32, index, has_index)};
 
-/* The keys of each error, as docs/reference/errors.md lists them. Other errors have none. */
+/* The keys of each error, as errors.txt describes them. Other errors have none. */
 static const struct {
     enum qo_error error;
     struct fields fields;

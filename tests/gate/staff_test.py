@@ -243,7 +243,7 @@ class Staff(page.PageTest):
         self.ask("PUT", "/consumers/idle", {"machines": ["shop"], "enters": ["CLOSED"], "workers": ["till"],
                                             "match": {"customer": MARKUP}})
         self.company.ctl("consumer", "put", "hook", "--url", "http://127.0.0.1:9/hook")
-        for name in ("halted", "paused", "working", "blocked"):
+        for name in ("halted", "paused", "working", "blocked", "relayed"):
             self.ask("PUT", f"/consumers/{name}", {"max_failures": 1, "retry_ms": [], "lease_ms": 300000})
         self.create("awaited")
         self.ask("POST", "/consumers/halted/stop", {})
@@ -251,10 +251,17 @@ class Staff(page.PageTest):
         lease = self.ask("POST", "/consumers/paused/take", {})["lease"]
         self.ask("POST", "/consumers/paused/done", {"lease": lease, "pause_ms": 600000})
         self.fail_events("blocked")
+        relay = self.gate.connect()
+        self.addCleanup(relay.close)
+        relay.request("POST", "/consumers/relayed/take", json.dumps(
+            {"limit": 0, "wait_ms": 60000, "actor": "quorder-relay host:7: a queue is full"}),
+            {"Authorization": f"Bearer {self.company.administrator}"})
+        eventually(lambda: self.ask("GET", "/consumers/relayed")["waiting"])
         self.open("#shop?show=consumers")
         self.see("working", "#consumers")
         for name, texts in (("hook", ["no gateway that allows its URL"]), ("halted", ["It is stopped"]),
                             ("blocked", ["It is blocked", "dead letter"]), ("working", ["packer"]),
+                            ("relayed", ["The relay host:7 reports: a queue is full."]),
                             ("paused", ["The receiver asked for a pause until"]),
                             ("idle", ["It has no worker", "CLOSED", f"customer: {MARKUP}", "till"])):
             self.click("#consumers li button", name)

@@ -5,10 +5,13 @@ and ends with an error rather than leave a gap. Mistakes on the command line are
 Method: compare the files with the feed of a real cluster, while the relay and the leader are killed.
 """
 
+import contextlib
 import gzip
+import pathlib
 import re
 import shutil
 import signal
+import socket
 import subprocess
 
 import relay
@@ -143,6 +146,16 @@ class Files(Base):
             for path in ("cluster/monitoring/alerts.yml", "docs/reference/relay.md"))
         self.assertEqual((alerts - names, manual), (set(), names))
         self.archive("second", watched=True).fails(f"listen on 127.0.0.1:{running.port}: Address already")
+
+        files = pathlib.Path(f"/proc/{running.process.pid}/fd")
+        usual = len(list(files.iterdir()))
+        with contextlib.ExitStack() as idle:
+            for _ in range(100):
+                idle.enter_context(socket.create_connection(("127.0.0.1", running.port)))
+            eventually(lambda: len(list(files.iterdir())) >= usual + 60, what="accepted connections")
+            self.wait_for(self.create("h-2"))
+            self.assertLess(len(list(files.iterdir())), usual + 70)  # The limit is 64.
+        self.assertEqual(running.get("/livez")[0], 200)
 
         self.turn_access_on()
         eventually(lambda: running.metric("waiting", "cluster") == 1, what="a waiting relay")

@@ -49,7 +49,7 @@ RELEASED = {
 
 RENAMED = {"final": "isFinal", "retry_ms": "retries", "uptime_s": "uptimeSeconds"}
 EXCEPTIONS = {"protocol": "InvalidAnswer", "timeout": "TimedOut"}
-OMITTED = {"cursor"}  # The client reads all pages.
+OMITTED = {"cursor", "applied_seq"}  # These describe the call, not the record.
 AS_MAPS = {"hold", "kept", "member", "selected", "waiting", "warning"}  # Types that are lists of maps.
 
 # A Java type, and the expression that reads the key `%s` from the Fields `from`.

@@ -46,7 +46,8 @@ next_steps_print(const struct next_steps *steps, const char *directory, uint32_t
     }
     (void)printf("\nThe cluster has a new epoch: readers of the feed get `position_lost`.\n"
                  "Orders that were forgotten after the restored event have their personal data "
-                 "again.\n");
+                 "again.\nMessages that `quorder-relay in` applied after it must be replayed or "
+                 "sent again.\n");
     if (steps->consumers.size > 0) {
         (void)printf("All consumers and webhooks are stopped, so that a copy of a cluster sends "
                      "nothing twice. Once the old cluster is off, run\n%.*s",

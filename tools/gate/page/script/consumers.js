@@ -15,12 +15,16 @@ const workingLeases = (one) => one.leases.filter(({ until }) => until / 1000 > D
 /* Below level 6, workers that wait for events are not listed. So a worker is known to be missing only if events wait. */
 const lacksWorker = (one) => !one.waiting?.length && workingLeases(one).length === 0 && (hasLevel6(one) || one.lag > 0);
 
+/* A relay that waits for its broker has the actor "quorder-relay HOST:PID: PROBLEM". */
+const relayProblems = (one) => (one.waiting ?? []).map((actor) => /^quorder-relay (.*?): (.*)$/.exec(actor)).filter(Boolean);
+
 function explainWaiting(one) {
   if (one.stopped !== null) return STOPS.get(one.stopped) || 'It is stopped: `consumer start` continues it.';
   return [
     one.paused_until ? `The receiver asked for a pause until ${new Date(one.paused_until / 1000).toLocaleString()}: \`consumer start\` ends it earlier.`
       : lacksWorker(one) && (one.url === null ? 'It has no worker: start one, such as `consumer run`.'
         : 'It has no gateway that allows its URL: run quorder-gate with --webhook-key, --webhook-allow and the right `operate`.'),
+    ...relayProblems(one).map(([, relay, problem]) => `The relay ${relay} reports: ${problem}.`),
     one.blocked && 'It is blocked after too many failures, until an event succeeds.',
     one.dead > 0 && !one.skip_dead && 'Orders with a dead letter wait for `consumer retry` or `consumer skip`.',
   ].filter(Boolean).join(' ');
@@ -35,7 +39,8 @@ function describeConsumer(one) {
   if (one.stopped !== null) return ['bad', `stopped: ${one.stopped}`];
   if (one.blocked) return ['bad', 'blocked by failures'];
   const lag = one.lag > 0 && `${one.lag >= 10000 ? 'over ' : ''}${count(one.lag, 'event')} behind`;
-  const reason = one.paused_until ? 'paused' : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
+  const reason = one.paused_until ? 'paused' : relayProblems(one).length > 0 ? 'waits for its broker'
+    : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
   return [reason ? 'warn' : 'soft', [reason, lag].filter(Boolean).join(', ') || 'up to date'];
 }
 

@@ -3,7 +3,6 @@
 package io.quorder;
 
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The result of {@code order.count}.
@@ -11,33 +10,9 @@ import java.util.Objects;
  * @param states The numbers of orders. States without orders are omitted.
  * @param total Their sum.
  * @param complete False if the true numbers may be higher, which happens only with {@code match}.
- * @param appliedSeq The last event that the read could see.
  */
-public record Counts(Map<String, Long> states, long total, boolean complete, long appliedSeq) {
-  /** Creates a record without {@code appliedSeq} and later components. */
-  public Counts(Map<String, Long> states, long total, boolean complete) {
-    this(states, total, complete, 0);
-  }
-
+public record Counts(Map<String, Long> states, long total, boolean complete) {
   static Counts of(Fields from) {
-    return new Counts(
-        from.mapOf("states"),
-        from.integer("total"),
-        from.bool("complete"),
-        from.integer("applied_seq"));
-  }
-
-  /** Ignores {@code appliedSeq} and later components. */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Counts that
-        && Objects.equals(states, that.states)
-        && Objects.equals(total, that.total)
-        && Objects.equals(complete, that.complete);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(states, total, complete);
+    return new Counts(from.mapOf("states"), from.integer("total"), from.bool("complete"));
   }
 }

@@ -5,7 +5,6 @@ package io.quorder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * An order, in its present state or an earlier one.
@@ -23,8 +22,6 @@ import java.util.Objects;
  * @param isFinal True if the order has ended.
  * @param allowed The events that its state accepts, sorted.
  * @param deadline The timeout of its state.
- * @param appliedSeq Only from {@code order.get}: the last event that the read could see. If it is
- *     missing: 0.
  */
 public record Order(
     String id,
@@ -39,40 +36,7 @@ public record Order(
     long seq,
     boolean isFinal,
     List<String> allowed,
-    Deadline deadline,
-    long appliedSeq) {
-  /** Creates a record without {@code appliedSeq} and later components. */
-  public Order(
-      String id,
-      String machine,
-      long machineVersion,
-      String state,
-      long version,
-      Map<String, Object> attributes,
-      Instant createdAt,
-      Instant updatedAt,
-      Instant enteredAt,
-      long seq,
-      boolean isFinal,
-      List<String> allowed,
-      Deadline deadline) {
-    this(
-        id,
-        machine,
-        machineVersion,
-        state,
-        version,
-        attributes,
-        createdAt,
-        updatedAt,
-        enteredAt,
-        seq,
-        isFinal,
-        allowed,
-        deadline,
-        0);
-  }
-
+    Deadline deadline) {
   static Order of(Fields from) {
     return new Order(
         from.string("id"),
@@ -87,44 +51,6 @@ public record Order(
         from.integer("seq"),
         from.bool("final"),
         from.strings("allowed"),
-        from.object("deadline", Deadline::of),
-        from.integer("applied_seq"));
-  }
-
-  /** Ignores {@code appliedSeq} and later components. */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof Order that
-        && Objects.equals(id, that.id)
-        && Objects.equals(machine, that.machine)
-        && Objects.equals(machineVersion, that.machineVersion)
-        && Objects.equals(state, that.state)
-        && Objects.equals(version, that.version)
-        && Objects.equals(attributes, that.attributes)
-        && Objects.equals(createdAt, that.createdAt)
-        && Objects.equals(updatedAt, that.updatedAt)
-        && Objects.equals(enteredAt, that.enteredAt)
-        && Objects.equals(seq, that.seq)
-        && Objects.equals(isFinal, that.isFinal)
-        && Objects.equals(allowed, that.allowed)
-        && Objects.equals(deadline, that.deadline);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(
-        id,
-        machine,
-        machineVersion,
-        state,
-        version,
-        attributes,
-        createdAt,
-        updatedAt,
-        enteredAt,
-        seq,
-        isFinal,
-        allowed,
-        deadline);
+        from.object("deadline", Deadline::of));
   }
 }

@@ -112,9 +112,8 @@ class ClientTest {
     assertTrue(client.status().digest().index() > 0);
     client.create("p", "parcel");
     Order earlier = client.get("p");
-    long seq = client.create("q", "parcel").seq();
+    client.create("q", "parcel");
     Order later = client.get("p");
-    assertEquals(seq, later.appliedSeq());
     assertEquals(Set.of(earlier), Set.of(later));
     assertEquals(earlier.hashCode(), later.hashCode());
     assertEquals(new Counts(Map.of("NEW", 2L), 2, true), client.count("parcel"));

@@ -64,7 +64,7 @@ if(TARGET quorder-relay)
         COMPONENT relay_service EXCLUDE_FROM_ALL)
     install(DIRECTORY DESTINATION /etc/quorder/relay COMPONENT relay_service EXCLUDE_FROM_ALL)
     if(HELP2MAN)
-        install_manual_page(quorder-relay tools/relay 8 "connect Quorder to brokers and files" relay_service)
+        install_manual_page(quorder-relay tools/relay 8 "connect Quorder to brokers, PostgreSQL and files" relay_service)
     endif()
 endif()
 
@@ -135,9 +135,9 @@ set(CPACK_DEBIAN_RELAYS_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_RELAYS_PACKAGE_CONTROL_EXTRA
     "${CMAKE_CURRENT_SOURCE_DIR}/relay/postinst;${CMAKE_CURRENT_SOURCE_DIR}/relay/prerm")
 set(CPACK_DEBIAN_RELAYS_DESCRIPTION
-"relay between Quorder and Kafka, RabbitMQ or files
-Copies the events of a Quorder cluster to a broker or into files, and applies
-the messages of a broker to its orders.")
+"relay between Quorder and Kafka, RabbitMQ, PostgreSQL or files
+Copies the events of a Quorder cluster to a broker, into PostgreSQL or into
+files, and applies the messages of a broker to its orders.")
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libquorder${QUORDER_SOVERSION})
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)

@@ -258,6 +258,7 @@ class Debian(unittest.TestCase):
                     f"quorder-relay -e {ADDRESS} out copy --to dir:/tmp/copy --file-seconds 1 & "
                     "until ls /tmp/copy/*/*.jsonl.gz; do kill -0 $! || exit 1; sleep 0.1; done; "
                     "kill $!; wait $!")
+        self.assertIn("libpq5", self.inside("dpkg-query", "--status", "quorder-relay"))
 
     def check_page(self, client, language, program, output):
         """Runs the first program of a client's README twice. It must print the same output both times."""

@@ -1,1 +1,10 @@
-target_sources(quorder-relay PRIVATE absent.c)
+# Without libpq, the relay omits only this destination.
+pkg_check_modules(LIBPQ QUIET IMPORTED_TARGET GLOBAL libpq>=12)
+if(NOT LIBPQ_FOUND)
+    message(STATUS "Omitting postgres:// from quorder-relay: `cluster/packages relay` installs libpq")
+    target_sources(quorder-relay PRIVATE absent.c)
+    return()
+endif()
+target_sources(quorder-relay PRIVATE
+    catalog.c cluster.c columns.c database.c events.c first_copy.c orders.c postgres.c schema.c views.c)
+target_link_libraries(quorder-relay PRIVATE PkgConfig::LIBPQ)

@@ -1,0 +1,150 @@
+/* Calls to the cluster, and the hold. See copy.h. Thread: the worker. */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/clock.h"
+#include "postgres/copy.h"
+#include "tools/options.h"
+#include "tools/results.h"
+
+/* Returns NULL if the relay is stopping, or if the cluster has been replaced. */
+static struct qo_result *
+call_until_final(struct copy *copy, const struct qo_request *request)
+{
+    do {
+        struct qo_result *result = qo_call(copy->relay->client, request);
+        if (qo_result_code(result) == QO_CODE_WRONG_CLUSTER) {
+            relay_log("%s If the cluster was restored with a new id, start the relay again with "
+                      "--start-over",
+                      qo_result_failure(result)->message);
+            qo_result_free(result);
+            copy->status = EXIT_ERROR;
+            return NULL;
+        }
+        result = relay_keep_final(result);
+        if (result != NULL) {
+            relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
+            return result;
+        }
+        relay_pause(copy->relay, RELAY_RETRY_MS);
+    } while (!relay_is_stopping(copy->relay));
+    return NULL;
+}
+
+struct qo_result *
+cluster_call(struct copy *copy, const char *action, const struct qo_request *request)
+{
+    struct qo_result *result = call_until_final(copy, request);
+    if (result == NULL || qo_result_code(result) == QO_CODE_OK) {
+        return result;
+    }
+    if (qo_result_code(result) == QO_CODE_POSITION_LOST) {
+        copy->is_lost = true;
+    } else {
+        copy->status = relay_fail(copy->relay, action, result);
+    }
+    qo_result_free(result);
+    return NULL;
+}
+
+struct qo_result *
+cluster_read(struct copy *copy, const struct qo_request *request)
+{
+    struct qo_result *page = cluster_call(copy, "read the data for", request);
+    if (page != NULL && !catalog_update(copy)) {
+        qo_result_free(page);
+        return NULL;
+    }
+    return page;
+}
+
+bool
+cluster_identify(struct copy *copy, uint64_t *high_seq_out)
+{
+    const struct qo_request hello = {.method = QO_METHOD_HELLO};
+    const struct qo_request read = {.method = QO_METHOD_FEED_READ, .from_seq = QO_SEQ_NEXT};
+    struct qo_result *result = cluster_call(copy, "identify the cluster for", &hello);
+    if (result == NULL) {
+        return false;
+    }
+    (void)snprintf(copy->cluster_id, sizeof copy->cluster_id, "%s",
+                   qo_result_hello(result)->cluster_id);
+    qo_result_free(result);
+    result = cluster_call(copy, "read the feed for", &read);
+    if (result == NULL) {
+        return false;
+    }
+    if (copy->epoch != qo_result_page(result)->epoch) {
+        /* After a restore, the definitions and the hold are those of the backup. */
+        catalog_clear(&copy->catalog);
+        copy->holds_everything = false;
+        copy->held_us = 0;
+    }
+    copy->epoch = qo_result_page(result)->epoch;
+    *high_seq_out = qo_result_page(result)->high_seq;
+    qo_result_free(result);
+    return true;
+}
+
+/* -- The hold -------------------------------------------------------------------------------- */
+
+/* The relay's hold covers all machines, so a hold for one machine has another purpose. */
+static bool
+check_hold_name(struct copy *copy)
+{
+    struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
+    struct qo_result *status = cluster_call(copy, "read the hold", request);
+    qo_request_free(request);
+    if (status == NULL) {
+        return false;
+    }
+    json_t *holds = json_of_key(status, "holds");
+    for (size_t i = 0; i < json_array_size(holds); i++) {
+        json_t *hold = json_array_get(holds, i);
+        const char *name = json_string_value(json_object_get(hold, "name"));
+        if (name != NULL && strcmp(name, copy->relay->name) == 0 &&
+            json_is_string(json_object_get(hold, "machine"))) {
+            relay_log("the hold '%s' exists, and covers only one machine; use another name", name);
+            copy->status = EXIT_ERROR;
+        }
+    }
+    json_decref(holds);
+    qo_result_free(status);
+    return copy->status == EXIT_OK;
+}
+
+static bool
+put_hold(struct copy *copy, bool holds_everything)
+{
+    if (copy->held_us == 0 && !check_hold_name(copy)) {
+        return false;
+    }
+    struct qo_request *request = qo_request_new("keep.hold", QO_EFFECT_WRITE);
+    (void)qo_request_set_text(request, "name", copy->relay->name);
+    if (!holds_everything) {
+        (void)qo_request_set_integer(request, "seq", (int64_t)copy->position_seq);
+    }
+    struct qo_result *result = cluster_call(copy, "set the hold", request);
+    qo_request_free(request);
+    if (result == NULL) {
+        return false;
+    }
+    copy->holds_everything = holds_everything;
+    copy->held_seq = (uint64_t)integer_of_key(result, "seq");
+    copy->held_us = holds_everything ? 0 : clock_monotonic_us();
+    qo_result_free(result);
+    return true;
+}
+
+bool
+cluster_hold_everything(struct copy *copy)
+{
+    /* Each call leaves an audit record, and a session may fail every second. */
+    return copy->holds_everything || put_hold(copy, true);
+}
+
+bool
+cluster_move_hold(struct copy *copy)
+{
+    return put_hold(copy, false);
+}

@@ -1,0 +1,160 @@
+/*
+ * Keeps a view for each machine. See copy.h. Thread: the worker.
+ *
+ * CREATE OR REPLACE VIEW keeps grants and dependent views, but can only add columns at the end. The
+ * existing columns come from PostgreSQL and not from the definitions, because a restored cluster
+ * may have lost versions.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/clock.h"
+#include "machine/types.h"
+#include "postgres/copy.h"
+#include "tools/json.h"
+#include "tools/text.h"
+
+static const char *const order_columns[] = {
+    "id",      "machine",    "machine_version", "state",      "final",
+    "version", "created_at", "entered_at",      "updated_at", "attributes"};
+enum { ORDER_COLUMNS = sizeof order_columns / sizeof order_columns[0] };
+
+/* `name` is that of format_type(). schema.c has the functions. */
+static const struct column_type {
+    const char *name, *function;
+} types[] = {
+    [MACHINE_STRING] = {"text", "@.as_text"},
+    [MACHINE_INTEGER] = {"bigint", "@.as_bigint"},
+    [MACHINE_NUMBER] = {"double precision", "@.as_double"},
+    [MACHINE_BOOLEAN] = {"boolean", "@.as_boolean"},
+    [MACHINE_TIMESTAMP] = {"timestamp with time zone", "@.as_timestamptz"},
+    [MACHINE_ENUM] = {"text", "@.as_text"},
+    [MACHINE_LIST] = {"jsonb", ""},
+};
+
+/* Also returns the options of the view, such as security_invoker, which replacing would reset. */
+static const char existing_columns[] =
+    "SELECT attname, format_type(atttypid, NULL), array_to_string(reloptions, ',')"
+    " FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid"
+    " WHERE pg_class.oid = to_regclass('@.' || quote_ident($1)) AND attnum > 0 ORDER BY attnum";
+
+static void
+name_column(const char *attribute, char out[IDENTIFIER_MAX + 1])
+{
+    const char *suffix = "";
+    for (size_t i = 0; i < ORDER_COLUMNS; i++) {
+        suffix = strcmp(attribute, order_columns[i]) == 0 ? "$" : suffix;
+    }
+    database_identifier(attribute, suffix, out);
+}
+
+static const struct column_type *
+find_type(const char *name)
+{
+    size_t type = MACHINE_STRING;
+    while (type < MACHINE_LIST && strcmp(types[type].name, name) != 0) {
+        type++;
+    }
+    return &types[type];
+}
+
+/* `attribute` is NULL if no version declares it any more. */
+static void
+append_column(struct buf *sql, const char *name, const struct column_type *type,
+              const char *attribute)
+{
+    text_format(sql, ", %s(attributes -> '%s') AS \"", type->function,
+                attribute != NULL ? attribute : "");
+    for (; *name != '\0'; name++) { /* A user may have renamed the column. */
+        buf_append(sql, *name == '"' ? "\"\"" : name, *name == '"' ? 2 : 1);
+    }
+    buf_put_u8(sql, '"');
+}
+
+/* Appends the existing columns, then the new ones. Returns the number of all of them. */
+static int
+append_columns(struct buf *sql, const struct copied_machine *machine, const PGresult *existing)
+{
+    char column[IDENTIFIER_MAX + 1];
+    const char *key = NULL;
+    json_t *value = NULL, *missing = json_object(); /* The attribute of each column. */
+    json_object_foreach(machine->types, key, value)
+    {
+        name_column(key, column);
+        json_set(missing, column, json_text(key));
+    }
+    int count = 0;
+    for (; count < ORDER_COLUMNS; count++) {
+        text_format(sql, "%s%s", count > 0 ? ", " : "", order_columns[count]);
+    }
+    for (; count < PQntuples(existing); count++) {
+        const char *name = PQgetvalue(existing, count, 0);
+        append_column(sql, name, find_type(PQgetvalue(existing, count, 1)),
+                      json_string_value(json_object_get(missing, name)));
+        (void)json_object_del(missing, name);
+    }
+    json_object_foreach(missing, key, value)
+    {
+        const char *attribute = json_string_value(value);
+        json_int_t type = json_integer_value(json_object_get(machine->types, attribute));
+        if (count == COPY_COLUMNS_MAX) {
+            relay_log(
+                "warning: the view of the machine '%s' is full; `%s` and later attributes are "
+                "only in the column `attributes`",
+                machine->name, attribute);
+            break;
+        }
+        append_column(sql, key, &types[type < MACHINE_LIST ? type : MACHINE_LIST], attribute);
+        count++;
+    }
+    json_decref(missing);
+    return count;
+}
+
+static bool
+update_view(struct copy *copy, struct copied_machine *machine)
+{
+    char name[IDENTIFIER_MAX + 1], error[RELAY_LOG_SIZE] = "";
+    database_identifier(machine->name, "_view", name);
+    PGresult *existing =
+        database_query(&copy->database, existing_columns, (const char *[]){name, NULL});
+    if (existing == NULL) {
+        return false;
+    }
+    struct buf sql = {0};
+    /* While the relay waits for a query to end, the copy and all new queries wait too. */
+    text_format(&sql, "SET LOCAL lock_timeout = '100ms'; CREATE OR REPLACE VIEW @.\"%s\"", name);
+    if (PQntuples(existing) > 0 && !PQgetisnull(existing, 0, 2)) {
+        text_format(&sql, " WITH (%s)", PQgetvalue(existing, 0, 2));
+    }
+    text_format(&sql, " AS SELECT ");
+    bool has_changed = append_columns(&sql, machine, existing) > PQntuples(existing);
+    text_format(&sql, " FROM @.orders WHERE machine = '%s'%c", machine->name, '\0');
+    bool is_usable =
+        !has_changed || database_attempt(&copy->database, (const char *)sql.data, error);
+    if (error[0] != '\0' && !machine->is_view_reported) {
+        relay_log("cannot update the view '%s' yet, but the copy continues: %s", name, error);
+    }
+    machine->has_view = error[0] == '\0';
+    machine->is_view_reported = !machine->has_view;
+    buf_free(&sql);
+    PQclear(existing);
+    return is_usable;
+}
+
+bool
+views_update(struct copy *copy)
+{
+    bool may_repeat = clock_monotonic_us() >= copy->views_due_us;
+    for (size_t i = 0; i < copy->catalog.count; i++) {
+        struct copied_machine *machine = &copy->catalog.machines[i];
+        if (machine->has_view || (machine->is_view_reported && !may_repeat)) {
+            continue;
+        }
+        if (!update_view(copy, machine)) {
+            return false;
+        }
+        copy->views_due_us = clock_monotonic_us() + (COPY_VIEWS_MS * INT64_C(1000));
+    }
+    return true;
+}

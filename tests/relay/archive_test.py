@@ -145,7 +145,6 @@ class Files(Base):
             set(re.findall(r"quorder_relay_\w+", (relay.ROOT / path).read_text()))
             for path in ("cluster/monitoring/alerts.yml", "docs/reference/relay.md"))
         self.assertEqual((alerts - names, manual), (set(), names))
-        self.archive("second", watched=True).fails(f"listen on 127.0.0.1:{running.port}: Address already")
 
         files = pathlib.Path(f"/proc/{running.process.pid}/fd")
         usual = len(list(files.iterdir()))
@@ -156,6 +155,7 @@ class Files(Base):
             self.wait_for(self.create("h-2"))
             self.assertLess(len(list(files.iterdir())), usual + 70)  # The limit is 64.
         self.assertEqual(running.get("/livez")[0], 200)
+        self.archive("second", watched=True).fails(f"listen on 127.0.0.1:{running.port}: Address already")
 
         self.turn_access_on()
         eventually(lambda: running.metric("waiting", "cluster") == 1, what="a waiting relay")

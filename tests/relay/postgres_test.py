@@ -152,9 +152,17 @@ class Base(relay.Test):
                 WHERE attrelid = '@."{table}"'::regclass AND attnum > 0 ORDER BY attnum""")]
 
     def trigger(self, when, body):
-        self.sql(f"""CREATE FUNCTION @.test() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+        name = f"test{next(self.numbers)}"
+        self.sql(f"""CREATE FUNCTION @.{name}() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
                      SET lock_timeout = 0 AS $$BEGIN {body}; RETURN NULL; END$$;
-                     CREATE TRIGGER test {when} EXECUTE FUNCTION @.test()""")
+                     CREATE TRIGGER {name} {when} EXECUTE FUNCTION @.{name}()""")
+
+    def record_positions(self):
+        """Returns a function that lists the seq of each later commit."""
+        self.sql("CREATE TABLE @.commits (seq bigint)")
+        self.trigger("AFTER INSERT OR UPDATE ON @.position FOR EACH ROW",
+                     "INSERT INTO @.commits VALUES (NEW.seq)")
+        return lambda: {row["seq"] for row in self.rows("TABLE @.commits")}
 
     def blocked_orders(self):
         """Lets each insert into `orders` wait, without the relay's timeout."""
@@ -249,8 +257,7 @@ class Tables(Base):
         running = self.copy()
         self.caught_up()
         running.stop()
-        self.sql("CREATE TABLE @.commits (seq bigint)")
-        self.trigger("AFTER UPDATE ON @.position FOR EACH ROW", "INSERT INTO @.commits VALUES (NEW.seq)")
+        positions = self.record_positions()
         ends = set()
         for first in range(0, 1530, 510):  # Steps of 510 and 1,020 events, in pages of 1,000.
             ids = [f"d-{n}" for n in range(first, first + 510)]
@@ -262,9 +269,8 @@ class Tables(Base):
         ends.update(event["seq"] for event in self.feed() if event["event"] == "print")
         running.start()
         self.check_equal()
-        commits = {row["seq"] for row in self.rows("SELECT seq FROM @.commits")}
-        self.assertGreater(len(commits), 1)
-        self.assertLessEqual(commits, ends)
+        self.assertGreater(len(positions()), 1)
+        self.assertLessEqual(positions(), ends)
 
 
 class Views(Base):
@@ -517,7 +523,7 @@ class Outages(Base):
         self.copy(token_file=token).says("the first copy is complete")
 
 
-class Erasure(Base):
+class FirstCopy(Base):
     def test_changes_during_the_first_copy(self):
         for first in 0, 1010:
             self.batch([{"op": "create", "id": f"k-{n}", "machine": "sale", "actor": f"<{n}>",
@@ -525,10 +531,13 @@ class Erasure(Base):
         self.send("k-1", "pay")
         self.send("k-2", "edit", attributes={"note": "old"})
         running = self.empty_tables()
+        positions = self.record_positions()
         with self.blocked_orders():
             running.start()
             self.wait_until_blocked()
             # The events and the first page of orders have been read, but not the third page.
+            for _ in range(6):  # More than one transaction, after which the lists are still ahead.
+                self.batch([{"op": "transition", "id": "k-2017", "event": "edit"}] * 1000)
             for order in "k-0", "k-2019":
                 self.send(order, "edit", attributes={"note": "new"})
                 self.send(order, "pay", attributes={"note": None})
@@ -536,11 +545,14 @@ class Erasure(Base):
             self.send("k-2", "edit", attributes={"note": None})
             self.send("k-2018", "edit", attributes={"note": "new"})
             self.sale("k-new", "pay", "send")
-            self.assertIsNone(server.position(self.name))
+            listed_seq = self.last_seq()
             self.assertIn("<0>", server.dump(self.name))
         self.check_equal()
         self.assertNotRegex(server.dump(self.name), "<0>|<2019>")
+        self.assertEqual(positions(), {listed_seq})
 
+
+class Erasure(Base):
     def test_erased_rows_equal_the_cluster(self):
         self.copy()
         self.call("machine.put", source=simple("late", a="string", b="string, personal: true").replace(

@@ -1,6 +1,7 @@
 /* See keeping.h. Thread: loop; search_store() runs on a background thread. */
 #include "keeping.h"
 
+#include "apply/forget_due.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/limits.h"
@@ -169,6 +170,19 @@ search_lowering(struct keeping *keeping, struct store_view *view, uint16_t machi
     return true;
 }
 
+/* Returns the seq from which on orders may be due for the machine's period `forget`. They must get
+ * their `@forget` before they are removed, or copies of the feed would keep their personal data.
+ * Both become due at once if a hold has delayed them. */
+static uint64_t
+end_of_forgotten(const struct keeping *keeping, struct store_view *view, uint16_t machine)
+{
+    struct keep next;
+    struct forget_search due = {
+        .now = keeping->until, .looks = QO_REPAIR_LOOK_MAX, .commands = &next, .room = 1};
+    forget_find_due(view, machine, &due);
+    return due.count == 0 ? UINT64_MAX : next.from != 0 ? next.from : next.seq;
+}
+
 /* Returns whether data of the machine is too old and no hold keeps it. If so, fills keeping->keep,
  * the command that removes it. */
 static bool
@@ -184,6 +198,10 @@ search_removal(struct keeping *keeping, struct store_view *view, uint16_t machin
     uint64_t limit = keep_limit(store_view_keep(view), machine);
     int64_t time = keeping->until - period, oldest;
     uint64_t expired = keep_find_time(view, start, time + 1, &oldest);
+    if (limit > start && expired > start) {
+        uint64_t forgotten = end_of_forgotten(keeping, view, machine);
+        limit = forgotten < limit ? forgotten : limit;
+    }
     uint64_t end = limit < expired ? limit : expired;
     end = end <= start ? 0 : end_of_expired(keeping, view, machine, start, end);
     if (expired > start && (end != 0 || limit < expired)) {

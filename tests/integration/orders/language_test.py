@@ -211,6 +211,25 @@ class Language(quorder.Test):
         self.advance(1)
         self.assertEqual(self.find(phone="1"), [])
 
+    def test_removal_does_not_overtake_forgetting_after_a_hold(self):
+        ids = [f"{self.name}{n}" for n in range(3000)]
+        self.call("keep.hold", name="copy", machine=self.name)
+        for first in range(0, len(ids), 500):
+            self.call("order.batch", atomic=False, operations=[
+                {"op": "create", "id": one, "machine": self.name, "attributes": {"phone": "1"}}
+                for one in ids[first:first + 500]])
+        self.advance(900 * DAY)
+        seq = self.call("feed.read")["next_seq"]
+        self.call("keep.release", name="copy")
+        for _ in range(2):  # The second round of retention finds the forgotten orders.
+            self.advance(SECOND)
+        self.assertEqual(self.call("order.count", machine=self.name)["total"], 0)
+        forgotten = []
+        while (page := self.call("feed.read", from_seq=seq, limit=1000, machines=[self.name]))["events"]:
+            forgotten += [event["id"] for event in page["events"] if event["event"] == "@forget"]
+            seq = page["next_seq"]
+        self.assertEqual(sorted(forgotten), sorted(ids))
+
     def test_many_orders_and_long_histories_are_forgotten(self):
         self.call("order.batch", atomic=False, operations=[
             {"op": "create", "id": f"{self.name}{n}", "machine": self.name, "attributes": {"phone": "1"}}

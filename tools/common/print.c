@@ -1,6 +1,7 @@
 /* See tools/print.h. Thread: any. */
 #include "tools/print.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,10 +56,10 @@ static void
 print_real(struct buf *out, double value)
 {
     char text[2 * DIGITS_MAX];
-    (void)snprintf(text, sizeof text, "%.15g", value);
-    if (strtod(text, NULL) != value) {
-        (void)snprintf(text, sizeof text, "%.17g", value);
-    }
+    int digits = DBL_DIG;
+    do {
+        (void)snprintf(text, sizeof text, "%.*g", digits++, value);
+    } while (digits <= DBL_DECIMAL_DIG && strtod(text, NULL) != value);
     size_t size = strcspn(text, "e");
     buf_append(out, text, size);
     if (text[size] == 'e') {
@@ -84,7 +85,7 @@ print_character(struct printer *printer, struct bytes text, size_t *at)
     } else if (character == UINT32_MAX) {
         printer->is_exact = false;
         print_raw(printer->out, "\\ufffd");
-    } else if (is_hidden) {
+    } else if (is_hidden && (character < 0x80 || !printer->options.escapes_only_ascii)) {
         text_put_json_escape(printer->out, character);
     } else {
         buf_append(printer->out, text.data + begin, *at - begin);

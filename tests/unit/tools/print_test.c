@@ -43,8 +43,10 @@ values_are_written_as_by_jansson(void **state)
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         assert_printed(values[i], (struct print_options){0}, NULL);
     }
-    assert_printed("[19.99, 0.30000000000000004]", (struct print_options){0},
-                   "[19.99,0.30000000000000004]");
+    assert_printed("[19.99, 0.7999999999999999, 0.30000000000000004]", (struct print_options){0},
+                   "[19.99,0.7999999999999999,0.30000000000000004]");
+    assert_printed("\"\\u0001\\u0085\"", (struct print_options){.escapes_only_ascii = true},
+                   "\"\\u0001\xc2\x85\"");
 }
 
 #define ISO "\"1970-01-01T00:00:01.000000Z\""

@@ -1,14 +1,10 @@
 /* See columns.h. Thread: any. */
 #include "postgres/columns.h"
 
-#include <float.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include "common/assert.h"
-#include "common/limits.h"
-#include "wire/reader.h"
+#include "tools/print.h"
 
 /* -- Arrays ---------------------------------------------------------------------------------- */
 
@@ -122,85 +118,11 @@ columns_free(struct columns *columns)
 
 /* Nodes accept no value that jsonb rejects: no NUL, invalid UTF-8, NaN or infinity. */
 
-enum { SCALAR_SIZE = 32 };
-
-static void
-append_string(struct buf *out, struct bytes text)
-{
-    buf_put_u8(out, '"');
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.data[i];
-        if (byte < ' ' || byte == '"' || byte == '\\') {
-            char escape[SCALAR_SIZE];
-            buf_append(out, escape, (size_t)snprintf(escape, sizeof escape, "\\u%04x", byte));
-        } else {
-            buf_put_u8(out, byte);
-        }
-    }
-    buf_put_u8(out, '"');
-}
-
-/* Uses the fewest digits that give the same number, so that 19.99 equals 19.99 in SQL. */
-static void
-format_number(char text[SCALAR_SIZE], double number)
-{
-    for (int digits = DBL_DIG; digits <= DBL_DECIMAL_DIG; digits++) {
-        (void)snprintf(text, SCALAR_SIZE, "%.*g", digits, number);
-        if (strtod(text, NULL) == number) {
-            break;
-        }
-    }
-    if (strpbrk(text, ".e") == NULL) {
-        memcpy(text + strlen(text), ".0", sizeof ".0");
-    }
-}
-
-static void
-append_scalar(struct buf *out, const struct wire_token *token)
-{
-    char text[SCALAR_SIZE] = "null";
-    if (token->kind == WIRE_STR) {
-        append_string(out, token->bytes);
-        return;
-    }
-    if (token->kind == WIRE_INTEGER) {
-        (void)snprintf(text, sizeof text, "%" PRId64, token->integer);
-    } else if (token->kind == WIRE_FLOAT) {
-        format_number(text, token->number);
-    } else if (token->kind == WIRE_BOOLEAN) {
-        (void)snprintf(text, sizeof text, "%s", token->boolean ? "true" : "false");
-    }
-    buf_append(out, text, strlen(text));
-}
-
 void
 jsonb_append_value(struct buf *out, const struct qo_value *value)
 {
-    /* The open lists and maps. Keys and values count as separate items. */
-    struct level {
-        bool is_map;
-        uint64_t items, done;
-    } levels[QO_NESTING_MAX + 1];
-    struct wire_reader reader = wire_reader_of(bytes_make(value->raw, value->raw_size));
-    struct wire_token token;
-    size_t depth = 0;
-    while (wire_next(&reader, &token)) {
-        if (depth > 0 && levels[depth - 1].done++ > 0) {
-            buf_put_u8(out,
-                       levels[depth - 1].is_map && levels[depth - 1].done % 2 == 0 ? ':' : ',');
-        }
-        if (token.kind == WIRE_MAP || token.kind == WIRE_ARRAY) {
-            bool is_map = token.kind == WIRE_MAP;
-            QO_ASSERT(depth <= QO_NESTING_MAX);
-            levels[depth++] = (struct level){is_map, (uint64_t)token.count * (is_map ? 2 : 1), 0};
-            buf_put_u8(out, is_map ? '{' : '[');
-        } else {
-            append_scalar(out, &token);
-        }
-        while (depth > 0 && levels[depth - 1].done == levels[depth - 1].items) {
-            buf_put_u8(out, levels[--depth].is_map ? '}' : ']');
-        }
-    }
+    (void)print_messagepack(out, bytes_make(value->raw, value->raw_size),
+                            (struct print_options){.escapes_only_ascii = true});
 }
 
 void
@@ -209,7 +131,8 @@ jsonb_append_member(struct buf *out, const struct qo_attribute *attribute)
     if (out->data[out->size - 1] != '{') {
         buf_put_u8(out, ',');
     }
-    append_string(out, bytes_text(attribute->name));
-    buf_put_u8(out, ':');
+    buf_put_u8(out, '"'); /* A name has no character that needs an escape. */
+    buf_append(out, attribute->name, strlen(attribute->name));
+    buf_append(out, "\":", 2);
     jsonb_append_value(out, &attribute->value);
 }

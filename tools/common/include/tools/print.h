@@ -3,7 +3,7 @@
  * a new key of the protocol appears in each of them.
  *
  * The JSON is compact, and has the keys in the node's sequence. A real always has a point or an
- * exponent, and 15 significant digits unless it needs 17. Control characters and invisible
+ * exponent, and no more digits than it needs. Control characters and invisible
  * characters (text.h) are escaped.
  *
  * Thread: any.
@@ -38,6 +38,7 @@ struct print_options {
      * buffer receives the offset of each in `out`, as a uint32_t. */
     struct buf *offsets;
     const char *omitted; /* A key of the outermost map that is not written. May be NULL. */
+    bool escapes_only_ascii; /* Other characters stay UTF-8, even if they are invisible. */
 };
 
 /* Appends one object. Returns false if it is malformed, is nested too deeply, or has a value that

@@ -22,14 +22,13 @@ const { copyOperations } = require('./values.js');
  */
 
 const OPERATIONS = new Set(['create', 'transition']);
-const NO_LIST = 'the operation that the handler has returned is ignored; return it in an array.';
 
 /** A handler can throw any value, even one that String() rejects. @param {unknown} error */
 function textOf(error) {
   try {
     return String(error);
   } catch {
-    return 'a value that has no text';
+    return 'a value that cannot be converted to a string';
   }
 }
 
@@ -217,7 +216,7 @@ class Worker {
       try {
         const result = /** @type {any} */ (await this.#handler(event));
         if (Array.isArray(result)) step.operations = copyOperations(result);
-        else if (OPERATIONS.has(result?.op)) this.#log(`${this.#name}: ${NO_LIST}`, 'warn');
+        else if (OPERATIONS.has(result?.op)) step.operations = copyOperations([result]);
       } catch (error) {
         if (this.#isShutdown(error)) return; // The event has no result, so it is delivered again.
         this.#log(`${this.#name}: event ${event.seq} of order ${event.id} failed: ${textOf(error)}`, 'warn');

@@ -263,19 +263,20 @@ test('a worker that starts during an outage waits, unless it has a time limit', 
 });
 
 test('a handler may reuse its objects, and learns of an operation outside an array', async (t) => {
-  const events = [1, 2, 3].map((seq) => ({ seq, id: `o-${seq}` }));
+  const events = [1, 2, 3, 4].map((seq) => ({ seq, id: `o-${seq}` }));
   const log = t.mock.fn((/** @type {string} */ message) => assert.fail(`a broken logger: ${message}`));
   const { peer, client } = await start(t, consumerWith({ lease: 'l-1', events }), { log });
   const operation = { op: 'transition', id: 'total', event: 'count', attributes: { seq: 0 } };
   const handler = (/** @type {{ seq: number }} */ { seq }) => {
+    if (seq === 4) throw new Error('no address');
     operation.attributes.seq = seq;
     return seq < 3 ? [operation] : operation;
   };
   await client.consume('mail', handler, { waitMs: 0 });
   const { params } = /** @type {Request} */ (peer.requests.find(({ method }) => method === 'consumer.done'));
-  assert.deepEqual(params.operations.map((/** @type {any} */ one) => one.attributes.seq), [1, 2]);
-  assert.deepEqual(params.failed, []);
-  assert.match(log.mock.calls[0].arguments[0], /return it in an array/);
+  assert.deepEqual(params.operations.map((/** @type {any} */ one) => one.attributes.seq), [1, 2, 3]);
+  assert.deepEqual(params.failed, [{ seq: 4, error: 'Error: no address' }]);
+  assert.match(log.mock.calls[0].arguments[0], /no address/);
 });
 
 test('an event fails if the operations of its handler cannot be sent', async (t) => {

@@ -4,6 +4,7 @@ import math
 from collections.abc import Mapping
 from datetime import date, datetime, timedelta, timezone
 from enum import Enum
+from numbers import Number
 from typing import Any, Tuple, Union
 
 from .errors import BadRequest
@@ -18,7 +19,8 @@ _REMEDIES: Tuple[Tuple[Any, str], ...] = (
     (date, "pass a datetime with a time zone, or isoformat()"),
     (Enum, "pass its name or its value"),
     ((set, frozenset), "pass a list, such as sorted(value)"),
-    (object, "pass a str, int, float, bool, list or dict; for money, use whole cents or a str"))
+    (Number, "pass an int, such as whole cents, or a str"),
+    (object, "pass a str, int, float, bool, list or dict"))
 
 
 def _rejection(path: Path, why: str) -> BadRequest:

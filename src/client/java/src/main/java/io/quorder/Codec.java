@@ -74,6 +74,9 @@ final class Codec {
     } else if (value instanceof Enum<?> constant) {
       out.packString(nameOf(constant));
     } else if (value instanceof BigInteger integer) {
+      if (integer.bitLength() > Long.SIZE) {
+        throw new IllegalArgumentException("the integer is too large; use a String");
+      }
       out.packBigInteger(integer);
     } else if (value instanceof byte[] bytes) {
       out.packBinaryHeader(bytes.length).writePayload(bytes);

@@ -162,7 +162,12 @@ group_close(struct group *group)
     rd_kafka_queue_t *queue = rd_kafka_queue_new(handle);
     rd_kafka_error_t *error = rd_kafka_consumer_close_queue(handle, queue);
     while (error == NULL && !rd_kafka_consumer_closed(handle) && clock_monotonic_us() < until_us) {
-        (void)rd_kafka_queue_poll_callback(queue, RELAY_TICK_MS);
+        /* The queue also gets the unread messages, so rd_kafka_queue_poll_callback() would abort.
+         */
+        rd_kafka_message_t *unread = rd_kafka_consume_queue(queue, RELAY_TICK_MS);
+        if (unread != NULL) {
+            rd_kafka_message_destroy(unread);
+        }
     }
     rd_kafka_error_destroy(error);
     rd_kafka_queue_destroy(queue);

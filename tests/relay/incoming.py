@@ -62,7 +62,8 @@ class Common:
         self.create_both("lost")
         late, ready = self.principal("late", "read"), self.principal("ready", "read", "write")
         self.turn_access_on()
-        self.send("lost", line("lost-1", "send"), line("lost-1"))
+        backlog = [line(f"lost-other-{n}") for n in range(600)]
+        self.send("lost", line("lost-1", "send"), line("lost-1"), *backlog)
         first = self.into("lost", token_file=late)
         first.says("forbidden")
         first.process.send_signal(signal.SIGSTOP)
@@ -175,6 +176,26 @@ class Kafka(Common):
         first.stop()
         self.assertCountEqual([one.body for one in self.broker.read("shared.refused")],
                               [line(order, "send") for order in orders])
+
+    def test_in_keeps_a_refusal_and_leaves_with_a_backlog(self):
+        self.broker.create("final", 1)
+        bodies = [line("final-1", "send"), b"[]"]
+        self.send("final", *bodies, *(line(f"final-other-{n}") for n in range(600)))
+        running = self.into("final")
+        running.says("waiting for the topic 'final.refused'")
+        running.stop()
+        # This needs a group without members.
+        self.into("final", "--replay-from", "now").fails("will read 0 messages", status=0)
+        self.create("final-1")
+        self.broker.create("final.refused", 1)
+        running.start()
+        self.wait_for_order("final-other-599")
+        running.stop()
+        self.assertEqual(self.wait_for_order("final-1")["state"], "OPEN")
+        refused = self.broker.read("final.refused")
+        self.assertEqual([(one.body, one.headers["quorder-code"]) for one in refused],
+                         list(zip(bodies, ["not_found", "bad_request"])))
+        self.assertRegex(refused[0].headers["quorder-error"], "^The order .*does not exist")
 
     def test_in_replays_after_a_restore(self):
         self.create_both("back", 1)

@@ -164,7 +164,7 @@ receive_from_queue(void *connection, int wait_ms, struct incoming *incoming_out)
 /* -- Settling -------------------------------------------------------------------------------- */
 
 static bool
-refuse_to_queue(void *connection, const struct incoming *incoming, const char *code,
+refuse_to_queue(void *connection, const struct incoming *incoming, enum qo_code code,
                 const char *error)
 {
     struct amqp_in *in = connection;
@@ -176,9 +176,9 @@ refuse_to_queue(void *connection, const struct incoming *incoming, const char *c
             in->publisher = rabbit_open(relay);
         }
         in->is_publishing = true;
-        bool is_stored =
-            in->publisher != NULL && rabbit_publish_refused(in->publisher, delivery->properties,
-                                                            &delivery->body, code, error);
+        bool is_stored = in->publisher != NULL &&
+                         rabbit_publish_refused(in->publisher, delivery->properties,
+                                                &delivery->body, qo_code_name(code), error);
         in->is_publishing = false;
         if (is_stored) {
             return true;

@@ -26,9 +26,9 @@
 #include "wire/reader.h"
 
 struct refusal {
-    const char *code; /* NULL if the message was applied. */
-    json_t *error;    /* A string. */
-    uint64_t seq;     /* With request_id_reused: the event that has the request id. */
+    enum qo_code code; /* QO_CODE_OK if the message was applied. */
+    json_t *error;     /* A string. */
+    uint64_t seq;      /* With request_id_reused: the event that has the request id. */
 };
 
 struct in {
@@ -108,8 +108,7 @@ has_order(const struct operations *batch, const char *id)
 static void
 set_refusal(struct in *in, uint32_t index, enum qo_code code, const char *error)
 {
-    in->refusals[index] =
-        (struct refusal){.code = qo_code_name(code), .error = operations_shorten(error)};
+    in->refusals[index] = (struct refusal){.code = code, .error = operations_shorten(error)};
 }
 
 /* Gives the last line the id of its message, or a hash of it if it is not a valid request id. */
@@ -148,14 +147,16 @@ fill_batch(struct in *in, size_t first)
         operations_add(batch, &item);
         struct line *line = &batch->lines[batch->count - 1];
         line->now_us = message->sent_us;
-        if (line->problem == NULL && batch->items[batch->count - 1].request_id == NULL) {
+        if (message->code != QO_CODE_OK) {
+            set_refusal(in, batch->count - 1, message->code, message->error);
+        } else if (line->problem == NULL && batch->items[batch->count - 1].request_id == NULL) {
             derive_request_id(in, message);
         }
     }
     in->latest = NULL;
     operations_convert(batch);
     for (uint32_t i = 0; i < batch->count; i++) {
-        if (batch->lines[i].problem != NULL && in->refusals[i].code == NULL) {
+        if (batch->lines[i].problem != NULL && in->refusals[i].code == QO_CODE_OK) {
             set_refusal(in, i, QO_CODE_BAD_REQUEST, batch->lines[i].problem);
         }
     }
@@ -166,7 +167,7 @@ clear_batch(struct in *in)
 {
     for (uint32_t i = 0; i < in->batch.count; i++) {
         json_decref(in->refusals[i].error);
-        in->refusals[i] = (struct refusal){.code = NULL};
+        in->refusals[i] = (struct refusal){.code = QO_CODE_OK};
     }
     operations_clear(&in->batch);
 }
@@ -284,7 +285,7 @@ apply_batch(struct in *in)
     uint32_t indexes[IN_MESSAGES_MAX];
     size_t count = 0;
     for (uint32_t i = 0; i < in->batch.count; i++) {
-        if (in->refusals[i].code == NULL) {
+        if (in->refusals[i].code == QO_CODE_OK) {
             operations[count] = in->batch.items[i];
             indexes[count++] = i;
         }
@@ -343,7 +344,7 @@ settle_batch(struct in *in, size_t first)
     for (uint32_t i = 0; i < in->batch.count; i++) {
         const struct incoming *message = &in->messages[first + i];
         const struct refusal *refusal = &in->refusals[i];
-        bool is_refused = refusal->code != NULL;
+        bool is_refused = refusal->code != QO_CODE_OK;
         if ((is_refused && !in->source->refuse(connection, message, refusal->code,
                                                json_string_value(refusal->error))) ||
             !in->source->acknowledge(connection, message)) {

@@ -16,6 +16,9 @@
 /* Joining a consumer group may take this long before the relay logs it. */
 #define IN_JOIN_MS 5000
 
+/* The error of a refusal in the metadata of an offset. Kafka accepts 4,096 bytes by default. */
+#define IN_STORED_ERROR_MAX 1024
+
 /* The first size to which a body is shortened if --refused rejects the whole copy. */
 #define IN_SHORT_BODY_MAX 65536
 #define IN_SHORT_KEY_MAX 256

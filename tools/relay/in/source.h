@@ -20,6 +20,9 @@ struct incoming {
     size_t id_size;
     int64_t sent_us; /* The value of `now`. The source sets the message's timestamp, or 0. */
     void *message;   /* The library's message, which owns `body`. */
+    /* An earlier refusal, which is final; else QO_CODE_OK. `error` is valid until refuse(). */
+    enum qo_code code;
+    const char *error;
 };
 
 /* Converts a sender's timestamp to `sent_us`. Returns 0 unless it is between 1970 and 2199. */
@@ -43,8 +46,8 @@ struct source {
      * calls metrics_progress(), because only it knows whether messages are held up. */
     enum received (*receive)(void *connection, int wait_ms, struct incoming *incoming_out);
     /* Copies the message to --refused. Retries until the broker has confirmed the copy, the
-     * connection breaks, or the relay stops. */
-    bool (*refuse)(void *connection, const struct incoming *incoming, const char *code,
+     * connection breaks, or the relay stops. All earlier messages must be acknowledged. */
+    bool (*refuse)(void *connection, const struct incoming *incoming, enum qo_code code,
                    const char *error);
     bool (*acknowledge)(void *connection, const struct incoming *incoming);
     /* Waits until the broker has all acknowledgements. Fails if it may have given the other

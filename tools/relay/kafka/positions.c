@@ -9,7 +9,28 @@
 
 #define EPOCH_KEY "quorder epoch="
 #define REPLAY_END_KEY " replay_end="
-enum { METADATA_SIZE = 128 };
+#define REFUSED_KEY " refused="
+enum { METADATA_SIZE = 128 + IN_STORED_ERROR_MAX };
+
+void
+position_move(struct position *position, int64_t offset)
+{
+    position->offset = offset;
+    position->code = QO_CODE_OK;
+}
+
+void
+position_refuse(struct position *position, int64_t offset, enum qo_code code, const char *error)
+{
+    size_t size = strnlen(error, IN_STORED_ERROR_MAX);
+    while (size > 0 && ((uint8_t)error[size] & 0xC0U) == 0x80U) { /* Keeps the UTF-8 valid. */
+        size--;
+    }
+    position->offset = offset;
+    position->code = code;
+    memcpy(position->error, error, size);
+    position->error[size] = '\0';
+}
 
 static struct position
 read_position(const rd_kafka_topic_partition_t *entry)
@@ -23,7 +44,11 @@ read_position(const rd_kafka_topic_partition_t *entry)
         position.epoch = strtoull(rest + strlen(EPOCH_KEY), &rest, 10);
     }
     if (strncmp(rest, REPLAY_END_KEY, strlen(REPLAY_END_KEY)) == 0) {
-        position.replay_end = strtoll(rest + strlen(REPLAY_END_KEY), NULL, 10);
+        position.replay_end = strtoll(rest + strlen(REPLAY_END_KEY), &rest, 10);
+    }
+    if (strncmp(rest, REFUSED_KEY, strlen(REFUSED_KEY)) == 0) {
+        enum qo_code code = (enum qo_code)strtol(rest + strlen(REFUSED_KEY), &rest, 10);
+        position_refuse(&position, entry->offset, code, rest + strspn(rest, " "));
     }
     return position;
 }
@@ -68,6 +93,11 @@ add_position(rd_kafka_topic_partition_list_t *list, const char *topic,
     entry->metadata_size =
         (size_t)snprintf(entry->metadata, METADATA_SIZE, EPOCH_KEY "%llu" REPLAY_END_KEY "%lld",
                          (unsigned long long)position->epoch, (long long)position->replay_end);
+    if (position->code != QO_CODE_OK) {
+        entry->metadata_size += (size_t)snprintf(
+            (char *)entry->metadata + entry->metadata_size, METADATA_SIZE - entry->metadata_size,
+            REFUSED_KEY "%d %s", (int)position->code, position->error);
+    }
 }
 
 /* Replaces a synchronous rd_kafka_commit(), which has no time limit and ignores signals. */

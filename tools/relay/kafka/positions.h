@@ -1,12 +1,14 @@
 /*
  * positions: the offsets of the relay's consumer group, and the metadata that is stored with them.
  *
- * The metadata is "quorder epoch=N replay_end=N". An offset from an older relay or from another
- * tool has none. Thread: the worker.
+ * The metadata is "quorder epoch=N replay_end=N", followed by " refused=CODE ERROR" if the message
+ * at the offset was refused. An offset from an older relay or from another tool has none.
+ * Thread: the worker.
  */
 #ifndef RELAY_KAFKA_POSITIONS_H
 #define RELAY_KAFKA_POSITIONS_H
 
+#include "in/in_limits.h"
 #include "kafka/client.h"
 
 struct position {
@@ -15,7 +17,16 @@ struct position {
     uint64_t epoch; /* The cluster's epoch for the earlier messages; 0 if it is unknown. */
     /* The messages before this offset were applied or refused once, before --replay-from. */
     int64_t replay_end;
+    /* The refusal of the message at `offset`, which may already have a copy; else QO_CODE_OK. */
+    enum qo_code code;
+    char error[IN_STORED_ERROR_MAX + 1];
 };
+
+/* Moves a position to a message that has no refusal. */
+void position_move(struct position *position, int64_t offset);
+/* Moves a position to a refused message. Shortens a long `error`. */
+void position_refuse(struct position *position, int64_t offset, enum qo_code code,
+                     const char *error);
 
 /* Sets the offsets in `partitions`, and returns an array with a position for each. Returns NULL
  * after logging the reason. */

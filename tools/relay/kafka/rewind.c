@@ -41,6 +41,21 @@ check_retention(const struct kafka *consumer, const rd_kafka_topic_partition_t *
     return error == RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
+/* `offset` is negative if the partition has no message from the time on. */
+static void
+rewind_position(struct position *position, int64_t offset)
+{
+    bool moves = offset >= 0 && offset < position->offset;
+    /* A move drops the stored refusal, so the replay must look for a copy of that message too. */
+    int64_t end = position->offset + (moves && position->code != QO_CODE_OK);
+    if (end > position->replay_end) {
+        position->replay_end = end;
+    }
+    if (moves) {
+        position_move(position, offset);
+    }
+}
+
 static bool
 move_positions(const struct kafka *consumer, const rd_kafka_topic_partition_list_t *found,
                struct position *positions, uint64_t epoch)
@@ -55,12 +70,7 @@ move_positions(const struct kafka *consumer, const rd_kafka_topic_partition_list
         }
         has_offsets = has_offsets || position->offset >= 0;
         position->epoch = epoch;
-        if (position->offset > position->replay_end) {
-            position->replay_end = position->offset;
-        }
-        if (offset >= 0 && offset < position->offset) {
-            position->offset = offset;
-        }
+        rewind_position(position, offset);
         total += position->offset >= 0 ? position->replay_end - position->offset : 0;
     }
     const char *name = consumer->relay->name;

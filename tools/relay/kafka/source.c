@@ -125,7 +125,7 @@ skip_empty_offsets(struct kafka_in *in, struct partition *partition)
         partition->next = offset;
     }
     if (partition->next > partition->position->offset) {
-        partition->position->offset = partition->next;
+        position_move(partition->position, partition->next);
         in->group.needs_commit = true;
     }
 }
@@ -235,18 +235,28 @@ receive_from_kafka(void *connection, int wait_ms, struct incoming *incoming_out)
     *incoming_out = (struct incoming){.body = bytes_make(message->payload, message->len),
                                       .sent_us = incoming_time_us(sent_ms, 1000),
                                       .message = message};
+    const struct position *position = group_find(&in->group, message->partition)->position;
+    if (position->offset == message->offset) {
+        incoming_out->code = position->code;
+        incoming_out->error = position->error;
+    }
     incoming_out->id_size = (size_t)snprintf(incoming_out->id, sizeof incoming_out->id,
                                              "%s:%ld:%lld", in->relay->address.name,
                                              (long)message->partition, (long long)message->offset);
     return RECEIVED_MESSAGE;
 }
 
+/* Commits the refusal before the copy exists, so that no later relay applies the message. */
 static bool
-refuse_to_kafka(void *connection, const struct incoming *incoming, const char *code,
+refuse_to_kafka(void *connection, const struct incoming *incoming, enum qo_code code,
                 const char *error)
 {
     struct kafka_in *in = connection;
-    return refused_write(in->relay, &in->producer, incoming->message, code, error);
+    const rd_kafka_message_t *message = incoming->message;
+    struct position *position = group_find(&in->group, message->partition)->position;
+    position_refuse(position, message->offset, code, error);
+    return group_commit(&in->group) &&
+           refused_write(in->relay, &in->producer, message, qo_code_name(code), error);
 }
 
 static bool
@@ -254,7 +264,7 @@ acknowledge_to_kafka(void *connection, const struct incoming *incoming)
 {
     struct kafka_in *in = connection;
     const rd_kafka_message_t *message = incoming->message;
-    group_find(&in->group, message->partition)->position->offset = message->offset + 1;
+    position_move(group_find(&in->group, message->partition)->position, message->offset + 1);
     in->group.needs_commit = true;
     return true;
 }

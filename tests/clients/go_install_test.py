@@ -10,6 +10,7 @@ Method: commit the client to a git repository in a temporary folder, and install
 import os
 import pathlib
 import re
+import runpy
 import shutil
 import subprocess
 import tempfile
@@ -21,6 +22,7 @@ CLIENT = ROOT / "src" / "client" / "go"
 README = (CLIENT / "README.md").read_text()
 MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
 TYPES = ROOT / "tests" / "generate"
+ENUMS = runpy.run_path(TYPES / "awkward.py")["definitions"]()["enums.yaml"]
 SERVER = integration.BUILD / "src" / "server" / "quorderd"
 
 
@@ -73,11 +75,12 @@ class Install(unittest.TestCase):
 
         typed = folder / "typed"
         shutil.copytree(TYPES, typed, ignore=lambda _, names: [one for one in names if ".yaml" not in one])
+        (typed / "enums.yaml").write_text(ENUMS)
         program = (TYPES / "programs" / "parcel_test.go").read_text()
         (typed / "parcel_test.go").write_text(program.replace("service/machines", "shop/machines"))
         self.assertIn("--- PASS: TestParcel", self.shell(
-            typed, f"'{integration.BUILD}/tools/ctl/quorderctl' machine generate parcel.yaml --language go "
-            "--out ../machines; go test -vet=off -v"))
+            typed, f"'{integration.BUILD}/tools/ctl/quorderctl' machine generate parcel.yaml enums.yaml "
+            "--language go --out ../machines; go test -vet=off -v"))
 
     def test_from_a_checkout(self):
         folder = self.project("first", block("sh", "=/path/to/quorder"))

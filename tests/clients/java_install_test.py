@@ -10,6 +10,7 @@ real node.
 import os
 import pathlib
 import re
+import runpy
 import shutil
 import subprocess
 import tempfile
@@ -20,6 +21,7 @@ import jvm
 README = (jvm.PROJECT / "README.md").read_text()
 MACHINE = ROOT / "cluster" / "machines" / "order@3.yaml"
 TYPES = ROOT / "tests" / "generate"
+ENUMS = runpy.run_path(TYPES / "awkward.py")["definitions"]()["enums.yaml"]
 TYPES_TEST = """class TypesTest {
   @org.junit.jupiter.api.Test
   void generatedTypesWork() {
@@ -84,6 +86,7 @@ class Installation(integration.Test):
             "machines/order.yaml": MACHINE.read_text(),
             "src/main/java/First.java": jvm.EXAMPLES[0].read_text(),
             **{path.name: path.read_text() for path in TYPES.glob("*.yaml")},
+            "enums.yaml": ENUMS,
             "src/test/java/ParcelTest.java": (TYPES / "programs" / "ParcelTest.java").read_text(),
             "src/test/java/TypesTest.java": TYPES_TEST,
             "src/test/java/CheckoutTest.java": block("java", "class CheckoutTest")}
@@ -91,7 +94,7 @@ class Installation(integration.Test):
             (service / name).parent.mkdir(parents=True, exist_ok=True)
             (service / name).write_text(text)
         subprocess.check_output(
-            [jvm.BUILD / "tools" / "ctl" / "quorderctl", "machine", "generate", "parcel.yaml",
+            [jvm.BUILD / "tools" / "ctl" / "quorderctl", "machine", "generate", "parcel.yaml", "enums.yaml",
              "--language", "java", "--out", "src/main/java/machines"], cwd=service)
         log = jvm.maven("test", "dependency:build-classpath", "-DincludeScope=runtime",
                         "-Dmdep.outputFile=libraries", project=service)

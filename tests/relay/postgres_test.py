@@ -353,6 +353,20 @@ class Views(Base):
             running.says("'taken_view' yet")
         eventually(lambda: ("b", "text") in self.columns("busy_view"))
 
+    def test_objects_of_others_are_reported(self):
+        self.call("keep.hold", name=self.name)
+        running = self.copy()
+        running.says("and the relay will move it")
+        self.sale("kept")
+        self.caught_up()
+        self.sql("CREATE VIEW @.own_view AS SELECT * FROM @.orders WHERE machine = 'sale'")
+        self.call("machine.put", source=simple("own", a="string"))
+        running.says("another object has this name")
+        self.assertEqual(self.sql("SELECT count(*) FROM @.own_view WHERE id = 'kept'"), "1")
+        self.sql("ALTER VIEW @.own_view RENAME TO mine")
+        eventually(lambda: self.sql("SELECT to_regclass('@.own_view') IS NOT NULL") == "t")
+        self.assertIn(("a", "text"), self.columns("own_view"))
+
     def test_too_many_attributes(self):
         for version in range(1, 14):
             self.call("machine.put",

@@ -102,12 +102,17 @@ check_hold_name(struct copy *copy)
     for (size_t i = 0; i < json_array_size(holds); i++) {
         json_t *hold = json_array_get(holds, i);
         const char *name = json_string_value(json_object_get(hold, "name"));
-        if (name != NULL && strcmp(name, copy->relay->name) == 0 &&
-            json_is_string(json_object_get(hold, "machine"))) {
+        bool is_same = name != NULL && strcmp(name, copy->relay->name) == 0;
+        if (is_same && json_is_string(json_object_get(hold, "machine"))) {
             relay_log("the hold '%s' exists, and covers only one machine; use another name", name);
             copy->status = EXIT_ERROR;
+        } else if (is_same && copy->has_new_tables) {
+            relay_log("warning: the hold '%s' exists, at seq %lld, and the relay will move it; if "
+                      "it has another purpose, set it again under another name now",
+                      name, (long long)json_integer_value(json_object_get(hold, "seq")));
         }
     }
+    copy->has_new_tables = false;
     json_decref(holds);
     qo_result_free(status);
     return copy->status == EXIT_OK;

@@ -51,6 +51,7 @@ struct copy {
     bool is_lost;   /* The cluster cannot continue at the position. */
 
     /* The hold as this process has last set it. */
+    bool has_new_tables; /* Until the hold is set: the relay has created the tables. */
     bool holds_everything;
     uint64_t held_seq;
     int64_t held_us; /* 0 if the hold has no seq, or was not set. */

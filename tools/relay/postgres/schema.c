@@ -223,7 +223,7 @@ schema_read_position(struct copy *copy)
         return false;
     }
     if (!read_boolean(found, 1)) {
-        is_read = create_tables(copy, read_boolean(found, 0));
+        is_read = copy->has_new_tables = create_tables(copy, read_boolean(found, 0));
     } else if (PQgetisnull(found, 0, 2)) {
         relay_log("the table `position` in the schema '%s' is not from a relay; use another NAME",
                   copy->database.schema);

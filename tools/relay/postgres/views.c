@@ -32,9 +32,12 @@ static const struct column_type {
     [MACHINE_LIST] = {"jsonb", ""},
 };
 
-/* Also returns the options of the view, such as security_invoker, which replacing would reset. */
+/* Also returns the options of the view, such as security_invoker, which replacing would reset, and
+ * whether its condition is the relay's. $2 is the machine. */
 static const char existing_columns[] =
-    "SELECT attname, format_type(atttypid, NULL), array_to_string(reloptions, ',')"
+    "SELECT attname, format_type(atttypid, NULL), array_to_string(reloptions, ','),"
+    "  strpos(pg_get_viewdef(pg_class.oid), 'machine = ' || quote_literal($2::text) || '::text);') "
+    "> 0"
     " FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid"
     " WHERE pg_class.oid = to_regclass('@.' || quote_ident($1)) AND attnum > 0 ORDER BY attnum";
 
@@ -116,8 +119,8 @@ update_view(struct copy *copy, struct copied_machine *machine)
 {
     char name[IDENTIFIER_MAX + 1], error[RELAY_LOG_SIZE] = "";
     database_identifier(machine->name, "_view", name);
-    PGresult *existing =
-        database_query(&copy->database, existing_columns, (const char *[]){name, NULL});
+    PGresult *existing = database_query(&copy->database, existing_columns,
+                                        (const char *[]){name, machine->name, NULL});
     if (existing == NULL) {
         return false;
     }
@@ -130,8 +133,12 @@ update_view(struct copy *copy, struct copied_machine *machine)
     text_format(&sql, " AS SELECT ");
     bool has_changed = append_columns(&sql, machine, existing) > PQntuples(existing);
     text_format(&sql, " FROM @.orders WHERE machine = '%s'%c", machine->name, '\0');
-    bool is_usable =
-        !has_changed || database_attempt(&copy->database, (const char *)sql.data, error);
+    bool is_foreign = PQntuples(existing) > 0 && PQgetvalue(existing, 0, 3)[0] != 't';
+    if (is_foreign) {
+        (void)snprintf(error, sizeof error, "another object has this name; rename it");
+    }
+    bool is_usable = is_foreign || !has_changed ||
+                     database_attempt(&copy->database, (const char *)sql.data, error);
     if (error[0] != '\0' && !machine->is_view_reported) {
         relay_log("cannot update the view '%s' yet, but the copy continues: %s", name, error);
     }

@@ -147,7 +147,7 @@ class Common:
         order = {"state": "SENT", "version": 3, "attributes": {"note": "fragile"}}
         self.check_delivery("sent", [dict(self.feed(ids=["p-1"])[1], order=order)])
         self.call("consumer.remove", name="sent")
-        running.fails("not_found")
+        running.fails("not_found: it was removed, or the cluster was restored from an older backup; create")
         self.call("consumer.put", name="hook", url="http://127.0.0.1:1/")
         self.out("hook", to=self.broker.to("sent")).fails("has a url")
 
@@ -187,6 +187,7 @@ class Common:
         self.assertIn("1 of the events were ignored", self.ctl("consumer", "skip", "small", *large, edit))
         self.check_delivery("small", [event for event in self.feed()[large[0] - 27:]
                                       if event["seq"] not in large])
+        self.assertNotIn("PRECONDITION_FAILED", running.log())
         self.assertEqual("ignoring acks" in running.log(), bool(self.weak_options()))
 
     def test_out_discards_unsent_messages_when_its_lease_ends(self):
@@ -203,6 +204,8 @@ class Common:
         self.wait_for_reason("ended", "The relay .* it does not confirm messages")
         self.call("consumer.reset", name="ended", from_seq=self.create("ended-last"))
         running.says("a lease has ended")
+        running.says("it has worked before")
+        self.assertNotIn("TLS", running.log())
         self.broker.process.send_signal(signal.SIGCONT)
         self.wait_until_done("ended")
         received = self.received_orders("ended")
@@ -249,6 +252,7 @@ class Common:
         self.assertEqual([(json.loads(one.body)["id"], one.headers["quorder-code"])
                           for one in self.wait_for_refusals("guarded", 2)],
                          [("r-0", "forbidden"), ("r-2", "forbidden")])
+        running.says("give the relay's principal the role, machine or right")
         eventually(lambda: len(self.broker.read("watched")) >= 2)
 
     def test_tls_and_login(self):
@@ -452,6 +456,21 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
             channel.queue_bind("strict", "strict", "parcel.edit")
         self.call("consumer.retry", name="strict")
         self.check_delivery("strict", events)
+
+    def test_blocked_consumer_is_not_ready(self):
+        with self.broker.channel() as channel:
+            channel.exchange_declare("unbound", "fanout", durable=True)
+        self.call("consumer.put", name="unbound", max_failures=1, retry_ms=[100, 3600000])
+        self.create_many("unbound", 3)
+        running = self.out("unbound", "--require-queue", watched=True)
+        eventually(lambda: (running.metric("stalled_seconds") or 0) > 3, what="no progress")
+        self.assertRegex("%d %s" % running.get("/readyz"), "^503 waiting: the consumer is blocked")
+        self.assertEqual(running.metric("waiting", "broker"), 1)
+        with self.broker.channel() as channel:
+            channel.queue_declare("unbound", durable=True)
+            channel.queue_bind("unbound", "unbound")
+        self.call("consumer.retry", name="unbound")
+        running.wait_until_ready()
 
     def test_memory_alarm_is_named(self):
         self.broker.create("alarm")

@@ -121,6 +121,10 @@ class Common:
         self.assertEqual([(one.body, one.headers["quorder-code"]) for one in refused], list(bad.items()))
         for one in refused:
             self.assertTrue(one.headers["quorder-error"] and one.headers["from"] == "shop", one.headers)
+        self.assertRegex(refused[-1].headers["quorder-error"],
+                         r"^The body has 400\d+ bytes, but must have 1 to 393216\.$")
+        running.says("refused a message as not_found")
+        self.assertLessEqual(running.log().count("refused a message as bad_request"), 1)
         self.assertEqual([event["attributes"]["due"] for event in self.feed(ids=["i-1"])],
                          [1893456000 * 10**6, 1893542400 * 10**6])
         self.assertEqual(self.broker.unread("lines", "lines"), 0)
@@ -229,6 +233,37 @@ class Kafka(Common):
         self.remove_before("back", 2)
         start("--replay-from", began).fails("removed the messages of partition 0 before offset 2", status=0)
 
+    def test_in_marks_the_refusals_of_a_replay(self):
+        def replay():
+            start("--replay-from", began).fails("messages again", status=0)
+            running.start()
+            eventually(lambda: self.broker.unread("marked", "marked") == 0)
+
+        self.create_both("marked", 1)
+        own, start = self.restorable("marked")
+        own.back_up()
+        own.create("lost")
+        began = str(time.time_ns() // 1000)
+        self.send("marked", line("lost", "edit"), line("never", "edit"))
+        running = start()
+        eventually(lambda: self.broker.unread("marked", "marked") == 0)
+        own.cluster.stop()
+        running.says("waiting for the cluster")
+        self.send("marked", *[line("unread", request_id="same")] * 300)
+        own.go_back()
+        running.fails(RESTORED)
+        start("--replay-from", "in 1h").fails("is in the future", status=2)
+        replay()
+        running.says("the replay has refused 1 messages that were probably applied")
+        running.stop()
+        own.create("lost")
+        own.create("never")
+        replay()
+        self.assertEqual(own.versions(), {"unread": 1, "lost": 2, "never": 1})
+        self.assertEqual([(one.body, one.headers.get("quorder-replayed"))
+                          for one in self.broker.read("marked.refused")],
+                         [(line("never", "edit"), None), (line("lost", "edit"), "true")])
+
     def test_in_notices_removed_messages(self):
         self.create_both("short", 1)
         self.send("short", *(line(f"short-{n}") for n in range(6)))
@@ -315,13 +350,22 @@ class RabbitMQ(Common):
         self.send("back", line("a"))
         running = start()
         eventually(lambda: own.versions() == {"a": 1})
+        own.cluster.stop()
+        running.says("waiting for the cluster")
+        own.cluster.start()
+        running.says("the cluster is available")
         own.go_back()
         running.fails("the queue no longer has the messages since the backup")
         start("--replay-from", "now").fails("--replay-from is only for in with kafka://", status=2)
         self.assertEqual(own.versions(), {})
-        self.send("back", line("a"))
-        running.start()
+        self.send("back", line("a", "send"))
+        self.broker.create("back.again")
+        self.send("back.again", line("a"))
+        again = start("--from", self.broker.source("back.again"))
         eventually(lambda: own.versions() == {"a": 1})
+        again.stop()
+        running.start()
+        eventually(lambda: own.versions() == {"a": 2})
 
     def test_in_continues_after_odd_messages(self):
         self.create_both("odd", **{"x-queue-type": "quorum", "x-delivery-limit": 2})

@@ -61,7 +61,8 @@ static const struct option_spec specs[] = {
     {KEY_AMQP_CA_FILE, 0, "amqp-ca-file", "FILE",
      "authorities of the broker's certificate, for amqps://\n(default: those of the system)"},
     {KEY_REQUIRE_QUEUE, 0, "require-queue", NULL,
-     "out: an event that reaches no queue waits, and is not dropped"},
+     "out: an event that reaches no queue fails and is retried\nuntil it is a dead letter, instead "
+     "of being dropped"},
     {KEY_FILE_SECONDS, 0, "file-seconds", "N",
      "finish a file this long after its first line (default 60)"},
     {KEY_WITHOUT_PERSONAL, 0, "without-personal", NULL,
@@ -172,6 +173,8 @@ find_conflict(const struct program *program)
          "--refused needs the name of a topic or queue"},
         {relay->replay_from_us != 0 && (!program->is_in || address->kind != ADDRESS_KAFKA),
          "--replay-from is only for in with kafka://"},
+        {relay->replay_from_us > clock_wall_us(),
+         "--replay-from is in the future; use a time before the backup, or `now` for no replay"},
         {relay->kafka_config != NULL && address->kind != ADDRESS_KAFKA,
          "--kafka-config is only for kafka://"},
         {relay->password_file != NULL && address->kind != ADDRESS_AMQP,

@@ -104,6 +104,14 @@ relay_get_problem(enum subject subject, char text[RELAY_LOG_SIZE])
     return reported_us;
 }
 
+const char *
+relay_explain_outage(const struct relay *relay, const char *hint)
+{
+    return relay->has_reached_broker
+               ? "it has worked before, so it may be down, overloaded or unreachable"
+               : hint;
+}
+
 void
 relay_report_silence(const struct relay *relay)
 {

@@ -34,7 +34,8 @@ struct relay {
     _Atomic int64_t deadline_us;
 
     /* Only the worker uses the following fields. */
-    void *connection; /* The open sink or source (out/sink.h, in/source.h), or NULL. */
+    void *connection;        /* The open sink or source (out/sink.h, in/source.h), or NULL. */
+    bool has_reached_broker; /* The address, TLS and the login have worked once. */
     /* Keeps `connection` open while the worker waits for the cluster. May be NULL. */
     void (*keep_alive)(void *connection);
 };
@@ -62,8 +63,10 @@ enum subject {
     SUBJECT_BROKER, /* Or the database. */
     /* The following problems do not hold up the job. */
     SUBJECT_LIBRARY,
-    SUBJECT_FAILED,   /* An event that was reported as failed. */
-    SUBJECT_UNROUTED, /* An event that has reached no queue. */
+    SUBJECT_FAILED,    /* An event that was reported as failed. */
+    SUBJECT_UNROUTED,  /* An event that has reached no queue. */
+    SUBJECT_REFUSED,   /* A message that was copied to --refused. */
+    SUBJECT_FORBIDDEN, /* The same for the code `forbidden`, which other codes must not hide. */
     SUBJECT_COUNT
 };
 
@@ -75,6 +78,9 @@ void relay_resolved(enum subject subject, const char *text);
 /* Copies the subject's unresolved problem. Returns when it was last reported, or 0 if there is no
  * problem. */
 int64_t relay_get_problem(enum subject subject, char text_out[RELAY_LOG_SIZE]);
+/* Explains why a broker does not answer. `hint` is about the options, so it is only returned until
+ * they have worked. Thread: the worker. */
+const char *relay_explain_outage(const struct relay *relay, const char *hint);
 /* Logs that a broker has not answered for RELAY_CALL_MS. */
 void relay_report_silence(const struct relay *relay);
 

@@ -38,7 +38,9 @@ rabbit_check_status(struct rabbit *rabbit, int status)
                                    "trusted authority (--amqp-ca-file)");
     }
     if (status == AMQP_STATUS_SSL_CONNECTION_FAILED) {
-        return rabbit_fail(rabbit, "the TLS handshake failed; check that this is its port for TLS");
+        return rabbit_fail(
+            rabbit, "the TLS handshake failed; %s",
+            relay_explain_outage(rabbit->relay, "check that this is its port for TLS"));
     }
     return status == AMQP_STATUS_OK || rabbit_fail(rabbit, "%s", amqp_error_string2(status));
 }
@@ -76,6 +78,10 @@ check_method(struct rabbit *rabbit, const amqp_method_t *method)
     } else if (method->id == AMQP_CHANNEL_CLOSE_METHOD) {
         text = ((const amqp_channel_close_t *)method->decoded)->reply_text;
         rabbit->size_max = parse_size_max(text);
+        if (rabbit->size_max != 0 && rabbit->expects_too_large) {
+            rabbit->is_broken = true;
+            return false;
+        }
     } else {
         note_blocking(rabbit, method);
         return method->id != AMQP_BASIC_CANCEL_METHOD ||
@@ -164,7 +170,9 @@ static bool
 check_connect(struct rabbit *rabbit, int status)
 {
     return status == AMQP_STATUS_SOCKET_ERROR
-               ? rabbit_fail(rabbit, "cannot connect; check that it runs at this host and port")
+               ? rabbit_fail(rabbit, "cannot connect; %s",
+                             relay_explain_outage(rabbit->relay,
+                                                  "check that it runs at this host and port"))
                : rabbit_check_status(rabbit, status);
 }
 
@@ -173,8 +181,9 @@ check_login(struct rabbit *rabbit, amqp_rpc_reply_t reply)
 {
     const struct relay *relay = rabbit->relay;
     if (reply.reply_type == AMQP_RESPONSE_LIBRARY_EXCEPTION && !relay->address.tls) {
-        return rabbit_fail(rabbit, "the login did not complete (%s); a port for TLS needs amqps://",
-                           amqp_error_string2(reply.library_error));
+        return rabbit_fail(rabbit, "the login did not complete (%s); %s",
+                           amqp_error_string2(reply.library_error),
+                           relay_explain_outage(relay, "a port for TLS needs amqps://"));
     }
     if (reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION &&
         reply.reply.id == AMQP_CONNECTION_CLOSE_METHOD &&
@@ -253,6 +262,7 @@ rabbit_open(struct relay *relay)
         rabbit_close(rabbit);
         return NULL;
     }
+    relay->has_reached_broker = true;
     /* Otherwise the kernel would continue to send messages after the socket is closed. */
     (void)setsockopt(amqp_get_sockfd(rabbit->state), SOL_SOCKET, SO_LINGER,
                      &(struct linger){.l_onoff = 1}, sizeof(struct linger));

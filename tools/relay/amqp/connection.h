@@ -29,6 +29,7 @@ struct rabbit {
     bool is_broken;
     char
         blocked[ADDRESS_NAME_SIZE]; /* The reason while the broker accepts no messages, or empty. */
+    bool expects_too_large;         /* The caller logs a message that exceeds the broker's limit. */
     size_t size_max; /* The broker's limit, if it has closed the channel for a larger message. */
 };
 

@@ -26,6 +26,7 @@ open_exchange(struct relay *relay)
         rabbit_close(rabbit);
         return NULL;
     }
+    rabbit->expects_too_large = true;
     struct amqp_out *out = mem_alloc(sizeof *out);
     *out = (struct amqp_out){rabbit, SIZE_MAX};
     return out;
@@ -73,7 +74,7 @@ handle_unrouted(const struct relay *relay, struct outgoing *one)
     one->is_confirmed = true;
     relay_problem(SUBJECT_UNROUTED,
                   "the event with seq %llu was dropped: no queue is bound to '%s.%s' at the "
-                  "exchange '%s'; with --require-queue, such events wait",
+                  "exchange '%s'; with --require-queue, such events fail and are retried",
                   (unsigned long long)one->event->seq, one->event->machine, one->event->event,
                   relay->address.name);
 }

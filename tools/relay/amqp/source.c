@@ -340,4 +340,5 @@ const struct source amqp_source = {
     .keep_alive = keep_queue_alive,
     .close = close_queue,
     .remedy_for_restore = "the queue no longer has the messages since the backup, so let their "
-                          "senders publish them again, and start the relay again"};
+                          "senders publish them to another queue, and apply that queue before you "
+                          "start this relay again"};

@@ -73,13 +73,18 @@ call_for_lookup(void *context, struct qo_request *request)
 
 /* -- Building a batch ------------------------------------------------------------------------ */
 
+static bool
+has_valid_size(const struct incoming *message)
+{
+    return message->body.size > 0 && message->body.size <= LINES_BYTES_MAX;
+}
+
 static struct item
 parse_message(const struct incoming *message, char why[ITEM_WHY_SIZE])
 {
-    struct item item = {.size = message->body.size, .problem = why};
+    struct item item = {.size = message->body.size};
     json_error_t error = {.position = 0};
-    if (item.size == 0 || item.size > LINES_BYTES_MAX) {
-        (void)snprintf(why, ITEM_WHY_SIZE, "must have 1 to %d bytes", (int)LINES_BYTES_MAX);
+    if (!has_valid_size(message)) {
         return item;
     }
     struct bytes text = source_without_mark(message->body);
@@ -88,8 +93,7 @@ parse_message(const struct incoming *message, char why[ITEM_WHY_SIZE])
     if (item.value == NULL) {
         (void)snprintf(why, ITEM_WHY_SIZE, "is not valid JSON: column %d: %s", error.column,
                        error.text);
-    } else {
-        item.problem = NULL;
+        item.problem = why;
     }
     return item;
 }
@@ -149,6 +153,10 @@ fill_batch(struct in *in, size_t first)
         line->now_us = message->sent_us;
         if (message->code != QO_CODE_OK) {
             set_refusal(in, batch->count - 1, message->code, message->error);
+        } else if (!has_valid_size(message)) {
+            (void)snprintf(why, sizeof why, "The body has %zu bytes, but must have 1 to %d.",
+                           message->body.size, (int)LINES_BYTES_MAX);
+            set_refusal(in, batch->count - 1, QO_CODE_BAD_REQUEST, why);
         } else if (line->problem == NULL && batch->items[batch->count - 1].request_id == NULL) {
             derive_request_id(in, message);
         }
@@ -336,6 +344,22 @@ apply_repeats(struct in *in, size_t first)
     return apply_batch(in);
 }
 
+/* Omits the error unless it is about rights, because it may quote personal data. */
+static void
+log_refusal(const struct relay *relay, const struct refusal *refusal)
+{
+    if (refusal->code == QO_CODE_FORBIDDEN) {
+        relay_problem(SUBJECT_FORBIDDEN,
+                      "refused a message as forbidden (%s); give the relay's principal the role, "
+                      "machine or right with `quorderctl access put`, and publish the copies in "
+                      "'%s' again",
+                      json_string_value(refusal->error), relay->refused);
+    } else {
+        relay_problem(SUBJECT_REFUSED, "refused a message as %s; its copy in '%s' has the details",
+                      qo_code_name(refusal->code), relay->refused);
+    }
+}
+
 static bool
 settle_batch(struct in *in, size_t first)
 {
@@ -349,6 +373,9 @@ settle_batch(struct in *in, size_t first)
                                                json_string_value(refusal->error))) ||
             !in->source->acknowledge(connection, message)) {
             return false;
+        }
+        if (is_refused) {
+            log_refusal(in->relay, refusal);
         }
         metrics_count(is_refused ? COUNTER_MESSAGES_REFUSED : COUNTER_MESSAGES_APPLIED, 1);
         needs_confirm = needs_confirm || is_refused;
@@ -417,6 +444,9 @@ serve_connection(struct in *in)
     while (continues && !relay_is_stopping(relay)) {
         continues =
             receive_messages(in) && (in->count > 0 ? process_messages(in) : check_epoch(in));
+        if (continues && in->count == 0) {
+            relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
+        }
         free_messages(in);
     }
     if (relay->connection != NULL && !in->source->close(relay->connection)) {

@@ -62,6 +62,7 @@ struct source {
 
 #define HEADER_CODE "quorder-code"
 #define HEADER_ERROR "quorder-error"
+#define HEADER_REPLAYED "quorder-replayed"
 #define HEADER_SHORTENED "quorder-shortened"
 
 extern const struct source kafka_source, amqp_source;

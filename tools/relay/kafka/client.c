@@ -32,11 +32,11 @@ handle_error(rd_kafka_t *handle, int error, const char *text, void *context)
 void
 kafka_report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
 {
-    relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s", kafka->topic,
-                  kafka->relay->address.brokers,
-                  error == RD_KAFKA_RESP_ERR__TRANSPORT
-                      ? "no broker answers; check the address, and TLS and login in --kafka-config"
-                      : rd_kafka_err2str(error));
+    static const char hint[] = "check the address, and TLS and login in --kafka-config";
+    bool is_outage = error == RD_KAFKA_RESP_ERR__TRANSPORT;
+    relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s%s", kafka->topic,
+                  kafka->relay->address.brokers, is_outage ? "no broker answers; " : "",
+                  is_outage ? relay_explain_outage(kafka->relay, hint) : rd_kafka_err2str(error));
 }
 
 static void
@@ -143,6 +143,7 @@ look_up_topic(const struct kafka *kafka, int *partitions_count_out)
     rd_kafka_resp_err_t error =
         rd_kafka_metadata(kafka->handle, 0, topic, &metadata, RELAY_CALL_MS);
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+        kafka->relay->has_reached_broker = true;
         bool is_listed = metadata->topic_cnt == 1;
         error = is_listed ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
         *partitions_count_out = is_listed ? metadata->topics[0].partition_cnt : 0;

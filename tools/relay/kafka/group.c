@@ -82,6 +82,7 @@ rebalance(rd_kafka_t *handle, rd_kafka_resp_err_t event, rd_kafka_topic_partitio
           void *context)
 {
     struct group *group = ((struct kafka *)context)->owner;
+    group->consumer->relay->has_reached_broker = true;
     release_partitions(group);
     if (group->state == GROUP_JOINING && event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
         group->state = accept_partitions(group, assigned);

@@ -22,6 +22,12 @@ struct position {
     char error[IN_STORED_ERROR_MAX + 1];
 };
 
+static inline bool
+position_is_in_replay(const struct position *position)
+{
+    return position->offset >= 0 && position->offset < position->replay_end;
+}
+
 /* Moves a position to a message that has no refusal. */
 void position_move(struct position *position, int64_t offset);
 /* Moves a position to a refused message. Shortens a long `error`. */

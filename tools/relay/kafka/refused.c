@@ -31,7 +31,7 @@ write_source_prefix(const struct relay *relay, char text[SOURCE_SIZE])
 
 struct copy {
     const rd_kafka_message_t *message;
-    const char *code, *error;
+    struct refused_reason reason;
     char source[SOURCE_SIZE];
     bool is_shortened;
     size_t body_size;
@@ -42,8 +42,9 @@ make_headers(const struct copy *copy)
 {
     char size[sizeof "18446744073709551615"];
     (void)snprintf(size, sizeof size, "%zu", copy->message->len);
-    const char *const own[][2] = {{HEADER_CODE, copy->code},
-                                  {HEADER_ERROR, copy->error},
+    const char *const own[][2] = {{HEADER_CODE, copy->reason.code},
+                                  {HEADER_ERROR, copy->reason.error},
+                                  {HEADER_REPLAYED, copy->reason.is_replayed ? "true" : NULL},
                                   {HEADER_SOURCE, copy->source},
                                   {HEADER_SHORTENED, copy->is_shortened ? size : NULL}};
     enum { OWN_COUNT = sizeof own / sizeof own[0] };
@@ -104,10 +105,9 @@ shorten_copy(struct copy *copy, rd_kafka_resp_err_t rejection)
 
 bool
 refused_write(struct relay *relay, struct kafka **producer, const rd_kafka_message_t *message,
-              const char *code, const char *error)
+              struct refused_reason reason)
 {
-    struct copy copy = {
-        .message = message, .code = code, .error = error, .body_size = message->len};
+    struct copy copy = {.message = message, .reason = reason, .body_size = message->len};
     struct origin origin = origin_of(message);
     size_t size = write_source_prefix(relay, copy.source);
     (void)snprintf(copy.source + size, SOURCE_SIZE - size, "/%lld/%lld/%lld", origin.partition,
@@ -150,7 +150,8 @@ struct reading {
     const struct position *positions;
     size_t count;
     struct refused_set *set;
-    size_t unnamed_count; /* Copies without the header quorder-source. */
+    size_t unnamed_count;  /* Copies without the header quorder-source. */
+    size_t replayed_count; /* Copies from an earlier replay, whose messages are tried again. */
 };
 
 static int
@@ -182,25 +183,37 @@ parse_source(const struct relay *relay, const char *text, struct origin *origin_
     return true;
 }
 
+static bool
+is_in_replay(const struct reading *reading, struct origin origin)
+{
+    for (size_t i = 0; i < reading->count; i++) {
+        const struct position *position = &reading->positions[i];
+        if (position->partition == origin.partition) {
+            return origin.offset >= position->offset && origin.offset < position->replay_end;
+        }
+    }
+    return false;
+}
+
 static void
 add_copy(struct reading *reading, const rd_kafka_message_t *copy)
 {
     rd_kafka_headers_t *headers = NULL;
-    const void *text = NULL; /* The library ends each value with a NUL. */
+    const void *text = NULL, *mark = NULL; /* The library ends each value with a NUL. */
     size_t size = 0;
     struct origin origin;
     if (rd_kafka_message_headers(copy, &headers) == RD_KAFKA_RESP_ERR_NO_ERROR) {
         (void)rd_kafka_header_get_last(headers, HEADER_SOURCE, &text, &size);
+        (void)rd_kafka_header_get_last(headers, HEADER_REPLAYED, &mark, &size);
     }
     if (text == NULL) {
         reading->unnamed_count++;
-    } else if (parse_source(reading->consumer->relay, text, &origin)) {
-        for (size_t i = 0; i < reading->count; i++) {
-            const struct position *position = &reading->positions[i];
-            if (position->partition == origin.partition && origin.offset >= position->offset &&
-                origin.offset < position->replay_end) {
-                buf_append(&reading->set->sources, &origin, sizeof origin);
-            }
+    } else if (parse_source(reading->consumer->relay, text, &origin) &&
+               is_in_replay(reading, origin)) {
+        if (mark != NULL) {
+            reading->replayed_count++;
+        } else {
+            buf_append(&reading->set->sources, &origin, sizeof origin);
         }
     }
 }
@@ -260,14 +273,13 @@ refused_read(struct relay *relay, const struct position *positions, size_t count
 {
     bool has_replay = false;
     for (size_t i = 0; i < count; i++) {
-        has_replay = has_replay ||
-                     (positions[i].offset >= 0 && positions[i].offset < positions[i].replay_end);
+        has_replay = has_replay || position_is_in_replay(&positions[i]);
     }
     if (!has_replay) {
         return true;
     }
-    struct reading reading = {kafka_open_consumer(relay, relay->refused, NULL), positions, count,
-                              set, 0};
+    struct reading reading = {
+        kafka_open_consumer(relay, relay->refused, NULL), positions, count, set, 0, 0};
     bool is_read = reading.consumer != NULL && read_topic(&reading);
     kafka_close(reading.consumer);
     size_t found = set->sources.size / sizeof(struct origin);
@@ -276,6 +288,10 @@ refused_read(struct relay *relay, const struct position *positions, size_t count
     }
     if (is_read) {
         relay_log("reading messages again; skipping %zu that were refused before", found);
+    }
+    if (is_read && reading.replayed_count > 0) {
+        relay_log("%zu copies in '%s' are from an earlier replay; trying their messages again",
+                  reading.replayed_count, relay->refused);
     }
     if (is_read && reading.unnamed_count > 0) {
         relay_log("%zu copies in '%s' have no header " HEADER_SOURCE

@@ -10,12 +10,18 @@
 #include "common/bytes.h"
 #include "kafka/positions.h"
 
+struct refused_reason {
+    const char *code, *error;
+    bool is_replayed; /* A replay has refused the message, so it was probably applied before. */
+};
+
 /* Retries until Kafka has confirmed a copy or the relay stops. Opens and replaces `*producer` as
  * needed. If the topic rejects the whole message, the copy is shortened. */
 bool refused_write(struct relay *relay, struct kafka **producer, const rd_kafka_message_t *message,
-                   const char *code, const char *error);
+                   struct refused_reason reason);
 
-/* The messages of a replay that were refused the first time. A zeroed struct is empty. */
+/* The messages of a replay that were refused the first time. It omits those that only an earlier
+ * replay has refused. A zeroed struct is empty. */
 struct refused_set {
     struct buf sources; /* A sorted array; at most one entry for each copy in the topic. */
 };

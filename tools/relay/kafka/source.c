@@ -14,6 +14,7 @@ struct kafka_in {
     /* The last error of a poll, until the relay has caught up. The library reports some lasting
      * errors only once, such as a missing right. */
     rd_kafka_resp_err_t read_error;
+    size_t replay_refusals; /* Copies with HEADER_REPLAYED that are not yet logged. */
 };
 
 static void *
@@ -66,10 +67,30 @@ check_continuity(const struct kafka_in *in, const struct partition *partition, i
     }
 }
 
+/* Logs the refusals of a replay, once none of this relay's partitions is in one. */
+static void
+report_replay(struct kafka_in *in)
+{
+    for (size_t i = 0; i < in->group.count; i++) {
+        if (position_is_in_replay(&in->group.positions[i])) {
+            return;
+        }
+    }
+    if (in->replay_refusals > 0) {
+        relay_log("the replay has refused %zu messages that were probably applied before the "
+                  "restore; their copies in '%s' have the header " HEADER_REPLAYED
+                  "; do not refund them unchecked, but repair their orders with `quorderctl order "
+                  "amend`",
+                  in->replay_refusals, in->relay->refused);
+    }
+    in->replay_refusals = 0;
+}
+
 /* Records progress unless a partition is damaged. */
 static void
-report_progress(const struct kafka_in *in)
+report_progress(struct kafka_in *in)
 {
+    report_replay(in);
     for (size_t i = 0; i < in->group.count; i++) {
         const struct partition *partition = &in->group.partitions[i];
         if (partition->is_damaged) {
@@ -255,8 +276,12 @@ refuse_to_kafka(void *connection, const struct incoming *incoming, enum qo_code 
     const rd_kafka_message_t *message = incoming->message;
     struct position *position = group_find(&in->group, message->partition)->position;
     position_refuse(position, message->offset, code, error);
-    return group_commit(&in->group) &&
-           refused_write(in->relay, &in->producer, message, qo_code_name(code), error);
+    struct refused_reason reason = {qo_code_name(code), error, position_is_in_replay(position)};
+    if (!group_commit(&in->group) || !refused_write(in->relay, &in->producer, message, reason)) {
+        return false;
+    }
+    in->replay_refusals += reason.is_replayed;
+    return true;
 }
 
 static bool
@@ -295,6 +320,7 @@ close_kafka_in(void *connection)
     struct kafka_in *in = connection;
     bool is_restored = in->group.state == GROUP_RESTORED;
     group_close(&in->group);
+    report_replay(in);
     kafka_close(in->producer);
     mem_free(in);
     return !is_restored;

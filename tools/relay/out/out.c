@@ -47,6 +47,7 @@ struct out {
     size_t window;      /* The most events of the next round. */
     int64_t backoff_ms; /* The pause after the next rejection. */
     int64_t checked_us; /* When the consumer's definition was last read. */
+    bool is_blocked;    /* According to that definition. */
     int status;
     struct lease leases[RELAY_LEASES_MAX];
     struct outgoing *wave[WINDOW_MAX];
@@ -77,6 +78,37 @@ create_consumer(struct out *out)
     qo_request_free(put);
 }
 
+/* Counts as a wait for the broker, whose rejections are the cause. QuorderRelayStalled ignores
+ * waits for the consumer. */
+static void
+set_blocked(struct out *out, bool is_blocked)
+{
+    if (is_blocked) {
+        relay_problem(SUBJECT_BROKER,
+                      "waiting: the consumer is blocked after too many failed events; correct the "
+                      "errors in `quorderctl consumer status %s`",
+                      out->relay->name);
+    } else if (out->is_blocked) {
+        relay_resolved(SUBJECT_BROKER, "the consumer is no longer blocked");
+    }
+    out->is_blocked = is_blocked;
+}
+
+static void
+fail_consumer(struct out *out, const char *action, const struct qo_result *result)
+{
+    if (qo_result_code(result) != QO_CODE_NOT_FOUND) {
+        out->status = relay_fail(out->relay, action, result);
+        return;
+    }
+    relay_log(
+        "cannot %s '%s': not_found: it was removed, or the cluster was restored from an older "
+        "backup; create it with `quorderctl consumer put` and start the relay again, which "
+        "otherwise creates it for all events from the oldest one on",
+        action, out->relay->name);
+    out->status = EXIT_ERROR;
+}
+
 static void
 use_definition(struct out *out, const struct qo_result *result)
 {
@@ -88,6 +120,8 @@ use_definition(struct out *out, const struct qo_result *result)
         out->status = EXIT_ERROR;
     }
     out->lease_ms = json_integer_value(json_object_get(consumer, "lease_ms"));
+    set_blocked(out, json_is_true(json_object_get(consumer, "blocked")) &&
+                         !json_is_string(json_object_get(consumer, "stopped")));
     json_decref(consumers);
 }
 
@@ -105,7 +139,7 @@ check_consumer(struct out *out)
                out->checked_us == 0) {
         create_consumer(out);
     } else if (result != NULL) {
-        out->status = relay_fail(out->relay, "read the consumer", result);
+        fail_consumer(out, "read the consumer", result);
     }
     out->checked_us = clock_monotonic_us();
     qo_result_free(result);
@@ -173,7 +207,7 @@ accept_taken(struct out *out, size_t slot, struct qo_result *result, int64_t sen
     lease->request_id[0] = '\0';
     if (qo_result_code(result) != QO_CODE_OK) {
         if (out->status == EXIT_OK) {
-            out->status = relay_fail(out->relay, "take events of the consumer", result);
+            fail_consumer(out, "take events of the consumer", result);
         }
     } else if (qo_result_value(result, "stopped", &stopped) && stopped.type == QO_TYPE_TEXT) {
         relay_problem(SUBJECT_CONSUMER, "waiting: the consumer '%s' is stopped (%s)",
@@ -214,7 +248,7 @@ take_leases(struct out *out, bool is_busy)
     }
     if (count == 0 && !is_available) {
         relay_pause(out->relay, RELAY_RETRY_MS);
-    } else if (count == 0 && !is_busy) {
+    } else if (count == 0 && !is_busy && !out->is_blocked) {
         relay_resolved(SUBJECT_BROKER, "connected to the broker; no event is due");
         metrics_progress();
     }
@@ -357,7 +391,9 @@ review_wave(struct out *out, size_t count)
         return false;
     }
     out->backoff_ms = RELAY_BACKOFF_MS_MIN;
-    metrics_progress();
+    if (confirmed > 0 || !out->is_blocked) {
+        metrics_progress();
+    }
     return true;
 }
 

@@ -37,7 +37,7 @@ struct print_options {
     /* If NULL, `times` are written as ISO 8601 strings. Otherwise they stay integers, and this
      * buffer receives the offset of each in `out`, as a uint32_t. */
     struct buf *offsets;
-    const char *omitted; /* A key of the outermost map that is not written. May be NULL. */
+    const char *omitted;     /* A key of the outermost map that is not written. May be NULL. */
     bool escapes_only_ascii; /* Other characters stay UTF-8, even if they are invisible. */
 };
 

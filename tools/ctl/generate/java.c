@@ -293,6 +293,7 @@ emit_signature(const struct unit *unit, const struct overloads *of, bool has_bui
 {
     struct writer *writer = unit->writer;
     const char *summary = of->function->summary;
+    int capital = toupper(summary[0]);
     if (of->is_operation) {
         emit(writer,
              "\n    /** Returns an operation that %s */\n"
@@ -301,7 +302,7 @@ emit_signature(const struct unit *unit, const struct overloads *of, bool has_bui
     } else {
         emit(writer,
              "\n  /** %c%s */\n  public static Receipt %s(\n      QuorderClient client, String id",
-             toupper(summary[0]), summary + 1, of->name);
+             capital, summary + 1, of->name);
     }
     for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
         if (of->function->uses[i] == USE_MANDATORY) {

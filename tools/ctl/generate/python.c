@@ -243,6 +243,7 @@ emit_function(const struct module *module, const struct model_function *function
     const char *target = function->event == NULL
                              ? "MACHINE"
                              : arena_format(&writer->arena, "\"%s\"", function->event);
+    int capital = toupper(function->summary[0]);
     emit(writer, "\n\ndef %s(\n%s    id: str,\n    /,\n    *,\n", name,
          is_operation ? "" : "    client: _Client[_Result],\n");
     emit_parameters(module, function, true);
@@ -261,8 +262,7 @@ emit_function(const struct module *module, const struct model_function *function
         emit(writer,
              ") -> _Result:\n    \"\"\"%c%s\"\"\"\n    return client.%s(\n        id,\n        "
              "%s,\n",
-             toupper(function->summary[0]), function->summary + 1,
-             function->event == NULL ? "create" : "send", target);
+             capital, function->summary + 1, function->event == NULL ? "create" : "send", target);
     }
     if (function->has_mandatory || function->has_optional) {
         emit_attributes_argument(module, function);

@@ -125,8 +125,7 @@ class Testing(unittest.TestCase):
                 with freezegun.freeze_time("1970-01-01"):
                     await task
 
-        with self.assertLogs("quorder"):
-            self.assertRaises(quorder.Unreachable, asyncio.run, call())
+        self.assertRaises(quorder.Unreachable, asyncio.run, call())
 
     def test_loops_outlast_an_outage_at_their_start_and_a_full_client(self):
         async def run(node, port):

@@ -46,6 +46,7 @@ config_init(struct config *config)
 {
     *config = (struct config){.log_level = LOG_INFO};
     config->node.disk_reserve = UINT64_MAX;
+    config->node.connection_bytes = QO_MIB(256ull);
 }
 
 bool

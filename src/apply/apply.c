@@ -27,7 +27,8 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->fronts = mem_zalloc(QUEUE_FRONTS * sizeof apply->fronts[0]);
     apply->kind_capacities = mem_zalloc(QO_CLUSTER_KINDS_MAX * sizeof apply->kind_capacities[0]);
     apply->refusals = store_last_refusal(store);
-    apply->audits = store_last_audit(store);
+    apply->audits[AUDIT_GENERAL] = store_last_audit(store, AUDIT_GENERAL);
+    apply->audits[AUDIT_CAPACITIES] = store_last_audit(store, AUDIT_CAPACITIES);
     store_get_members(store, &apply->members);
     store_get_keep(store, &apply->keep);
     if (apply->applied.level == 0) { /* A new store. */

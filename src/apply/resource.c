@@ -125,7 +125,7 @@ resource_execute(struct apply *apply, uint32_t number, const struct command *com
     struct bytes key = resource_key(apply, (uint16_t)kind, command->resource_name);
     struct resource_record record =
         is_kind ? (struct resource_record){.capacity = of.capacity} : resource_load(apply, key);
-    outcome->capacity = record.capacity;
+    result->capacity_before = outcome->capacity = record.capacity;
     outcome->held = record.held;
     if (command->has_expect_capacity && command->expect_capacity != record.capacity) {
         outcome->error = QO_VERSION_CONFLICT;

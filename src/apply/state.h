@@ -188,8 +188,8 @@ struct apply {
     int64_t *kind_capacities;
     /* The serial number of the last stored refusal. */
     uint64_t refusals;
-    /* The serial number of the last stored audit record. */
-    uint64_t audits;
+    /* The serial number of the last stored audit record of each series. */
+    uint64_t audits[AUDIT_SERIES];
 
     /* For the entry that is being executed. */
     struct arena scratch;

@@ -4,7 +4,7 @@
  *   family  key                                                     value, after its format byte
  *   orders  shard:u8 hash:7 id                                      a record (order_record.c)
  *   events  seq:be64 of the first event                             a run of events (runs.h)
- *   index   'A' number:be64                                         an audit record (apply/audit.h)
+ *   index   'A' series:u8 serial:be56                               an audit record (apply/audit.h)
  *           'C' kind:be16 name                                      a resource (resources/record.c)
  *           'D' deadline:be64 log index of its entry:be64           a run of orders (runs.h)
  *           'F' number:be64                                         a refusal (apply/refusals.c)

@@ -79,11 +79,11 @@ read_access_list(struct reading *reading)
 }
 
 static void
-put_record(struct buf *out, uint64_t number, const struct audit *audit)
+put_record(struct buf *out, const struct audit *audit)
 {
-    wire_put_map(out, 5);
+    wire_put_map(out, audit->has_capacities ? 7 : 5);
     wire_put_key(out, "number");
-    wire_put_natural(out, number);
+    wire_put_natural(out, audit->number);
     wire_put_key(out, "at");
     wire_put_integer(out, audit->at);
     wire_put_key(out, "principal");
@@ -92,31 +92,12 @@ put_record(struct buf *out, uint64_t number, const struct audit *audit)
     wire_put_text(out, audit->method);
     wire_put_key(out, "target");
     wire_put_text(out, audit->target);
-}
-
-/* Returns the number of the newest record, or 0, by a binary search. */
-static uint64_t
-find_newest_record(struct reading *reading)
-{
-    uint64_t newest = 0, found;
-    for (uint64_t bit = UINT64_C(1) << 63; bit != 0; bit >>= 1) {
-        buf_clear(&reading->record);
-        if (store_view_get_audit(reading->view, newest | bit, &found, &reading->record)) {
-            newest |= bit;
-        }
+    if (audit->has_capacities) {
+        wire_put_key(out, "capacity_before");
+        wire_put_integer(out, audit->capacity_before);
+        wire_put_key(out, "capacity");
+        wire_put_integer(out, audit->capacity);
     }
-    return newest;
-}
-
-static uint64_t
-find_first_record(struct reading *reading)
-{
-    const struct wire_request *wire = reading->wire;
-    if (!wire->descending) {
-        return wire->has_from && wire->from > 0 ? wire->from : 1;
-    }
-    uint64_t newest = find_newest_record(reading);
-    return wire->has_from && wire->from < newest ? wire->from : newest;
 }
 
 static void
@@ -124,24 +105,25 @@ read_audit(struct reading *reading)
 {
     const struct wire_request *wire = reading->wire;
     struct buf items = {0};
-    uint64_t next = find_first_record(reading), number;
+    struct audit_reader reader;
+    uint64_t next = wire->has_from ? wire->from : 0;
     uint32_t count = 0;
-    buf_clear(&reading->record);
-    while (count < wire->limit && items.size < QO_MESSAGE_MAX - 2 * PAGE_END_ROOM &&
-           store_view_get_audit(reading->view, next, &number, &reading->record)) {
-        struct audit audit;
-        if (wire->descending && number != next) {
-            next = 0; /* The numbers have no gaps, so no older record exists. */
-            break;
-        }
-        if (!audit_decode(buf_bytes(&reading->record), &audit)) {
-            qo_fatal(FATAL_CORRUPT, "audit record %llu is corrupt", (unsigned long long)number);
-        }
-        put_record(&items, number, &audit);
-        buf_clear(&reading->record);
-        next = wire->descending ? number - 1 : number + 1;
-        count++;
+    if (wire->descending && !wire->has_from) {
+        next = UINT64_MAX;
+    } else if (!wire->descending && next == 0) {
+        next = 1;
     }
+    audit_reader_open(&reader, reading->view, next, wire->descending);
+    const struct audit *audit = audit_reader_next(&reader);
+    while (audit != NULL && count < wire->limit &&
+           items.size < QO_MESSAGE_MAX - 2 * PAGE_END_ROOM) {
+        put_record(&items, audit);
+        count++;
+        next = wire->descending ? audit->number - 1 : audit->number + 1;
+        audit = audit_reader_next(&reader);
+    }
+    next = wire->descending && audit == NULL ? 0 : next;
+    audit_reader_close(&reader);
     wire_put_result(reading->out, wire->msgid);
     wire_put_map(reading->out, 2);
     wire_put_key(reading->out, "records");

@@ -670,6 +670,8 @@ class Access(quorder.Test):
         self.assertEqual([record["number"] for record in records],
                          list(range(start, start + len(records))))
         self.assertEqual({record["principal"] for record in records}, {"root"})
+        self.assertEqual([(record["capacity_before"], record["capacity"]) for record in records
+                          if "capacity" in record], [(1, 2)])
 
     def test_audit_records_of_consumers(self):
         start = self.next_record()

@@ -281,21 +281,6 @@ principals_have_limits(void **state)
     world_close(&world);
 }
 
-static struct audit
-read_audit(struct world *world, uint64_t number, struct buf *encoded)
-{
-    struct store_view *view = store_view_begin(world->store);
-    struct audit audit = {0};
-    uint64_t found;
-    buf_clear(encoded);
-    if (store_view_get_audit(view, number, &found, encoded)) {
-        assert_int_equal(found, number);
-        assert_true(audit_decode(buf_bytes(encoded), &audit));
-    }
-    store_view_end(view);
-    return audit;
-}
-
 static void
 successes_leave_an_audit_record(void **state)
 {
@@ -307,7 +292,6 @@ successes_leave_an_audit_record(void **state)
     struct operation operation = {
         .kind = OPERATION_AMEND, .id = bytes_text("t-1"), .reason = bytes_text("wrong")};
     struct command command = command_of(&operation, 1, "r-1");
-    struct buf encoded = {0};
     (void)state;
     command.caller = &caller;
     world_open(&world, 0);
@@ -321,16 +305,22 @@ successes_leave_an_audit_record(void **state)
     command = (struct command){.kind = COMMAND_ACCESS, .caller = &caller, .access = &record};
     assert_int_equal(world_outcome(&world, &command)->error, QO_OK);
 
-    struct audit audit = read_audit(&world, 1, &encoded);
-    assert_int_equal(audit.at, world.time);
-    assert_true(bytes_equal(audit.principal, bytes_text(ACCESS_ROOT)));
-    assert_true(bytes_equal(audit.method, bytes_text("order.amend")));
-    assert_true(bytes_equal(audit.target, bytes_text("t-1")));
-    audit = read_audit(&world, 2, &encoded);
-    assert_true(bytes_equal(audit.method, bytes_text("backup.begin")));
-    assert_true(audit.principal.data == NULL && audit.target.data == NULL);
-    assert_null(read_audit(&world, 3, &encoded).method.data);
-    buf_free(&encoded);
+    struct store_view *view = store_view_begin(world.store);
+    struct audit_reader reader;
+    audit_reader_open(&reader, view, 1, false);
+    const struct audit *audit = audit_reader_next(&reader);
+    assert_int_equal(audit->number, 1);
+    assert_int_equal(audit->at, world.time);
+    assert_true(bytes_equal(audit->principal, bytes_text(ACCESS_ROOT)));
+    assert_true(bytes_equal(audit->method, bytes_text("order.amend")));
+    assert_true(bytes_equal(audit->target, bytes_text("t-1")));
+    audit = audit_reader_next(&reader);
+    assert_int_equal(audit->number, 2);
+    assert_true(bytes_equal(audit->method, bytes_text("backup.begin")));
+    assert_true(audit->principal.data == NULL && audit->target.data == NULL);
+    assert_null(audit_reader_next(&reader));
+    audit_reader_close(&reader);
+    store_view_end(view);
     world_close(&world);
 }
 
@@ -341,6 +331,91 @@ open_at_level(struct world *world, uint8_t level)
     world_open(world, 0);
     assert_int_equal(world_outcome(world, &command)->error, QO_OK);
     world_define(world, source);
+}
+
+/* Executes `count` commands resource.put, which set the capacities from `first` on. */
+static void
+put_capacities(struct world *world, int64_t first, uint32_t count)
+{
+    enum { IN_ENTRY = 1000 };
+    static struct command puts[IN_ENTRY];
+    const struct caller caller = {.method = bytes_text("resource.put")};
+    while (count > 0) {
+        uint32_t size = 0;
+        for (; size < IN_ENTRY && size < count; size++) {
+            puts[size] = (struct command){.kind = COMMAND_RESOURCE,
+                                          .caller = &caller,
+                                          .resource_kind = bytes_text("stock"),
+                                          .resource_name = bytes_text("mug"),
+                                          .capacity = first++};
+        }
+        (void)world_submit(world, puts, size);
+        count -= size;
+    }
+}
+
+static void
+record_backup(struct world *world)
+{
+    const struct access record = {.change = ACCESS_RECORD};
+    const struct caller caller = {.method = bytes_text("backup.begin")};
+    const struct command command = {.kind = COMMAND_ACCESS, .caller = &caller, .access = &record};
+    assert_int_equal(world_outcome(world, &command)->error, QO_OK);
+}
+
+/* Returns the numbers of the first five records, each with its capacities if it has them. */
+static const char *
+read_five(struct world *world, uint64_t from, bool descending)
+{
+    static char text[256];
+    struct store_view *view = store_view_begin(world->store);
+    struct audit_reader reader;
+    const struct audit *audit;
+    size_t size = 0;
+    text[0] = '\0';
+    audit_reader_open(&reader, view, from, descending);
+    for (int i = 0; i < 5 && (audit = audit_reader_next(&reader)) != NULL; i++) {
+        size += (size_t)snprintf(text + size, sizeof text - size, " %d", (int)audit->number);
+        if (audit->has_capacities) {
+            size += (size_t)snprintf(text + size, sizeof text - size, ":%d>%d",
+                                     (int)audit->capacity_before, (int)audit->capacity);
+        }
+    }
+    audit_reader_close(&reader);
+    store_view_end(view);
+    return text;
+}
+
+static void
+capacities_displace_no_other_audit_records(void **state)
+{
+    const struct command upgrade = {.kind = COMMAND_LEVEL, .level = LEVEL_7};
+    struct world world;
+    (void)state;
+    open_at_level(&world, LEVEL_6);
+    world_define(&world, "{machine: sale, version: 1, initial: OPEN,\n"
+                         " events: {end: {from: OPEN, to: DONE}},\n"
+                         " attributes: {goods: {type: counts}}, resources: {stock: goods},\n"
+                         " states: {OPEN: {holds: [stock]}, DONE: {final: true}}}\n");
+    put_capacities(&world, 7, 1);
+    assert_int_equal(world_outcome(&world, &upgrade)->error, QO_OK);
+    put_capacities(&world, 8, 2);
+    record_backup(&world);
+    world_reopen(&world);
+    put_capacities(&world, 10, 1);
+    assert_string_equal(read_five(&world, 0, false), " 1 2:7>8 3:8>9 4 5:9>10");
+    assert_string_equal(read_five(&world, 3, false), " 3:8>9 4 5:9>10");
+    assert_string_equal(read_five(&world, UINT64_MAX, true), " 5:9>10 4 3:8>9 2:7>8 1");
+    assert_string_equal(read_five(&world, UINT64_MAX, false), "");
+    assert_string_equal(read_five(&world, 0, true), "");
+
+    put_capacities(&world, 11, QO_AUDIT_MAX);
+    record_backup(&world);
+    assert_string_equal(read_five(&world, 1, false), " 1 4 6:10>11 7:11>12 8:12>13");
+    assert_string_equal(read_five(&world, 7, true), " 7:11>12 6:10>11 4 1");
+    assert_string_equal(read_five(&world, 5, true), " 4 1");
+    assert_string_equal(read_five(&world, 100005, false), " 100005:100009>100010 100006");
+    world_close(&world);
 }
 
 static enum qo_error
@@ -419,6 +494,7 @@ main(void)
         cmocka_unit_test(other_machines_are_concealed_at_every_level),
         cmocka_unit_test(the_newest_token_is_stored_from_level_6_on),
         cmocka_unit_test(successes_leave_an_audit_record),
+        cmocka_unit_test(capacities_displace_no_other_audit_records),
     };
     return cmocka_run_group_tests_name("apply/access", tests, NULL, NULL);
 }

@@ -26,7 +26,8 @@ static const struct table_column change_columns[] = {{"CHANGED", "changed", TABL
 static const struct table_column audit_columns[] = {
     {"NUMBER", "number", TABLE_PLAIN},       {"AT", "at", TABLE_TIME},
     {"PRINCIPAL", "principal", TABLE_PLAIN}, {"METHOD", "method", TABLE_PLAIN},
-    {"TARGET", "target", TABLE_PLAIN},
+    {"TARGET", "target", TABLE_PLAIN},       {"BEFORE", "capacity_before", TABLE_PLAIN},
+    {"CAPACITY", "capacity", TABLE_PLAIN},
 };
 #define COUNT(columns) (uint32_t)(sizeof(columns) / sizeof(columns)[0])
 

@@ -139,6 +139,7 @@ struct command_result {
     uint32_t outcomes_count;
     struct outcome *outcomes;
     const struct consumer_result *consumer; /* COMMAND_CONSUMER */
+    int64_t capacity_before;                /* COMMAND_RESOURCE */
 };
 
 /* An effect that was executed: a creation or transition that the event of another order caused. */

@@ -75,15 +75,19 @@ void store_drop_tokens(struct store *store);
 
 struct store_view;
 
-/* Stores an audit record (apply/audit.h) under `number`. Records are numbered consecutively from 1.
- * Only the newest QO_AUDIT_MAX records are kept, so this may remove the oldest one. Thread:
- * state. */
-void store_put_audit(struct store *store, uint64_t number, struct bytes record);
-/* The number of the newest record, or 0. Thread: state. */
-uint64_t store_last_audit(struct store *store);
-/* Finds the first record whose number is at least `from`, and appends it to `out`. Returns false if
- * there is no such record. */
-bool store_view_get_audit(struct store_view *view, uint64_t from, uint64_t *number_out,
-                          struct buf *out);
+/* Each series keeps its newest QO_AUDIT_MAX records, so that one never displaces the other. The
+ * values are stored in keys. */
+enum audit_series { AUDIT_GENERAL = 0, AUDIT_CAPACITIES = 1, AUDIT_SERIES };
+
+/* Stores an audit record (apply/audit.h), and may remove the oldest one of its series. The serials
+ * of a series are consecutive from 1. Thread: state. */
+void store_put_audit(struct store *store, enum audit_series series, uint64_t serial,
+                     struct bytes record);
+/* The serial of the newest record, or 0. Thread: state. */
+uint64_t store_last_audit(struct store *store, enum audit_series series);
+/* Finds the first record whose serial is at least `from`, and appends it to `out`. Returns its
+ * serial, or 0 if there is no such record. */
+uint64_t store_view_get_audit(struct store_view *view, enum audit_series series, uint64_t from,
+                              struct buf *out);
 
 #endif

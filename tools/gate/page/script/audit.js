@@ -3,9 +3,10 @@
 const AUDIT_ROWS = 50;
 let auditFrom = null; // The number of the first record that is shown, or null for the newest.
 
-function auditItem({ number: place, at, principal, method, target }) {
+function auditItem({ number: place, at, principal, method, target, capacity_before: before, capacity }) {
   return element('li', {},
-    element('div', { className: 'pair' }, element('span', { className: 'whole' }, element('b', {}, method), target && ` ${target}`),
+    element('div', { className: 'pair' }, element('span', { className: 'whole' }, element('b', {}, method), target && ` ${target}`,
+      capacity !== undefined && `: ${before} → ${capacity}`),
       element('span', { className: 'soft small' }, timeElement(at))),
     element('div', { className: 'soft small whole' }, `${principal ? `by ${principal}` : 'without a token'} · record ${place}`));
 }

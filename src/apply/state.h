@@ -118,6 +118,7 @@ struct change {
     uint16_t from;
     uint16_t state;      /* The new state, by its number in `definition`. */
     uint16_t left_state; /* Equals `from`, but is RECORD_NONE if the order stays in its state. */
+    uint16_t rule;       /* As in struct machine_step. Only trials read it. */
     uint64_t left_entered_seq;
     int64_t stayed_us; /* Time in `left_state`; -1 if the order stays. For metrics only. */
     int64_t deadline_left, deadline_put; /* The order's old and new deadline, or 0 for none. */
@@ -472,6 +473,13 @@ bool effects_decide(struct apply *apply, struct changes *changes, struct change 
 bool transition_execute(struct apply *apply, struct changes *changes,
                         const struct operation *operation, struct cause *cause,
                         const struct prepared_operation *prepared, struct outcome *outcome);
+
+/* -- timer.c ------------------------------------------------------------------------------- */
+
+/* Sets the event of `operation` and fills `cause` for the order's next timeout, and marks this
+ * timeout as fired in `record`. */
+void timer_prepare(const struct apply *apply, struct order_record *record,
+                   struct operation *operation, struct cause *cause);
 
 /* -- refusals.c ---------------------------------------------------------------------------- */
 

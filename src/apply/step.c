@@ -200,6 +200,7 @@ make_change(struct apply *apply, struct order_record *record, const struct machi
     change->from = record->version == 0 ? RECORD_NONE : record->state;
     change->seq = apply->next_seq;
     change->version = record->version + 1;
+    change->rule = step->rule;
     change->effects = step->effects;
     change->effects_count = step->effects_count;
     change->not_done = NULL;

@@ -79,6 +79,15 @@ timer_refused(struct apply *apply, const struct command *command,
     order_move_deadline(apply, command->timer_id, prepared, record, deadline);
 }
 
+void
+timer_prepare(const struct apply *apply, struct order_record *record, struct operation *operation,
+              struct cause *cause)
+{
+    operation->event = timeout_event(order_definition(apply, record), record);
+    *cause = (struct cause){.actor = bytes_text("timer"), .operations = 1, .timer = true};
+    record->timeouts[record->next_timeout].due = 0;
+}
+
 /* Sends the event of the timeout, with the actor `timer`. */
 static enum timer_verdict
 timer_fire(struct apply *apply, const struct command *command,
@@ -91,13 +100,10 @@ timer_fire(struct apply *apply, const struct command *command,
         !timer_due(apply, command, record)) {
         return TIMER_NOT_DUE;
     }
-    const struct operation operation = {.kind = OPERATION_TRANSITION,
-                                        .id = command->timer_id,
-                                        .event =
-                                            timeout_event(order_definition(apply, record), record)};
-    struct cause cause = {.actor = bytes_text("timer"), .operations = 1, .timer = true};
-    /* Marks the timeout as fired. If its event is refused, this copy of the record is dropped. */
-    record->timeouts[record->next_timeout].due = 0;
+    struct operation operation = {.kind = OPERATION_TRANSITION, .id = command->timer_id};
+    struct cause cause;
+    /* If the event is refused, this copy of the record is dropped. */
+    timer_prepare(apply, record, &operation, &cause);
     if (!transition_execute(apply, &changes, &operation, &cause, prepared, outcome)) {
         timer_refused(apply, command, prepared, outcome);
         return TIMER_REFUSED;

@@ -1,6 +1,6 @@
 qo_module(machine
     SOURCES
-        compile.c machine.c outline.c
+        compile.c machine.c outline.c probe.c
         checks/check.c checks/check_event.c checks/check_timeout.c checks/fit.c checks/held.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
         checks/warn_values.c
@@ -15,7 +15,7 @@ qo_module(machine
         language/read_values.c language/scalars.c language/term.c language/tree.c language/words.c
     HEADERS
         include/machine/diagram.h include/machine/machine.h include/machine/outline.h
-        include/machine/match.h include/machine/rules.h include/machine/types.h
+        include/machine/match.h include/machine/probe.h include/machine/rules.h include/machine/types.h
     USES_IN_HEADERS common
     USES wire
     LINKS PkgConfig::YAML)

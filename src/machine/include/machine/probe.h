@@ -1,0 +1,61 @@
+/*
+ * probe: conditions from outside a definition, and the facts that a search through the orders of a
+ * machine needs (tools/ctl/explore). A node does not use this module.
+ *
+ * Words    code: a compiled expression. A *way* is explained in machine/outline.h.
+ * Thread   any; pure.
+ */
+#ifndef MACHINE_PROBE_H
+#define MACHINE_PROBE_H
+
+#include "common/arena.h"
+#include "common/attributes.h"
+#include "machine/machine.h"
+
+/* Compiles a condition on the attributes of the machine, as under `when`. Returns code in the
+ * arena, or BYTES_NONE and fills `error_out`. */
+struct bytes probe_compile(const struct machine *machine, struct bytes text, struct arena *arena,
+                           struct machine_error *error_out);
+/* Reports whether the condition holds for the order in `command`, of which it reads `id`, `held`,
+ * `now` and `arena`. A condition that cannot be computed is false. */
+bool probe_holds(const struct machine *machine, struct bytes code,
+                 const struct machine_command *command);
+
+/* Whether the type of the attribute allows the value, which must not be nil. */
+bool probe_fits(const struct machine *machine, uint16_t attribute, const struct attribute *value);
+
+/* The operands of an expression. */
+struct probe_terms {
+    bool reads[QO_DECLARED_ATTRIBUTES_MAX]; /* By attribute: the expression uses its value. */
+    bool tests[QO_DECLARED_ATTRIBUTES_MAX]; /* By attribute: it is compared with nil. */
+    bool has_now, has_id, has_actor;
+    bool only_adds; /* It has no operators except + and -. */
+    uint32_t reads_count;
+};
+/* Unless `constants` is NULL, appends each number and string in the code to it, as MessagePack. */
+struct probe_terms probe_terms(struct bytes code, struct buf *constants);
+
+struct probe_way {
+    uint16_t rule;     /* As in struct machine_step. */
+    struct bytes when; /* The code of the condition; may be empty. */
+    struct bytes when_text;
+    bool has_effects;
+    bool reads_actor; /* In its condition, in `set` or in `with`. */
+};
+struct probe_way probe_way(const struct machine *machine, uint32_t way);
+/* Whether any expression of the definition reads `actor`. */
+bool probe_reads_actor(const struct machine *machine);
+
+/* How much of an attribute can influence the result of a command. */
+enum probe_weight { PROBE_NOTHING, PROBE_PRESENCE, PROBE_VALUE };
+struct probe_weights {
+    enum probe_weight of[QO_DECLARED_ATTRIBUTES_MAX];
+};
+/* Raises the weights of the attributes in an expression. */
+void probe_weigh_code(struct bytes code, struct probe_weights *weights);
+/* Raises the weights of all attributes that influence the machine's decisions, or that are used to
+ * compute an attribute with a weight. Two limits are disregarded: the size of an order, and the
+ * overflow of a counter that only the definition changes, by adding constants. */
+void probe_weigh_machine(const struct machine *machine, struct probe_weights *weights);
+
+#endif

@@ -1,0 +1,269 @@
+/* See machine/probe.h. Thread: any; pure. */
+#include "machine/probe.h"
+
+#include "decide/evaluate.h"
+#include "language/expression.h"
+#include "language/formula.h"
+#include "opened.h"
+#include "wire/writer.h"
+
+/* -- Conditions ------------------------------------------------------------------------------ */
+
+struct bytes
+probe_compile(const struct machine *machine, struct bytes text, struct arena *arena,
+              struct machine_error *error_out)
+{
+    const struct definition *definition = &machine->definition;
+    struct machine_findings findings = {.errors_count = 0};
+    struct draft draft = {
+        .source = text, .arena = arena, .findings = &findings, .definition = *definition};
+    const struct node key = {.kind = NODE_TEXT, .plain = true, .text = bytes_text("where")};
+    const struct node value = {.kind = NODE_TEXT, .plain = true, .text = text};
+    struct draft_names *names = &draft.attributes;
+    names->count = definition->attributes_count;
+    names->sorted = arena_alloc(arena, names->count * sizeof *names->sorted);
+    names->in_source = arena_alloc(arena, names->count * sizeof *names->in_source);
+    for (uint16_t i = 0; i < names->count; i++) {
+        names->sorted[i] = (struct draft_name){definition->attributes[i].name, &key, &value};
+        names->in_source[i] = i;
+    }
+    struct bytes code = formula_condition(&draft, (struct pair){&key, &value});
+    if (findings.errors_count > 0) {
+        *error_out = findings.errors[0];
+        return BYTES_NONE;
+    }
+    return code;
+}
+
+bool
+probe_holds(const struct machine *machine, struct bytes code, const struct machine_command *command)
+{
+    struct attribute_values values;
+    for (uint16_t i = 0; i < machine->definition.attributes_count; i++) {
+        struct attribute held;
+        values.of[i] = attributes_find(command->held, machine_attribute_name(machine, i), &held)
+                           ? (struct value){held.type, held.value}
+                           : (struct value){VALUE_NIL, BYTES_NONE};
+    }
+    struct evaluation evaluation = {.machine = machine, .command = command, .values = &values};
+    return evaluate_condition(&evaluation, code) && !evaluation.failed;
+}
+
+bool
+probe_fits(const struct machine *machine, uint16_t attribute, const struct attribute *value)
+{
+    enum machine_why why;
+    return value_fits(machine, attribute, value, &why);
+}
+
+/* -- Operands -------------------------------------------------------------------------------- */
+
+static void
+read_constant(uint8_t operation, struct cursor *code, struct buf *constants)
+{
+    if (operation == EXPRESSION_TEXT) {
+        wire_put_text(constants, cursor_bytes16(code));
+        return;
+    }
+    uint64_t bits = cursor_le64(code);
+    if (operation == EXPRESSION_INTEGER) {
+        wire_put_integer(constants, (int64_t)bits);
+    } else {
+        double number;
+        memcpy(&number, &bits, sizeof number);
+        wire_put_number(constants, number);
+    }
+}
+
+struct probe_terms
+probe_terms(struct bytes code, struct buf *constants)
+{
+    struct probe_terms terms = {.only_adds = true};
+    struct buf unwanted = {0};
+    for (struct cursor cursor = cursor_of(code); !cursor_done(&cursor);) {
+        uint8_t operation = cursor_u8(&cursor);
+        QO_ASSERT(!cursor.failed);
+        if (operation >= EXPRESSION_INTEGER && operation <= EXPRESSION_TEXT) {
+            read_constant(operation, &cursor, constants != NULL ? constants : &unwanted);
+        } else if (operation == EXPRESSION_ATTRIBUTE) {
+            terms.reads[cursor_u8(&cursor)] = true;
+            terms.reads_count++;
+        } else if (operation == EXPRESSION_THERE || operation == EXPRESSION_MISSING) {
+            terms.tests[cursor_u8(&cursor)] = true;
+        } else if (operation == EXPRESSION_ONE_OF) {
+            (void)cursor_le16(&cursor); /* Its constants follow as ordinary code. */
+        }
+        terms.has_now = terms.has_now || operation == EXPRESSION_NOW;
+        terms.has_id = terms.has_id || operation == EXPRESSION_ID;
+        terms.has_actor = terms.has_actor || operation == EXPRESSION_ACTOR;
+        terms.only_adds = terms.only_adds && operation <= EXPRESSION_SUBTRACT;
+    }
+    buf_free(&unwanted);
+    return terms;
+}
+
+static bool
+rule_reads_actor(const struct definition *definition, const struct definition_rule *rule)
+{
+    bool reads = probe_terms(rule->when, NULL).has_actor;
+    for (uint32_t i = 0; i < rule->sets_count; i++) {
+        reads = reads || probe_terms(definition->sets[rule->sets + i].value, NULL).has_actor;
+    }
+    for (uint32_t i = 0; i < rule->effects_count; i++) {
+        const struct definition_effect *effect = &definition->effects[rule->effects + i];
+        for (uint32_t n = 0; n < effect->withs_count; n++) {
+            struct bytes code = definition->withs[effect->withs + n].value;
+            reads = reads || probe_terms(code, NULL).has_actor;
+        }
+    }
+    return reads;
+}
+
+struct probe_way
+probe_way(const struct machine *machine, uint32_t way)
+{
+    const struct definition *definition = &machine->definition;
+    QO_PRE(way < definition->edges_count);
+    const struct definition_rule *rule = &definition->rules[definition->edges[way].rule];
+    return (struct probe_way){.rule = definition->edges[way].rule,
+                              .when = rule->when,
+                              .when_text = rule->when_text,
+                              .has_effects = rule->effects_count > 0,
+                              .reads_actor = rule_reads_actor(definition, rule)};
+}
+
+bool
+probe_reads_actor(const struct machine *machine)
+{
+    bool reads = false;
+    for (uint16_t i = 0; i < machine->definition.rules_count && !reads; i++) {
+        reads = rule_reads_actor(&machine->definition, &machine->definition.rules[i]);
+    }
+    return reads;
+}
+
+/* -- Weights --------------------------------------------------------------------------------- */
+
+static void
+raise_weight(struct probe_weights *weights, uint16_t attribute, enum probe_weight weight)
+{
+    weights->of[attribute] = weight > weights->of[attribute] ? weight : weights->of[attribute];
+}
+
+void
+probe_weigh_code(struct bytes code, struct probe_weights *weights)
+{
+    const struct probe_terms terms = probe_terms(code, NULL);
+    for (uint16_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
+        raise_weight(weights, i,
+                     terms.reads[i]   ? PROBE_VALUE
+                     : terms.tests[i] ? PROBE_PRESENCE
+                                      : PROBE_NOTHING);
+    }
+}
+
+static void
+weigh_declarations(const struct definition *definition, struct probe_weights *weights)
+{
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        const struct definition_attribute *attribute = &definition->attributes[i];
+        const struct definition_bound *bounds[] = {&attribute->min, &attribute->max};
+        if (attribute->unique || (attribute->indexed && attribute->type == MACHINE_LIST)) {
+            raise_weight(weights, i, PROBE_VALUE);
+        } else if (attribute->immutable) {
+            raise_weight(weights, i, PROBE_PRESENCE);
+        }
+        for (size_t n = 0; n < sizeof bounds / sizeof bounds[0]; n++) {
+            if (bounds[n]->kind != BOUND_NONE) {
+                raise_weight(weights, i, PROBE_VALUE);
+            }
+            if (bounds[n]->kind == BOUND_ATTRIBUTE) {
+                raise_weight(weights, bounds[n]->attribute, PROBE_VALUE);
+            }
+        }
+    }
+    for (uint16_t i = 0; i < definition->kinds_count; i++) {
+        if (definition->kinds[i].used) {
+            raise_weight(weights, definition->kinds[i].attribute, PROBE_VALUE);
+        }
+    }
+}
+
+static void
+weigh_state(const struct definition *definition, const struct definition_state *state,
+            struct probe_weights *weights)
+{
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        raise_weight(weights, i, set_contains(&state->has, i) ? PROBE_PRESENCE : PROBE_NOTHING);
+    }
+    for (uint8_t i = 0; i < state->timeouts_count; i++) {
+        if (state->timeouts[i].at) {
+            raise_weight(weights, state->timeouts[i].attribute, PROBE_VALUE);
+        }
+    }
+}
+
+/* Reports whether the assignment can be refused because of the values that it reads. */
+static bool
+may_refuse(const struct definition *definition, const struct definition_set *set,
+           const struct attribute_set *sent)
+{
+    const struct probe_terms terms = probe_terms(set->value, NULL);
+    uint32_t numbers = 0;
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        enum machine_type type = definition->attributes[i].type;
+        if (terms.reads[i] && type != MACHINE_STRING && type != MACHINE_LIST) {
+            numbers += type == MACHINE_INTEGER && !set_contains(sent, i) ? 1 : 2;
+        }
+    }
+    bool is_counter = numbers == 1 && terms.reads_count == 1;
+    return !terms.only_adds || (numbers > 0 && !is_counter);
+}
+
+static void
+weigh_assignments(const struct definition *definition, struct probe_weights *weights)
+{
+    struct attribute_set sent = {{0}};
+    struct probe_weights before;
+    for (uint16_t i = 0; i < definition->rules_count; i++) {
+        sent = set_union(sent, definition->rules[i].requires);
+        sent = set_union(sent, definition->rules[i].accepts);
+    }
+    do {
+        before = *weights;
+        for (uint32_t i = 0; i < definition->sets_count; i++) {
+            const struct definition_set *set = &definition->sets[i];
+            const struct definition_attribute *target = &definition->attributes[set->attribute];
+            if (target->immutable) { /* `set` may only repeat its value. */
+                raise_weight(weights, set->attribute, PROBE_VALUE);
+            }
+            if (weights->of[set->attribute] != PROBE_NOTHING || target->required ||
+                may_refuse(definition, set, &sent)) {
+                probe_weigh_code(set->value, weights);
+            }
+        }
+    } while (memcmp(&before, weights, sizeof before) != 0);
+}
+
+void
+probe_weigh_machine(const struct machine *machine, struct probe_weights *weights)
+{
+    const struct definition *definition = &machine->definition;
+    weigh_declarations(definition, weights);
+    for (uint16_t i = 0; i < definition->states_count; i++) {
+        weigh_state(definition, &definition->states[i], weights);
+    }
+    for (uint16_t i = 0; i < definition->rules_count; i++) {
+        probe_weigh_code(definition->rules[i].when, weights);
+    }
+    for (uint32_t i = 0; i < definition->supplies_count; i++) {
+        raise_weight(weights, definition->supplies[i].attribute, PROBE_VALUE);
+    }
+    for (uint32_t i = 0; i < definition->effects_count; i++) {
+        raise_weight(weights, definition->effects[i].attribute, PROBE_VALUE);
+    }
+    for (uint32_t i = 0; i < definition->withs_count; i++) {
+        probe_weigh_code(definition->withs[i].value, weights);
+    }
+    weigh_assignments(definition, weights);
+}

@@ -1,13 +1,16 @@
-# Runs three nodes on Kubernetes with the image of `Containerfile`. To create the cluster:
+# Runs three nodes and two gateways on Kubernetes, with the image of `Containerfile`. The pods satisfy
+# the Pod Security profile `restricted`. To create the cluster:
 #
+#   kubectl create secret generic quorder --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl create configmap quorder-birth --from-literal=birth=yes
 #   kubectl apply -f kubernetes.yaml
 #   kubectl rollout status statefulset/quorder
 #   kubectl delete configmap quorder-birth
 #
-# The config map allows nodes to initialize empty volumes. Once it is deleted, a node that has lost its
-# volume deliberately does not start (docs/operate/troubleshooting.md). Programs in Kubernetes
-# connect to quorder-0.quorder:7401,quorder-1.quorder:7401.
+# The config map allows nodes to initialize empty volumes. Once it is deleted, a pod with an empty volume
+# can only join as a new member (docs/operate/runbooks/replace-a-lost-volume.md). Programs in the same
+# namespace connect to quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401, or to
+# http://quorder-gate:7480.
 apiVersion: v1
 kind: Service
 metadata:
@@ -35,7 +38,7 @@ metadata:
   name: quorder
 spec:
   serviceName: quorder
-  replicas: 3 # As many as in QUORDER_MEMBERS. Add more with `quorderd join`.
+  replicas: 3 # At first, as many as in QUORDER_MEMBERS. Pods that are added later join the cluster.
   podManagementPolicy: Parallel # The first node becomes ready only when a second one runs.
   selector:
     matchLabels: {app: quorder}
@@ -44,7 +47,15 @@ spec:
       labels: {app: quorder}
     spec:
       terminationGracePeriodSeconds: 30
-      securityContext: {runAsNonRoot: true, runAsUser: 7401, runAsGroup: 7401, fsGroup: 7401}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 7401
+        runAsGroup: 7401
+        fsGroup: 7401
+        fsGroupChangePolicy: OnRootMismatch # Otherwise each start changes the modes of all files.
+        seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -62,6 +73,23 @@ spec:
             - name: QUORDER_BIRTH
               valueFrom:
                 configMapKeyRef: {name: quorder-birth, key: birth, optional: true}
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - {name: QUORDER_ADDRESS, value: "$(POD).quorder:7401"}
+            - name: QUORDER_JOIN
+              value: quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401
+            - {name: QUORDER_ENDPOINTS, value: "$(QUORDER_JOIN)"} # For quorderctl in `kubectl exec`.
+            - {name: QUORDER_SECRET_FILE, value: /run/quorder/secret}
+          # The node sizes its caches and buffers from the limit. The request equals the limit, so that a
+          # host that is short of memory evicts other pods first. A CPU limit would pause all writes.
+          resources:
+            requests: {cpu: "1", memory: 4Gi}
+            limits: {memory: 4Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           ports:
             - {name: quorder, containerPort: 7401}
           # A node opens its port after it has replayed its Raft log. With a long log and a slow disk,
@@ -82,6 +110,10 @@ spec:
             timeoutSeconds: 1
           volumeMounts:
             - {name: data, mountPath: /var/lib/quorder}
+            - {name: secret, mountPath: /run/quorder, readOnly: true}
+      volumes:
+        - name: secret
+          secret: {secretName: quorder, defaultMode: 288} # 0440: the node rejects a world-readable secret.
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -89,3 +121,67 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 20Gi}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: quorder-gate
+  labels: {app: quorder-gate}
+spec:
+  # Turn on access control (docs/operate/security.md) before you expose this service.
+  selector: {app: quorder-gate}
+  ports:
+    - {name: http, port: 7480}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: quorder-gate
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app: quorder-gate}
+  template:
+    metadata:
+      labels: {app: quorder-gate}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 7401
+        runAsGroup: 7401
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: quorder-gate}
+      containers:
+        - name: quorder-gate
+          image: quorder:0.3.0
+          command: [quorder-gate]
+          args: [--listen, "0.0.0.0:7480"]
+          env:
+            - {name: QUORDER_CLUSTER, value: orders}
+            - name: QUORDER_ENDPOINTS
+              value: quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401
+          resources:
+            requests: {cpu: 250m, memory: 512Mi}
+            limits: {memory: 512Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          ports:
+            - {name: http, containerPort: 7480}
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5

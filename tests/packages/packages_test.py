@@ -18,8 +18,6 @@ import sys
 import tempfile
 import unittest
 
-import yaml
-
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests" / "support"))
 import ports  # noqa: E402
@@ -286,37 +284,6 @@ class Debian(unittest.TestCase):
                     f"/srv/{needed}", "git+file:///srv/quorder")
         self.check_page("node", "js", ["node", "/srv/pay.mjs"],
                         "paid, at version 2\nis PAID now and accepts cancel, correct, ship\n")
-
-
-class Kubernetes(unittest.TestCase):
-    """Checks that the parts of the manifest match. Does not need a Kubernetes cluster."""
-
-    def test_manifest(self):
-        documents = list(yaml.safe_load_all((ROOT / "cluster/kubernetes.yaml").read_text()))
-        service, _, members = documents
-        self.assertEqual([one["kind"] for one in documents],
-                         ["Service", "PodDisruptionBudget", "StatefulSet"])
-        self.assertTrue(service["spec"]["publishNotReadyAddresses"])
-        self.assertEqual(members["spec"]["podManagementPolicy"], "Parallel")
-        self.assertEqual(members["spec"]["serviceName"], service["metadata"]["name"])
-        pod = members["spec"]["template"]
-        for selector in (service["spec"]["selector"], members["spec"]["selector"]["matchLabels"]):
-            self.assertEqual(selector, pod["metadata"]["labels"])
-        (node,) = pod["spec"]["containers"]
-        version = re.search(r"project\(quorder VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
-        self.assertEqual(node["image"], f"quorder:{version}")
-        self.assertIn(f"--tag {node['image']} ", (ROOT / "cluster/Containerfile").read_text())
-        self.assertEqual(node["livenessProbe"]["httpGet"]["path"], "/livez")
-        startup = node["startupProbe"]
-        self.assertGreaterEqual(startup["periodSeconds"] * startup["failureThreshold"], 3600)
-        self.assertEqual(node["readinessProbe"]["httpGet"]["path"], "/readyz")
-        names = {one["name"]: one.get("value") for one in node["env"]}
-        name, port = members["metadata"]["name"], node["ports"][0]["containerPort"]
-        self.assertEqual(names["QUORDER_MEMBERS"].split(), [
-            f"{n + 1}={name}-{n}.{name}:{port}" for n in range(members["spec"]["replicas"])])
-        script = (ROOT / "cluster/container-node").read_text()
-        for variable in names:
-            self.assertIn(f"${{{variable}:", script)
 
 
 if __name__ == "__main__":

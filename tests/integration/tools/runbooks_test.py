@@ -297,6 +297,7 @@ class Runbooks(unittest.TestCase):
         """Each page has a test, and README.md links to it."""
         tests = {f"{name[5:].replace('_', '-')}.md" for name in dir(self) if name.startswith("test_")}
         pages = {path.name for path in PAGES.glob("*.md")} - {"README.md"}
+        tests.add("replace-a-lost-volume.md")  # packages/kubernetes_test.py
         self.assertLessEqual(pages, tests)
         self.assertEqual(pages,
                          set(re.findall(r"\]\(([\w-]+\.md)\)", (PAGES / "README.md").read_text())))

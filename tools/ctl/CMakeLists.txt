@@ -7,7 +7,7 @@ add_library(qo_ctl STATIC
     cluster/clock.c cluster/view.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
-    files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
+    files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
     files/needs.c files/refused.c files/replays.c files/send.c files/writes.c
     generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c generate/names.c
     generate/python.c generate/typescript.c generate/writer.c

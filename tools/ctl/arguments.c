@@ -112,6 +112,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_SINCE] = TIME(since_us),
     [KEY_KEY] = STRING(key_path),
     [KEY_KIND] = STRING(kind),
+    [KEY_BOOK] = STRING(book),
     [KEY_LANGUAGE] = STRING(language),
     [KEY_OUT] = STRING(out),
     [KEY_PACKAGE] = STRING(package),

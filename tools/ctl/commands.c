@@ -265,26 +265,44 @@ const struct command commands[] = {
 
     /* -- Resources and the feed -- */
     {"resource", "put", "FILE|KIND/NAME [CAPACITY]", 1, 2,
-     OWN(KEY_EXPECT_CAPACITY) | OWN(KEY_TRACE) | OWN(KEY_KIND) | TABLES,
+     OWN(KEY_EXPECT_CAPACITY) | OWN(KEY_TRACE) | OWN(KEY_KIND) | TABLES | OWN(KEY_BOOK) |
+         OWN(KEY_ID) | OWN(KEY_ACTOR) | OWN(KEY_REASON),
      "Set the capacity of a resource, or of all resources in a file.",
      "  quorderctl resource put stock/soup 40\n"
      "  quorderctl resource put stock/soup 42 --expect-capacity 40\n"
      "  quorderctl resource put driver/d-7 0      off duty; keeps the orders that he has\n"
      "  quorderctl resource put 'slot/*' 5        all slots without a capacity of their own\n"
-     "  quorderctl resource put stock.csv --kind stock --map SKU=name --map Quantity=capacity\n\n"
+     "  quorderctl resource put stock.csv --kind stock --map SKU=name --map Quantity=capacity\n"
+     "  quorderctl resource put count.csv --kind stock --book counted --id count-2027\n\n"
      "A file is a table (CSV) or JSON with `name`, `capacity` and optionally `kind` and\n"
-     "`expect_capacity`. `resource list -o json` prints such a file. It can be sent again.\n",
+     "`expect_capacity`. `resource list -o json` prints such a file. It can be sent again.\n\n"
+     "With --book, `capacity` is the quantity that was counted, received or lost. The file "
+     "becomes\n"
+     "the orders ID-1, ID-2 and so on, with up to 256 articles each. Their machine has the name "
+     "of\n"
+     "the kind, like the example machines/stock.yaml.\n",
      run_resource_put},
     {"resource", "get", "KIND/NAME ...", 1, (int)QO_IDS_MAX, READS,
-     "Show the capacity of resources and the orders that hold them.",
+     "Show the capacity of resources, and how much of it is held.",
      "  quorderctl resource get stock/soup\n"
-     "  quorderctl resource get driver/d-7 driver/d-3 -o json\n",
+     "  quorderctl resource get driver/d-7 driver/d-3 -o json\n\n"
+     "For a resource with names, this also shows its holder. For one with counts, `resource "
+     "history`\n"
+     "shows the orders that have reserved and released it.\n",
      run_resource_get},
     {"resource", "list", "KIND", 1, 1, READS | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) | OWN(KEY_ALL),
      "List the resources of a kind that have a capacity or a holder.",
      "  quorderctl resource list stock\n"
      "  quorderctl resource list driver --all -o jsonl\n",
      run_resource_list},
+    {"resource", "history", "KIND/NAME", 1, 1,
+     READS | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) | OWN(KEY_ALL),
+     "List the changes of a resource with counts, newest first.",
+     "  quorderctl resource history stock/mug\n"
+     "  quorderctl resource history stock/mug --all -o jsonl\n\n"
+     "Each row has the capacity and the held amount after the change. The event `@put` stands for\n"
+     "`resource put`.\n",
+     run_resource_history},
     {"feed", "tail", "", 0, 0,
      OWN(KEY_FROM_SEQ) | OWN(KEY_EPOCH) | OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_ID) |
          OWN(KEY_SHARD) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_LIMIT) | OWN(KEY_NO_FOLLOW),

@@ -66,6 +66,7 @@ int run_keep_hold(struct ctl *ctl);
 int run_keep_release(struct ctl *ctl);
 int run_resource_get(struct ctl *ctl);
 int run_resource_list(struct ctl *ctl);
+int run_resource_history(struct ctl *ctl);
 int run_consumer_put(struct ctl *ctl);
 int run_consumer_list(struct ctl *ctl);
 int run_consumer_status(struct ctl *ctl);

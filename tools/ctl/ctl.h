@@ -109,6 +109,7 @@ enum ctl_key {
     KEY_REVOKE_OLD,
     KEY_KEY,
     KEY_KIND,
+    KEY_BOOK,
     KEY_LANGUAGE,
     KEY_OUT,
     KEY_PACKAGE,
@@ -165,7 +166,7 @@ struct ctl {
     const char *with;         /* For `member replace`. */
     const char *keep, *hold;  /* For `backup follow`. */
     uint64_t expect_capacity; /* For `resource put`. */
-    const char *kind;         /* For `resource put`. */
+    const char *kind, *book;  /* For `resource put`. */
     /* Options of `order take`. */
     uint64_t wait_ms;
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */

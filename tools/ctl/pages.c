@@ -62,6 +62,9 @@ pages_end(struct pages *pages, bool is_ok)
         json_set(page, pages->name, json_incref(pages->rows));
         json_set(page, "more", json_boolean(more));
         json_set(page, pages->option, json_incref(pages->next));
+        if (pages->if_incomplete != NULL) {
+            json_set(page, "complete", json_boolean(!pages->is_incomplete));
+        }
         ctl_print_json(pages->ctl, page);
         json_decref(page);
     } else if (is_ok && json_is_string(pages->next)) {
@@ -72,6 +75,9 @@ pages_end(struct pages *pages, bool is_ok)
                 "This is not the end of the history. Continue with --from-version %lld, or use "
                 "--all.\n",
                 (long long)json_integer_value(pages->next));
+    }
+    if (is_ok && pages->is_incomplete && !is_one_object(pages)) {
+        fprintf(stderr, "%s\n", pages->if_incomplete);
     }
     json_decref(pages->rows);
     json_decref(pages->next);
@@ -114,6 +120,11 @@ pages_fetch(struct pages *pages, struct qo_request *request,
             more = json_is_string(cursor) && (all || json_array_size(rows) == 0);
             if (more) {
                 (void)qo_request_set_text(request, "cursor", json_string_value(cursor));
+            }
+            if (pages->if_incomplete != NULL) {
+                json_t *complete = json_of_key(result, "complete");
+                pages->is_incomplete = json_is_false(complete);
+                json_decref(complete);
             }
             pages_add(pages, rows, cursor);
         }

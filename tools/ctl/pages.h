@@ -19,6 +19,9 @@ struct pages {
     const char *option; /* The parameter that requests the next page, such as "cursor". */
     const struct table_column *columns;
     uint32_t columns_count;
+    /* For a result with the key `complete`: the warning if that is false. Otherwise NULL. */
+    const char *if_incomplete;
+    bool is_incomplete;
     size_t widths[TABLE_COLUMNS_MAX];
     json_t *rows; /* With -o json or yaml: the rows of all pages so far. */
     json_t *next; /* The value of `option` that requests the next page, or null. */

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """
 Goal: `resource put FILE` sets the stock of a shop from a file. The same file can be sent again, and rejected
-rows change nothing. A dry run of `order import` or `order send` predicts the real run, even if orders compete
-for stock and unique values.
+rows change nothing. With --book, it happens exactly once. A dry run of `order import` or `order send`
+predicts the real run, even if orders compete for stock and unique values.
 Method: send small tables and JSON files to a node with quorderctl, and compare the resources. Send
 each file of orders twice, first as a dry run, and compare the two reports.
 """
@@ -27,6 +27,14 @@ attributes: {goods: {type: counts}, tray: {type: string, required: true}}
 resources: {stock: goods, tray: tray}
 states: {OPEN: {holds: [stock, tray]}, DONE: {final: true}}
 events: {ship: {from: OPEN, to: DONE, spends: [stock]}}
+"""
+STOCK = """
+machine: stock
+version: 1
+initial: BOOKED
+attributes: {received: {type: counts}, lost: {type: counts}}
+states: {BOOKED: {final: true}}
+events: {create: {supplies: {stock: received}}}
 """
 TRIP = """
 machine: trip
@@ -74,7 +82,7 @@ events: {pay: {from: DUE, to: PAID}}
 
 class Stock(quorder.Test):
     nodes = 1
-    machines = (SALE,)
+    machines = (SALE, STOCK)
 
     def ctl(self, status, *words, text=None):
         """Runs quorderctl, which must exit with `status`. Returns its standard output and error."""
@@ -173,6 +181,53 @@ class Stock(quorder.Test):
         self.assertIn("for example with --map SKU=name", err)
         _, err = self.ctl(1, "resource", "put", "-", "--kind", "stock", text="name,capacity\na,1.5\n")
         self.assertIn("has decimals (1.5 in line 2), but `capacity` is a whole number.", err)
+
+    def book(self, status, sort, name, quantities, *words):
+        """Books a file. Returns the report and standard error."""
+        table = "name,capacity\n" + "".join(f"{article},{count}\n" for article, count in quantities.items())
+        out, err = self.ctl(status, "resource", "put", "-", "--kind", "stock", "--book", sort, "--id", name,
+                            "-o", "json", *words, text=table)
+        return json.loads(out or "null"), err
+
+    def levels(self, names):
+        capacities = self.capacities("stock")
+        return {name: capacities.get(name, 0) for name in names}
+
+    def test_a_booking_happens_once(self):
+        goods = {f"b-{i}": i + 1 for i in range(513)}
+        sums = {"articles": 513, "orders": 3}
+        self.assertEqual(self.book(0, "received", "note", {**goods, "none": 0}, "--reason", "truck")[0],
+                         {**sums, "booked": 513, "booked_before": 0})
+        for reason in "truck", "again":
+            self.assertEqual(self.book(0, "received", "note", goods, "--reason", reason)[0],
+                             {**sums, "booked": 0, "booked_before": 513})
+        # The first order of each of these files equals that of the booked one.
+        for sort, other in (("received", {**goods, "b-512": 7}), ("received", {**goods, "more": 1}),
+                            ("received", dict(list(goods.items())[:256])), ("lost", goods)):
+            err = self.book(4, sort, "note", other)[1]
+            self.assertIn("The id 'note' was used for another file or booking", err)
+            self.assertIn("has booked nothing", err)
+        self.assertEqual(self.levels([*goods, "more"]), {**goods, "more": 0})
+
+    def test_long_names_need_more_orders(self):
+        goods = {f"{i:03}".ljust(128, "x"): 2**40 for i in range(256)}
+        self.assertEqual(self.book(0, "received", "long", goods)[0]["orders"], 3)
+        self.assertEqual(self.levels(goods), goods)
+
+    def test_an_invalid_booking_sends_nothing(self):
+        for row, problem in (("stock,*,1,", "cannot be booked"), ("tray,a,1,", "only the kind 'stock'"),
+                             ("stock,a,1,0", "no `expect_capacity`"), ("stock,a,,", "capacity is missing")):
+            err = self.ctl(1, "resource", "put", "-", "--book", "received", "--id", "bad",
+                           text=f"kind,name,capacity,expect_capacity\nstock,good,1,\n{row}\n")[1]
+            self.assertRegex(err, f"line 3: .*{problem}.*\n.*nothing was booked")
+        self.assertEqual(self.levels(["good"]), {"good": 0})
+        err = self.ctl(1, "resource", "put", "-", "--book", "lost", "--id", "x",
+                       text="name,capacity\ntray/a,1\n")[1]
+        self.assertIn("needs a machine 'tray'", err)
+        for words in ("- --book lost", "- --book found --id x", "- --id x", "stock/a 1 --reason x",
+                      "stock/a 1 --book lost --id x", "- --book lost --id x --dry-run",
+                      "- --book lost --id " + "x" * 122):
+            self.ctl(2, "resource", "put", *words.split(), text="name,capacity\nstock/a,1\n")
 
 
 class DryRuns(quorder.Test):

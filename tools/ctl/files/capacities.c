@@ -6,7 +6,7 @@
  * not sent if its resource has this capacity already (`may_inherit` below is the exception). The
  * whole file is read before anything is sent, because if several rows name the same resource, all
  * of them are rejected. Many requests are in flight at a time; their results are reported in the
- * order of the file.
+ * order of the file. With --book, bookings.h sends the rows instead.
  *
  * Thread: main. Memory: the file, and about 1 KiB for each row.
  */
@@ -19,6 +19,7 @@
 #include "common/assert.h"
 #include "ctl.h"
 #include "failures.h"
+#include "files/bookings.h"
 #include "files/capacities.h"
 #include "files/refused.h"
 #include "machines/definitions.h"
@@ -363,6 +364,51 @@ send_capacities(struct capacity_file *file)
     return status;
 }
 
+/* -- Booking --------------------------------------------------------------------------------- */
+
+static void
+check_booked_row(struct capacity_row *row, const char *kind)
+{
+    if (strcmp(row->kind, kind) != 0) {
+        (void)record_reject(&row->record, "the kind is '%s', but a booking has only the kind '%s'",
+                            row->kind, kind);
+    } else if (strcmp(row->name, "*") == 0) {
+        (void)record_reject(&row->record, "the default `*` cannot be booked");
+    } else if (row->expected >= 0) {
+        (void)record_reject(&row->record, "a booking has no `expect_capacity`");
+    }
+}
+
+/* Books nothing if a row is invalid, so that the corrected file can have the same --id. */
+static int
+book_rows(struct capacity_file *file)
+{
+    struct article *articles = mem_zalloc((file->count + 1) * sizeof *articles);
+    const char *kind = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < file->count; i++) {
+        struct capacity_row *row = &file->all[i];
+        if (row->record.problem == NULL) {
+            kind = kind != NULL ? kind : row->kind;
+            check_booked_row(row, kind);
+        }
+        if (row->record.problem != NULL) {
+            refused_add(&file->refused, &row->record);
+        } else if (bookings_include(file->ctl, row->capacity)) {
+            articles[count++] = (struct article){row->name, row->capacity, row->record.line};
+        }
+    }
+    int status = EXIT_ERROR;
+    if (file->refused.count > 0) {
+        fprintf(stderr, "quorderctl: nothing was booked. Correct these rows, and send the whole "
+                        "file again.\n");
+    } else {
+        status = bookings_send(file->ctl, kind != NULL ? kind : "", articles, count);
+    }
+    mem_free(articles);
+    return status;
+}
+
 /* -- The command ----------------------------------------------------------------------------- */
 
 static void
@@ -393,6 +439,17 @@ print_sums(const struct capacity_file *file)
     }
 }
 
+static int
+set_capacities(struct capacity_file *file)
+{
+    int status = compare_all(file);
+    if (status == EXIT_OK) {
+        status = send_capacities(file);
+        print_sums(file);
+    }
+    return status;
+}
+
 /* Opens the file, reads it, and sends it. Returns an exit status. */
 static int
 put_file(struct capacity_file *file, const struct machine *machine,
@@ -408,11 +465,7 @@ put_file(struct capacity_file *file, const struct machine *machine,
         status = read_capacities(file);
     }
     if (status == EXIT_OK) {
-        status = compare_all(file);
-    }
-    if (status == EXIT_OK) {
-        status = send_capacities(file);
-        print_sums(file);
+        status = ctl->book != NULL ? book_rows(file) : set_capacities(file);
     }
     if (!refused_close(&file->refused) && status == EXIT_OK) {
         status = EXIT_ERROR;

@@ -8,8 +8,8 @@
 
 struct ctl;
 
-/* Reads resources and their capacities from a file, and sets these capacities in the cluster. The
- * command's first argument is the path of the file. Returns the exit status. */
+/* Reads resources and their capacities from a file, and sets these capacities in the cluster, or
+ * books them. The command's first argument is the path of the file. Returns the exit status. */
 int capacities_put(struct ctl *ctl);
 
 #endif

@@ -1,4 +1,4 @@
-/* The commands `resource put`, `get` and `list`. Thread: main. */
+/* The commands `resource put`, `get`, `list` and `history`. Thread: main. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -6,6 +6,7 @@
 #include "calls.h"
 #include "commands.h"
 #include "failures.h"
+#include "files/bookings.h"
 #include "files/capacities.h"
 #include "output.h"
 #include "pages.h"
@@ -113,6 +114,7 @@ accepts_options(const struct ctl *ctl, bool is_file)
         bool needs_file;
     } options[] = {{KEY_EXPECT_CAPACITY, "expect-capacity", false},
                    {KEY_KIND, "kind", true},
+                   {KEY_BOOK, "book", true},
                    {KEY_MAP, "map", true},
                    {KEY_ENCODING, "encoding", true},
                    {KEY_DECIMAL_MARK, "decimal-mark", true},
@@ -125,6 +127,13 @@ accepts_options(const struct ctl *ctl, bool is_file)
                             : "a file of resources");
             return false;
         }
+    }
+    if (ctl->book != NULL) {
+        return bookings_check_options(ctl);
+    }
+    if ((ctl->given & (OWN(KEY_ID) | OWN(KEY_REASON) | OWN(KEY_ACTOR))) != 0) {
+        fprintf(stderr, "quorderctl: --id, --reason and --actor need --book and a file.\n");
+        return false;
     }
     return true;
 }
@@ -212,6 +221,45 @@ run_resource_list(struct ctl *ctl)
                           .columns_count = COLUMNS};
     struct qo_request *request = make_read_request(ctl, "resource.list", ctl->arguments[0]);
     int status = pages_fetch(&pages, request, make_kind_rows);
+    qo_request_free(request);
+    return status;
+}
+
+static json_t *
+make_change_rows(const struct ctl *ctl, const struct qo_result *result)
+{
+    (void)ctl;
+    return json_of_key(result, "changes");
+}
+
+int
+run_resource_history(struct ctl *ctl)
+{
+    static const struct table_column change_columns[] = {
+        {"AT", "at", TABLE_TIME},
+        {"ID", "id", TABLE_PLAIN},
+        {"EVENT", "event", TABLE_PLAIN},
+        {"CAPACITY", "capacity", TABLE_PLAIN},
+        {"+/-", "capacity_change", TABLE_PLAIN},
+        {"HELD", "held", TABLE_PLAIN},
+        {"+/-", "held_change", TABLE_PLAIN},
+        {"ACTOR", "actor", TABLE_PLAIN},
+        {"REASON", "reason", TABLE_PLAIN},
+    };
+    struct resource resource;
+    if (!read_resource(ctl->arguments[0], &resource)) {
+        return EXIT_USAGE;
+    }
+    struct pages pages = {.ctl = ctl,
+                          .name = "changes",
+                          .option = "cursor",
+                          .columns = change_columns,
+                          .columns_count = sizeof change_columns / sizeof change_columns[0],
+                          .if_incomplete = "Earlier changes are missing: retention has removed "
+                                           "an event, or they are older than level 7."};
+    struct qo_request *request = make_read_request(ctl, "resource.history", resource.kind);
+    (void)qo_request_set_text(request, "name", resource.name);
+    int status = pages_fetch(&pages, request, make_change_rows);
     qo_request_free(request);
     return status;
 }

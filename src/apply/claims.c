@@ -4,12 +4,13 @@
  * changes no order ("Rule" in state.h). */
 #include "machine/rules.h"
 
+#include "apply/movements.h"
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "resource_history.h"
 #include "state.h"
 #include "wire/reader.h"
-#include "wire/writer.h"
 
 /* -- Resources ----------------------------------------------------------------------------- */
 
@@ -32,9 +33,8 @@ with_cluster_kinds(struct apply *apply, const struct definition *definition,
 struct claim {
     uint16_t kind; /* The cluster's number for the kind of the resource. */
     struct bytes name;
-    /* The units that the order holds before and after the step, and the units by which the step
-     * increases the capacity. */
-    int64_t before, after, supplied;
+    int64_t before, after; /* The units that the order holds before and after the step. */
+    const struct machine_use *supply; /* The change of the capacity, or NULL. */
 };
 
 enum { USES_BEFORE, USES_AFTER, USES_SUPPLIED, USES };
@@ -55,6 +55,7 @@ claim_next(const struct apply *apply, const struct machine_uses uses[USES], uint
 {
     const struct machine_use *first = NULL;
     int64_t counts[USES] = {0};
+    const struct machine_use *supply = NULL;
     for (uint32_t i = 0; i < USES; i++) {
         const struct machine_use *use = at[i] < uses[i].count ? &uses[i].list[at[i]] : NULL;
         first = use != NULL && (first == NULL || compare_uses(apply, use, first) < 0) ? use : first;
@@ -63,12 +64,13 @@ claim_next(const struct apply *apply, const struct machine_uses uses[USES], uint
         const struct machine_use *use = at[i] < uses[i].count ? &uses[i].list[at[i]] : NULL;
         if (use != NULL && compare_uses(apply, use, first) == 0) {
             counts[i] = use->count;
+            supply = i == USES_SUPPLIED ? use : NULL;
             at[i]++;
         }
     }
     if (first != NULL) {
         *claim = (struct claim){first->kind, first->name, counts[USES_BEFORE], counts[USES_AFTER],
-                                counts[USES_SUPPLIED]};
+                                supply};
     }
     return first != NULL;
 }
@@ -147,92 +149,112 @@ keep_claim(struct apply *apply, const struct claim *claim, struct bytes key)
     return kept;
 }
 
-/* Applies the claim to the resource. Returns false and fills `outcome` if the order needs more
- * units than before and too few are free. `freed_out` gets the increase of the free capacity, which
- * may be negative. */
+/* Applies `supplies`, `removes` or `sets` to the capacity. Returns false and fills `outcome` if
+ * there are too few units to remove. */
+static bool
+claim_supply(struct apply *apply, const struct claim *claim, struct resource_record *record,
+             struct outcome *outcome)
+{
+    int64_t count = claim->supply->count, room = QO_COUNT_MAX - record->capacity;
+    switch (claim->supply->how) {
+    case MACHINE_SUPPLIES:
+        record->capacity += count < room ? count : room;
+        record->has_own_capacity = record->has_own_capacity || room > 0;
+        return true;
+    case MACHINE_REMOVES:
+        if (count > record->capacity) {
+            (void)refuse_claim(apply, claim, record, outcome);
+            outcome->available = record->capacity;
+            return false;
+        }
+        record->capacity -= count;
+        break;
+    case MACHINE_SETS:
+        record->capacity = count;
+        break;
+    }
+    record->has_own_capacity = true;
+    return true;
+}
+
+/* Makes the movement of the next event the newest one in the history of its resource. */
+static void
+link_movement(const struct apply *apply, const struct history_link *before,
+              struct resource_record *record, struct movement *movement)
+{
+    movement->counts = true;
+    movement->capacity = record->capacity;
+    movement->held = record->held;
+    movement->before = *before;
+    record->history = (struct resource_history){
+        .is_present = true, .seq = apply->next_seq, .capacity = record->capacity};
+}
+
+static void
+add_resource_writes(struct apply *apply, struct change *change, struct bytes key,
+                    const struct resource_record *record, const struct resource_kind *kind,
+                    const struct claim *owed)
+{
+    struct bytes encoded = resource_encode(apply, record, kind);
+    change->resources[change->resources_count++] = (struct resource_write){key, encoded, owed};
+    if (encoded.data == NULL && record->history.is_present) {
+        change->resources[change->resources_count++] =
+            resource_idle_write(apply, key, &record->history);
+    }
+}
+
+/* Applies the claim to the resource, and fills the numbers of the zeroed `movement`. Returns false
+ * and fills `outcome` if the order needs more units than before and too few are free. */
 static bool
 claim_settle(struct apply *apply, const struct machine_step *step, const struct claim *claim,
-             struct change *change, int64_t *freed_out, struct outcome *outcome)
+             struct change *change, struct movement *movement, struct outcome *outcome)
 {
     const struct resource_kind kind = resource_kind(apply, claim->kind);
     struct bytes key = resource_key(apply, claim->kind, claim->name);
     struct resource_record record = resource_load(apply, key);
-    int64_t more = claim->after - claim->before;
+    if (kind.counts && apply->applied.level >= LEVEL_7) {
+        resource_load_history(apply, key, &record);
+    }
+    const struct history_link before = resource_history_link(&record);
+    int64_t more = claim->after - claim->before, capacity = record.capacity;
     int64_t spent = more < 0 && spends_kind(change->definition, step, claim->kind) ? -more : 0;
-    int64_t supplied = claim->supplied, room = QO_COUNT_MAX - record.capacity;
-    supplied = supplied < room ? supplied : room; /* Caps the capacity at QO_COUNT_MAX. */
-    record.capacity += supplied;
+    if (claim->supply != NULL && !claim_supply(apply, claim, &record, outcome)) {
+        return false;
+    }
     bool is_owed = more > 0 && more > free_capacity(&record);
     /* All operations of a group may owe units at the same time, so their sum can overflow. */
     if (is_owed && (!claims_may_owe(apply, step) || more > INT64_MAX - record.held)) {
         return refuse_claim(apply, claim, &record, outcome);
     }
+    movement->freed = record.capacity - capacity - more - spent;
     record.held += more;
     QO_ASSERT(record.held >= 0);
     record.capacity = record.capacity > spent ? record.capacity - spent : 0;
-    record.has_own_capacity = record.has_own_capacity || supplied != 0 || spent != 0;
+    record.has_own_capacity = record.has_own_capacity || spent != 0;
     if (!kind.counts && more != 0) {
         note_holder(&record, change->id, more > 0);
     }
-    change->resources[change->resources_count++] =
-        (struct resource_write){key, resource_encode(apply, &record, &kind),
-                                is_owed ? keep_claim(apply, claim, key) : NULL};
-    *freed_out = supplied - more - spent;
+    if (record.history.is_present && (more != 0 || record.capacity != capacity)) {
+        movement->capacity_change = record.capacity - capacity;
+        movement->held_change = more;
+        link_movement(apply, &before, &record, movement);
+    }
+    add_resource_writes(apply, change, key, &record, &kind,
+                        is_owed ? keep_claim(apply, claim, key) : NULL);
     return true;
 }
 
-/* The resources that the step frees or claims, as the event records them: `{stock: {soup: -2}}` if
- * it claims two units of `soup`. */
-struct freed {
-    struct buf kinds, names;
-    uint32_t kinds_count, names_count;
-    int32_t kind; /* The kind whose names are being collected, or -1 at first. */
-    const struct registry *registry;
-};
-
-static void
-freed_close(struct freed *freed)
-{
-    if (freed->names_count > 0) {
-        wire_put_text(&freed->kinds,
-                      registry_kind_at(freed->registry, (uint16_t)freed->kind)->name);
-        wire_put_map(&freed->kinds, freed->names_count);
-        buf_append(&freed->kinds, freed->names.data, freed->names.size);
-        freed->kinds_count++;
-    }
-    buf_clear(&freed->names);
-    freed->names_count = 0;
-}
-
-static void
-freed_add(struct freed *freed, const struct claim *claim, int64_t count)
-{
-    if (freed->kind != (int32_t)claim->kind) {
-        freed_close(freed);
-        freed->kind = claim->kind;
-    }
-    if (count != 0) {
-        wire_put_text(&freed->names, claim->name);
-        wire_put_integer(&freed->names, count);
-        freed->names_count++;
-    }
-}
-
+/* Returns the movements in scratch memory, in the form that an event has at the cluster's level.
+ * Returns BYTES_NONE if there are none. */
 static struct bytes
-freed_end(struct apply *apply, struct freed *freed)
+keep_movements(struct apply *apply, const struct buf *list)
 {
-    struct buf map = {0};
-    struct bytes copy = BYTES_NONE;
-    freed_close(freed);
-    if (freed->kinds_count > 0) {
-        wire_put_map(&map, freed->kinds_count);
-        buf_append(&map, freed->kinds.data, freed->kinds.size);
-        copy = arena_copy(&apply->scratch, buf_bytes(&map));
+    if (list->size > 0 && apply->applied.level < LEVEL_7) {
+        buf_clear(&apply->encoded);
+        movements_put(&apply->encoded, MOVEMENTS_RESOURCES, buf_bytes(list), apply->next_seq);
+        list = &apply->encoded;
     }
-    buf_free(&map);
-    buf_free(&freed->kinds);
-    buf_free(&freed->names);
-    return copy;
+    return list->size > 0 ? arena_copy(&apply->scratch, buf_bytes(list)) : BYTES_NONE;
 }
 
 /* The resources that the order holds before the step. */
@@ -254,7 +276,8 @@ resources_decide(struct apply *apply, const struct order_record *record,
     struct arena *arena = &apply->scratch;
     const struct definition *definition = change->definition;
     const struct machine *machine = definition->machine;
-    struct freed freed = {.kind = -1, .registry = apply->registry};
+    struct buf movements = {0};
+    int32_t last_kind = -1; /* The kind of the last item of `movements`. */
     struct claim claim;
     uint32_t at[USES] = {0};
     const struct machine_uses uses[USES] = {
@@ -264,18 +287,26 @@ resources_decide(struct apply *apply, const struct order_record *record,
         [USES_SUPPLIED] =
             with_cluster_kinds(apply, definition, machine_supplies(machine, step, arena)),
     };
-    uint32_t room = uses[USES_BEFORE].count + uses[USES_AFTER].count + uses[USES_SUPPLIED].count;
+    /* A resource that the order releases or supplies may also get an idle row. */
+    uint32_t room =
+        2 * uses[USES_BEFORE].count + uses[USES_AFTER].count + 2 * uses[USES_SUPPLIED].count;
     change->resources = arena_alloc(arena, room * sizeof change->resources[0]);
     bool settled = true;
     while (settled && claim_next(apply, uses, at, &claim)) {
-        int64_t count = 0;
-        if (claim.before != claim.after || claim.supplied != 0) {
-            settled = claim_settle(apply, step, &claim, change, &count, outcome);
+        if (claim.before == claim.after && claim.supply == NULL) {
+            continue;
         }
-        freed_add(&freed, &claim, count);
+        struct movement movement = {.kind = registry_kind_at(apply->registry, claim.kind)->name,
+                                    .name = claim.name};
+        settled = claim_settle(apply, step, &claim, change, &movement, outcome);
+        if (movement.counts || movement.freed != 0) {
+            movement_append(&movements, apply->next_seq, &movement, last_kind != claim.kind);
+            last_kind = claim.kind;
+        }
     }
     QO_ASSERT(change->resources_count <= room);
-    change->resources_freed = freed_end(apply, &freed);
+    change->resources_freed = keep_movements(apply, &movements);
+    buf_free(&movements);
     return settled;
 }
 

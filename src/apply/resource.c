@@ -4,6 +4,7 @@
 
 #include "common/assert.h"
 #include "common/level.h"
+#include "resource_history.h"
 #include "state.h"
 #include "wire/types.h"
 
@@ -40,11 +41,10 @@ resource_kind(struct apply *apply, uint16_t number)
     return kind;
 }
 
-struct resource_record
-resource_load(struct apply *apply, struct bytes key)
+/* Returns the newest row, including changes by the current group and entry, or BYTES_NONE. */
+static struct bytes
+load_row(struct apply *apply, struct bytes key)
 {
-    struct resource_record record;
-    const struct resource_kind kind = resource_kind(apply, get_le16(key.data));
     struct bytes encoded;
     if (!overlay_get(&apply->group_resources, key, &encoded)) {
         buf_clear(&apply->resource);
@@ -52,7 +52,15 @@ resource_load(struct apply *apply, struct bytes key)
                                         bytes_make(key.data + 2, key.size - 2), &apply->resource);
         encoded = found ? arena_copy(&apply->scratch, buf_bytes(&apply->resource)) : BYTES_NONE;
     }
-    if (!resource_record_decode(encoded, &kind, &record)) {
+    return encoded;
+}
+
+struct resource_record
+resource_load(struct apply *apply, struct bytes key)
+{
+    struct resource_record record;
+    const struct resource_kind kind = resource_kind(apply, get_le16(key.data));
+    if (!resource_record_decode(load_row(apply, key), &kind, &record)) {
         qo_fatal(FATAL_CORRUPT, "the record of a resource does not decode");
     }
     return record;
@@ -80,6 +88,34 @@ resource_write(struct apply *apply, struct bytes key, struct bytes record)
     }
 }
 
+/* -- History ------------------------------------------------------------------------------- */
+
+static struct bytes
+load_row_by_name(void *context, uint16_t kind, struct bytes name)
+{
+    return load_row(context, resource_key(context, kind, name));
+}
+
+void
+resource_load_history(struct apply *apply, struct bytes key, struct resource_record *record)
+{
+    const struct resource_rows rows = {load_row_by_name, apply};
+    resource_history_load(record, get_le16(key.data), bytes_make(key.data + 2, key.size - 2),
+                          &rows);
+}
+
+struct resource_write
+resource_idle_write(struct apply *apply, struct bytes key, const struct resource_history *history)
+{
+    const struct resource_idle_key idle =
+        resource_idle_key(get_le16(key.data), bytes_make(key.data + 2, key.size - 2));
+    buf_clear(&apply->encoded);
+    resource_history_encode(history, &apply->encoded);
+    return (struct resource_write){
+        .key = resource_key(apply, idle.kind, bytes_make(idle.name, sizeof idle.name)),
+        .record = arena_copy(&apply->scratch, buf_bytes(&apply->encoded))};
+}
+
 /* -- COMMAND_RESOURCE ---------------------------------------------------------------------- */
 
 static void
@@ -89,17 +125,34 @@ resource_refused(struct apply *apply, uint32_t number, struct command_result *re
     trail_refusal(apply, number, 0, result->outcomes);
 }
 
+/* Gives the resource its own capacity. The difference to `record->history` is the change `@put`. */
+static void
+put_capacity(struct apply *apply, struct bytes key, const struct resource_kind *kind,
+             struct resource_record *record, int64_t capacity)
+{
+    if (kind->counts && apply->applied.level >= LEVEL_7) {
+        resource_load_history(apply, key, record);
+        if (record->capacity != capacity) {
+            record->history.put_at = apply->applied.time;
+        }
+    }
+    record->capacity = capacity;
+    record->has_own_capacity = true;
+    resource_write(apply, key, resource_encode(apply, record, kind));
+}
+
 /* Sets the default capacity of a kind of resources, such as `stock`. It applies to each resource of
  * this kind that has no capacity of its own. */
 static void
 put_kind_capacity(struct apply *apply, uint16_t number, int64_t capacity)
 {
-    const struct resource_record record = {.capacity = capacity, .has_own_capacity = true};
+    struct resource_record record;
+    struct bytes key = resource_key(apply, number, BYTES_NONE);
     struct resource_kind initial = {.counts = registry_kind_at(apply->registry, number)->counts};
-    bool decodes = resource_kind_decode(BYTES_NONE, &initial);
+    bool decodes = resource_kind_decode(BYTES_NONE, &initial) &&
+                   resource_record_decode(load_row(apply, key), &initial, &record);
     QO_ASSERT(decodes);
-    resource_write(apply, resource_key(apply, number, BYTES_NONE),
-                   resource_encode(apply, &record, &initial));
+    put_capacity(apply, key, &initial, &record, capacity);
     apply->kind_capacities[number] = capacity + 1;
 }
 
@@ -133,13 +186,12 @@ resource_execute(struct apply *apply, uint32_t number, const struct command *com
         return;
     }
     outcome->changed = record.capacity != command->capacity;
-    outcome->capacity = record.capacity = command->capacity;
+    outcome->capacity = command->capacity;
     if (is_kind) {
         put_kind_capacity(apply, (uint16_t)kind, command->capacity);
     } else if (outcome->changed || !record.has_own_capacity) {
-        record.has_own_capacity = true;
-        resource_write(apply, key, resource_encode(apply, &record, &of));
+        put_capacity(apply, key, &of, &record, command->capacity);
     }
     apply->counters.capacities += outcome->changed;
-    trail_add(apply, number, 0, TRAIL_RESOURCE, (uint64_t)record.capacity);
+    trail_add(apply, number, 0, TRAIL_RESOURCE, (uint64_t)command->capacity);
 }

@@ -181,8 +181,9 @@ change_event(struct apply *apply, const struct order_record *record,
         .held = change->version % QO_SNAPSHOT_EVERY == 0 ? step->held : BYTES_NONE,
         .cause_id = cause->cause_id,
         .cause_seq = cause->cause_seq,
-        .resources = change->resources_freed,
     };
+    *(apply->applied.level >= LEVEL_7 ? &event.movements : &event.resources) =
+        change->resources_freed;
     struct event_place *place = event_next_place(apply);
     place->at = apply->events.size;
     change->before = record->chain;

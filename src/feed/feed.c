@@ -6,6 +6,7 @@
 #include "common/assert.h"
 #include "machine/machine.h"
 #include "store/keep.h"
+#include "store/movement.h"
 
 enum { MATCHES = 64 }; /* Each read caches a struct match for up to this many definitions. */
 
@@ -58,12 +59,19 @@ names_order(const struct feed_filter *filter, struct bytes id)
 }
 
 static bool
+names_resource(const struct feed_filter *filter, const struct event_record *event)
+{
+    return filter->resources == NULL || movements_match(event->movements, event->seq,
+                                                        filter->resources, filter->resources_count);
+}
+
+static bool
 filter_accepts(struct reading *reading, const struct event_record *event,
                const struct definition *definition)
 {
     if ((reading->filter->shards != NULL && !reading->shards[event->shard]) ||
         (reading->filter->skip_imported && event->event == RECORD_IMPORT) ||
-        !names_order(reading->filter, event->id)) {
+        !names_order(reading->filter, event->id) || !names_resource(reading->filter, event)) {
         return false;
     }
     struct match *match = &reading->matches[event->definition % MATCHES];

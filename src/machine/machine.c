@@ -89,7 +89,8 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_5         ? LEVEL_6
+    return compiled.data[0] >= COMPILED_FORMAT_6         ? LEVEL_7
+           : compiled.data[0] >= COMPILED_FORMAT_5       ? LEVEL_6
            : compiled.data[0] >= COMPILED_FORMAT_EARLIER ? LEVEL_5
            : compiled.data[0] == COMPILED_FORMAT_RULES   ? LEVEL_4
                                                          : LEVEL_1;

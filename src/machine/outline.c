@@ -57,16 +57,17 @@ append_actions(struct buf *out, const struct definition *definition,
                const struct definition_rule *rule)
 {
     bool first = true;
-    uint32_t supplied = 0;
     for (uint32_t i = rule->sets; i < rule->sets + rule->sets_count; i++) {
         append_name(out, "sets ", &first,
                     definition->attributes[definition->sets[i].attribute].name);
     }
     append_kinds(out, "spends ", definition, rule->spends);
-    for (uint32_t i = rule->supplies; i < rule->supplies + rule->supplies_count; i++) {
-        supplied |= UINT32_C(1) << definition->supplies[i].kind;
-    }
-    append_kinds(out, "supplies ", definition, supplied);
+    append_kinds(out, "supplies ", definition,
+                 definition_supplied_kinds(definition, rule, MACHINE_SUPPLIES));
+    append_kinds(out, "removes ", definition,
+                 definition_supplied_kinds(definition, rule, MACHINE_REMOVES));
+    append_kinds(out, "sets the capacity of ", definition,
+                 definition_supplied_kinds(definition, rule, MACHINE_SETS));
     for (uint32_t i = rule->effects; i < rule->effects + rule->effects_count; i++) {
         append_effect(out, definition, &definition->effects[i]);
     }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "apply/movements.h"
 #include "common/assert.h"
 #include "common/limits.h"
 #include "machine/machine.h"
@@ -126,12 +127,28 @@ render_order(struct bytes id, const struct order_record *record,
     return order;
 }
 
+static void
+render_movements(const struct event_record *event, struct buf *maps, struct wire_event *wire)
+{
+    buf_clear(maps);
+    movements_put(maps, MOVEMENTS_RESOURCES, event->movements, event->seq);
+    size_t resources = maps->size;
+    movements_put(maps, MOVEMENTS_LEVELS, event->movements, event->seq);
+    size_t levels = maps->size - resources;
+    if (resources > 0) {
+        wire->resources = bytes_make(maps->data, resources);
+    }
+    if (levels > 0 && levels <= RENDER_LEVELS_MAX) {
+        wire->levels = bytes_make(maps->data + resources, levels);
+    }
+}
+
 struct wire_event
 render_event(const struct event_record *event, const struct definition *definition,
-             const struct definition *left)
+             const struct definition *left, struct buf *maps)
 {
     QO_PRE(definition->number == event->definition && left->number == event->left);
-    return (struct wire_event){
+    struct wire_event wire = {
         .seq = event->seq,
         .kind = bytes_text("order"),
         .epoch = event->epoch,
@@ -155,6 +172,10 @@ render_event(const struct event_record *event, const struct definition *definiti
         .not_done = event->not_done,
         .principal = event->principal,
     };
+    if (event->movements.data != NULL) {
+        render_movements(event, maps, &wire);
+    }
+    return wire;
 }
 
 /* Returns the path of a field in the request, such as `id`, or `operations[2].id` in a batch. */

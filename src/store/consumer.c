@@ -8,6 +8,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "machine/machine.h"
+#include "store/movement.h"
 
 /* -- Keys ---------------------------------------------------------------------------------- */
 
@@ -400,10 +401,14 @@ consumer_filters_encode(const struct consumer_filters *filters, struct buf *out)
     put_names(out, &filters->machines);
     put_names(out, &filters->states);
     put_names(out, &filters->events);
-    if (filters->enters.present || filters->skip_imported || filters->match.data != NULL) {
+    if (filters->enters.present || filters->skip_imported || filters->match.data != NULL ||
+        filters->resources.present) {
         put_names(out, &filters->enters);
         buf_put_u8(out, filters->skip_imported);
         put_text(out, filters->match);
+    }
+    if (filters->resources.present) {
+        put_names(out, &filters->resources);
     }
 }
 
@@ -418,6 +423,9 @@ consumer_filters_decode(struct bytes encoded, struct arena *arena, struct consum
         filters->enters = read_names(&cursor, arena);
         filters->skip_imported = cursor_u8(&cursor) != 0;
         filters->match = read_text(&cursor);
+    }
+    if (!cursor_done(&cursor)) {
+        filters->resources = read_names(&cursor, arena);
     }
     return cursor_done(&cursor);
 }
@@ -445,7 +453,10 @@ consumer_accepts(const struct consumer_filters *filters, const struct registry *
                                  definition_event_name(definition, event->event)) &&
            consumer_names_accept(&filters->enters, to) &&
            (!filters->enters.present || enters_state(left, event, to)) &&
-           (!filters->skip_imported || event->event != RECORD_IMPORT);
+           (!filters->skip_imported || event->event != RECORD_IMPORT) &&
+           (!filters->resources.present ||
+            movements_match(event->movements, event->seq, filters->resources.names,
+                            filters->resources.count));
 }
 
 bool

@@ -23,7 +23,7 @@
  * `resources` and `not_done` (the refused effects). An amendment (order.amend) has format 3, which
  * is format 2 with `left:le16` at the end of the body. An amendment can move the order to another
  * definition, and `left` is the definition that the order had before. The state `from` belongs to
- * that one.
+ * that one. With EVENT_FLAG_MOVEMENTS, the place of `resources` has `movements` instead.
  */
 #include "store/record.h"
 
@@ -37,8 +37,9 @@ enum {
     EVENT_FLAG_TRACE = 2, /* There is a trace, possibly empty. */
     EVENT_FLAG_PRINCIPAL = 4,
     EVENT_NEXT_TIMEOUT_SHIFT = 3, /* The next two bits have `next_timeout`: 0 before LEVEL_6. */
-    EVENT_FLAGS =
-        EVENT_FLAG_TIMER | EVENT_FLAG_TRACE | EVENT_FLAG_PRINCIPAL | 3 << EVENT_NEXT_TIMEOUT_SHIFT,
+    EVENT_FLAG_MOVEMENTS = 32,
+    EVENT_FLAGS = EVENT_FLAG_TIMER | EVENT_FLAG_TRACE | EVENT_FLAG_PRINCIPAL |
+                  3 << EVENT_NEXT_TIMEOUT_SHIFT | EVENT_FLAG_MOVEMENTS,
     EVENT_FORMAT_RULES = 2,
     EVENT_FORMAT_AMENDED = 3,
     BODY_FIXED_SIZE = 3 + 2 * 2 + 4 + 4 * 2 + 7 * 8 + 16 + 4,
@@ -68,7 +69,7 @@ static inline uint8_t
 event_format(const struct event_record *event)
 {
     bool rules = event->cause_id.data != NULL || event->resources.data != NULL ||
-                 event->not_done.data != NULL;
+                 event->movements.data != NULL || event->not_done.data != NULL;
     return event->event == RECORD_AMEND ? EVENT_FORMAT_AMENDED
            : rules                      ? EVENT_FORMAT_RULES
                                         : EVENT_FORMAT;
@@ -81,6 +82,7 @@ body_write(const struct event_record *event, uint8_t format, uint8_t *at)
     *at++ = (uint8_t)((event->timer ? EVENT_FLAG_TIMER : 0) |
                       (event->trace.data != NULL ? EVENT_FLAG_TRACE : 0) |
                       (event->principal.data != NULL ? EVENT_FLAG_PRINCIPAL : 0) |
+                      (event->movements.data != NULL ? EVENT_FLAG_MOVEMENTS : 0) |
                       event->next_timeout << EVENT_NEXT_TIMEOUT_SHIFT);
     *at++ = (uint8_t)event->kind;
     *at++ = event->shard;
@@ -157,7 +159,7 @@ body_read(const uint8_t *at, const uint8_t *end, struct event_record *event)
     }
     uint8_t flags = *at++;
     event->timer = (flags & EVENT_FLAG_TIMER) != 0;
-    event->next_timeout = (uint8_t)(flags >> EVENT_NEXT_TIMEOUT_SHIFT);
+    event->next_timeout = (uint8_t)(flags >> EVENT_NEXT_TIMEOUT_SHIFT & 3);
     event->kind = EVENT_KIND_ORDER;
     at++;
     event->shard = *at++;
@@ -197,16 +199,18 @@ static size_t
 personal_size_max(const struct event_record *event)
 {
     return 4 * (size_t)PERSONAL_PARTS_MAX + event->actor.size + event->reason.size +
-           event->attributes.size + event->held.size + event->resources.size + event->not_done.size;
+           event->attributes.size + event->held.size + event->resources.size +
+           event->movements.size + event->not_done.size;
 }
 
 /* Writes the personal part: the sizes, then the parts. Returns its end. */
 static uint8_t *
 personal_write(const struct event_record *event, uint8_t format, uint8_t *sizes)
 {
-    const struct bytes parts[PERSONAL_PARTS_MAX] = {event->actor,      event->reason,
-                                                    event->attributes, event->held,
-                                                    event->resources,  event->not_done};
+    const struct bytes resources =
+        event->movements.data != NULL ? event->movements : event->resources;
+    const struct bytes parts[PERSONAL_PARTS_MAX] = {event->actor, event->reason, event->attributes,
+                                                    event->held,  resources,     event->not_done};
     uint32_t count = format == EVENT_FORMAT ? PERSONAL_PARTS : PERSONAL_PARTS_MAX;
     uint8_t *at = sizes + 4 * (size_t)count;
     for (uint32_t i = 0; i < count; i++) {
@@ -219,10 +223,12 @@ personal_write(const struct event_record *event, uint8_t format, uint8_t *sizes)
 }
 
 static bool
-personal_read(const uint8_t *at, const uint8_t *end, uint32_t count, struct event_record *event)
+personal_read(const uint8_t *at, const uint8_t *end, uint32_t count, bool has_movements,
+              struct event_record *event)
 {
-    struct bytes *parts[PERSONAL_PARTS_MAX] = {&event->actor, &event->reason,    &event->attributes,
-                                               &event->held,  &event->resources, &event->not_done};
+    struct bytes *resources = has_movements ? &event->movements : &event->resources;
+    struct bytes *parts[PERSONAL_PARTS_MAX] = {&event->actor, &event->reason, &event->attributes,
+                                               &event->held,  resources,      &event->not_done};
     if ((size_t)(end - at) < 4 * (size_t)count) {
         return false;
     }
@@ -239,7 +245,7 @@ personal_read(const uint8_t *at, const uint8_t *end, uint32_t count, struct even
             at += size;
         }
     }
-    return at == end;
+    return at == end && has_movements == (event->movements.data != NULL);
 }
 
 static uint32_t
@@ -352,7 +358,7 @@ event_record_decode(uint64_t seq, struct bytes encoded, struct event_record *eve
     uint8_t format = encoded.data[0];
     event->seq = seq;
     event->cause_seq = 0;
-    event->cause_id = event->resources = event->not_done = BYTES_NONE;
+    event->cause_id = event->resources = event->movements = event->not_done = BYTES_NONE;
     const uint8_t *at = body_read(encoded.data + CHECKED_FROM, end, event);
     event->left = event->definition;
     at = at == NULL ? NULL : later_body_read(at, end, format, event);
@@ -361,7 +367,8 @@ event_record_decode(uint64_t seq, struct bytes encoded, struct event_record *eve
     }
     memcpy(event->chain.bytes, at, sizeof event->chain.bytes);
     uint32_t parts = format == EVENT_FORMAT ? PERSONAL_PARTS : PERSONAL_PARTS_MAX;
-    return personal_read(at + sizeof event->chain.bytes, end, parts, event) &&
+    bool has_movements = (encoded.data[CHECKED_FROM] & EVENT_FLAG_MOVEMENTS) != 0;
+    return personal_read(at + sizeof event->chain.bytes, end, parts, has_movements, event) &&
            event_format(event) == format && event_record_valid(event);
 }
 

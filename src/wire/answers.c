@@ -43,6 +43,18 @@ put_binary(struct buf *buf, const char *key, struct bytes binary)
     wire_put_binary(buf, binary);
 }
 
+/* Writes a key and a time. The time 0 is written as nil. */
+static void
+put_time(struct buf *buf, const char *key, int64_t time)
+{
+    wire_put_text(buf, bytes_text(key));
+    if (time == 0) {
+        wire_put_nil(buf);
+    } else {
+        wire_put_integer(buf, time);
+    }
+}
+
 /* -- Orders -- */
 
 void
@@ -234,19 +246,29 @@ wire_put_resource(struct buf *buf, const struct wire_resource *resource)
     }
 }
 
-/* -- Consumers -- */
-
-/* Writes a key and a time. The time 0 is written as nil. */
-static void
-put_time(struct buf *buf, const char *key, int64_t time)
+void
+wire_put_resource_change(struct buf *buf, const struct wire_resource_change *change)
 {
-    wire_put_text(buf, bytes_text(key));
-    if (time == 0) {
+    wire_put_map(buf, 11);
+    wire_put_key(buf, "seq");
+    if (change->seq == 0) {
         wire_put_nil(buf);
     } else {
-        wire_put_integer(buf, time);
+        wire_put_natural(buf, change->seq);
     }
+    put_time(buf, "at", change->at);
+    put_text(buf, "id", change->id);
+    put_text(buf, "machine", change->machine);
+    put_text(buf, "event", change->event);
+    put_text(buf, "actor", change->actor);
+    put_text(buf, "reason", change->reason);
+    put_integer(buf, "capacity", change->capacity);
+    put_integer(buf, "held", change->held);
+    put_integer(buf, "capacity_change", change->capacity_change);
+    put_integer(buf, "held_change", change->held_change);
 }
+
+/* -- Consumers -- */
 
 static void
 put_warnings(struct buf *buf, struct bytes warnings)
@@ -382,7 +404,7 @@ put_consumer_6(struct buf *buf, const struct wire_consumer *consumer)
 void
 wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
 {
-    wire_put_map(buf, consumer->has_level_6 ? 28 : 18);
+    wire_put_map(buf, consumer->has_level_7 ? 29 : consumer->has_level_6 ? 28 : 18);
     put_text(buf, "name", consumer->name);
     put_filter(buf, "machines", &consumer->machines);
     put_filter(buf, "states", &consumer->states);
@@ -407,6 +429,9 @@ wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
     put_leases(buf, consumer);
     if (consumer->has_level_6) {
         put_consumer_6(buf, consumer);
+    }
+    if (consumer->has_level_7) {
+        put_filter(buf, "resources", &consumer->resources);
     }
 }
 

@@ -271,6 +271,21 @@ make_set(struct bytes *names, uint32_t count)
     return kept;
 }
 
+/* Checks an item of the filter `resources`. */
+static bool
+check_resource(struct decoding *d, const struct wire_param *param, uint32_t index,
+               const struct wire_token *item)
+{
+    if (!check_text(d, param, index, item, 1, QO_NAME_MAX + 1 + QO_RESOURCE_NAME_MAX)) {
+        return false;
+    }
+    struct bytes kind = wire_resource_kind(item->bytes);
+    size_t rest = item->bytes.size - kind.size; /* The slash and the name. */
+    return (wire_is_name(kind) && rest != 1 && rest <= 1 + QO_RESOURCE_NAME_MAX) ||
+           reject_element(d, param, index,
+                          "must be a kind or a resource, such as stock or stock/mug");
+}
+
 /* Reads an array of strings. Sorts them and removes duplicates, except for WIRE_TYPE_TEXTS. It is
  * safe to allocate memory for `token->count` elements, since has_objects() in request.c has checked
  * that the message contains all of them. */
@@ -298,8 +313,9 @@ decode_texts(struct decoding *d, const struct wire_param *param, const struct wi
         if (!wire_next(&d->reader, &item)) {
             return decode_reject(d, param, "is truncated");
         }
-        if (names ? !check_name(d, param, i, &item)
-                  : !check_text(d, param, i, &item, 1, QO_ID_MAX)) {
+        if (names              ? !check_name(d, param, i, &item)
+            : param->resources ? !check_resource(d, param, i, &item)
+                               : !check_text(d, param, i, &item, 1, QO_ID_MAX)) {
             return false;
         }
         items[i] = item.bytes;

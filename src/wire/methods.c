@@ -28,6 +28,7 @@
 /* Marks a string that may contain newlines and tabs once the cluster has reached LEVEL_4. */
 #define LINES(type) type, .lines = true
 #define WILDCARD(type) type, .wildcard = true
+#define OF_RESOURCES(type) type, .lines = true, .resources = true
 
 /* Parameters that every method accepts. */
 #define TRACE                                                                                      \
@@ -177,6 +178,9 @@
     KEY("ids", TYPE_TO(IDS, 0, QO_IDS_MAX), REQUEST(orders), "Only events of these orders.")
 #define SKIP_IMPORTED                                                                              \
     KEY("skip_imported", TYPE(BOOLEAN), REQUEST(skip_imported), "Omit events `@import`.")
+#define RESOURCES                                                                                  \
+    KEY("resources", OF_RESOURCES(TYPE_TO(IDS, 0, QO_FILTER_NAMES_MAX)), REQUEST(resources),       \
+        "Only events with `levels` of these kinds or resources, such as `stock` or `stock/mug`.")
 #define SUBSCRIPTION                                                                               \
     KEY("subscription", TYPE(NATURAL), REQUEST(subscription), "The number of the subscription.")
 #define CREDIT                                                                                     \

@@ -83,6 +83,7 @@ class Tour:
         self.call("order.transition", id="o-1", event="assign", first_of={"driver": ["d-7", "d-3"]})
         self.show("resource.get", kind="driver", names=["d-7", "d-3"])
         self.show("resource.list", kind="stock")
+        self.show("resource.history", kind="stock", name="mug")
         self.call("order.amend", id="o-2", reason="a test", state="PAID", dry_run=True)
         self.show("order.amend", id="o-2", reason="wrong customer", attributes={"customer": "c-8"},
                   request_id="ticket-4711")
@@ -122,6 +123,7 @@ class Tour:
         self.fail("version_conflict", "resource.put", kind="stock", name="mug", capacity=1, expect_capacity=9)
         self.fail("not_found", "resource.get", kind="none", names=["mug"])
         self.fail("not_found", "resource.list", kind="none")
+        self.fail("not_found", "resource.history", kind="none", name="mug")
 
     def feed(self) -> None:
         epoch = self.show("feed.read", from_seq=1, limit=1, machines=["order"])["epoch"]

@@ -85,6 +85,14 @@ static const struct time_key of_machines[] = {
     {"machines", part_versions},
     {NULL, NULL},
 };
+static const struct time_key of_resource_change[] = {
+    {"at", NULL},
+    {NULL, NULL},
+};
+static const struct time_key of_resource_history[] = {
+    {"changes", of_resource_change},
+    {NULL, NULL},
+};
 static const struct time_key of_lease[] = {
     {"until", NULL},
     {NULL, NULL},
@@ -161,6 +169,8 @@ static const struct time_key types[] = {
     {"version", part_version},
     {"versions", part_versions},
     {"Machines", of_machines},
+    {"ResourceChange", of_resource_change},
+    {"ResourceHistory", of_resource_history},
     {"Lease", of_lease},
     {"Consumer", of_consumer},
     {"Consumers", of_consumers},

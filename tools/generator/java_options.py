@@ -17,7 +17,7 @@ CLASSES = {
     "BatchOptions": ("order.batch", "atomic request_id trace"),
     "ConsumerConfig": ("consumer.put", "*"),
     "CountOptions": ("order.count", "match consistency min_seq"),
-    "FeedOptions": ("feed.subscribe", "from_seq machines states ids shards skip_imported"),
+    "FeedOptions": ("feed.subscribe", "from_seq machines states ids shards skip_imported resources"),
     "ForgetOptions": ("order.forget", "actor spellings dry_run"),
     "HistoryOptions": ("order.history", "from_version descending consistency min_seq"),
     "HoldOptions": ("keep.hold", "seq machine"),

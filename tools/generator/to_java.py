@@ -55,7 +55,8 @@ AS_MAPS = {"hold", "kept", "member", "selected", "waiting", "warning"}  # Types 
 # A Java type, and the expression that reads the key `%s` from the Fields `from`.
 Reading = tuple[str, str]
 SPECIAL: dict[str, Reading] = {
-    "ConsumerInfo.concurrency": ("int", "(int) Math.max(1, from.integer(%s))")}
+    "ConsumerInfo.concurrency": ("int", "(int) Math.max(1, from.integer(%s))"),
+    "Event.levels": ("Map<String, Map<String, Level>>", "from.objectsByKind(%s, Level::of)")}
 BASIC: dict[str, Reading] = {
     "string": ("String", "from.string(%s)"), "int": ("long", "from.integer(%s)"),
     "bool": ("boolean", "from.bool(%s)"), "time": ("Instant", "from.time(%s)"),

@@ -37,7 +37,7 @@ KEY_TYPES = {
 PARAM_TYPES = {
     "string": "string", "boolean": "boolean", "integer": "number", "unsigned integer": "number",
     "list of names": "readonly string[]", "list of integers": "readonly number[]",
-    "map of strings": "{ readonly [name: string]: string }",
+    "list of strings": "readonly string[]", "map of strings": "{ readonly [name: string]: string }",
     "map of attributes without nil": "{ readonly [name: string]: string | number | boolean }"}
 
 

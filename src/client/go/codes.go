@@ -30,7 +30,8 @@ const (
 	ErrRequestIDReused Code = "request_id_reused"
 	// Other orders use the whole capacity of the resource.
 	ErrResourceTaken Code = "resource_taken"
-	// The order needs more of a resource than is available, including the units that it already holds.
+	// The order needs more of a resource than is available, including the units that it already holds,
+	// or it removes more than the capacity.
 	ErrInsufficient Code = "insufficient"
 	// The definition is invalid.
 	ErrInvalidMachine Code = "invalid_machine"

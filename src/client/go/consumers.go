@@ -16,6 +16,8 @@ type ConsumerConfig struct {
 	Events       []string   `msgpack:"events,omitempty"`        // Only events with these names.
 	Match        Attributes `msgpack:"match,omitempty"`         // Only events of orders with these values.
 	SkipImported bool       `msgpack:"skip_imported,omitempty"` // Omit the events @import.
+	// Resources selects the events with levels of these kinds or resources, such as "stock/mug".
+	Resources []string `msgpack:"resources,omitempty"`
 	// FromSeq is the first event of a new consumer: 1 is the oldest, and 0 the next one.
 	FromSeq int64 `msgpack:"from_seq,omitempty"`
 	// Include names the attributes in [Delivery.Order]; "*" selects all.

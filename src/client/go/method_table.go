@@ -28,6 +28,7 @@ var methods = map[string]methodRules{
 	"resource.put":     {kindWrite, repeatNone},
 	"resource.get":     {kindRead, repeatNone},
 	"resource.list":    {kindRead, repeatNone},
+	"resource.history": {kindRead, repeatNone},
 	"keep.status":      {kindRead, repeatNone},
 	"keep.hold":        {kindWrite, repeatNone},
 	"keep.release":     {kindWrite, repeatNone},

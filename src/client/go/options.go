@@ -101,6 +101,9 @@ func WithMachines(machines ...string) Option { return Option{"machines", machine
 // WithIDs selects the events of these orders.
 func WithIDs(ids ...string) Option { return Option{"ids", ids} }
 
+// WithResources selects the events with levels of these kinds or resources, such as "stock/mug".
+func WithResources(resources ...string) Option { return Option{"resources", resources} }
+
 // WithShards selects the events of the orders in these shards.
 func WithShards(shards ...int) Option { return Option{"shards", shards} }
 

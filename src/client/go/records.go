@@ -116,6 +116,8 @@ type Event struct {
 	NotDone []NotDone `json:"not_done,omitempty"`
 	// The changes in free resources, such as `{"stock": {"soup": -2}}`.
 	Resources map[string]map[string]int64 `json:"resources,omitempty"`
+	// The resources with counts whose capacity or held amount the event has changed.
+	Levels map[string]map[string]Level `json:"levels,omitempty"`
 }
 
 // IncludedOrder is the present state of an event's order.
@@ -126,6 +128,18 @@ type IncludedOrder struct {
 	Version int64 `json:"version"`
 	// Those of its attributes that `include` names.
 	Attributes Attributes `json:"attributes"`
+}
+
+// Level is a resource with counts after an event.
+type Level struct {
+	// The number of units that exist.
+	Capacity int64 `json:"capacity"`
+	// The number of units that orders hold.
+	Held int64 `json:"held"`
+	// The change of `capacity`.
+	CapacityChange int64 `json:"capacity_change"`
+	// The change of `held`.
+	HeldChange int64 `json:"held_change"`
 }
 
 // Cause is an event of another order.

@@ -154,6 +154,17 @@ check_next_state(const struct timeout_entry *entry)
 }
 
 static void
+check_removes(const struct timeout_entry *entry)
+{
+    if (entry->words[ENTRY_REMOVES].key != NULL) {
+        (void)DRAFT_ERROR(entry->draft, entry->words[ENTRY_REMOVES].key,
+                          "the timeout of `%s` may be refused: the capacity may be too low for "
+                          "`removes`; remove it in another event",
+                          FROM(entry));
+    }
+}
+
+static void
 check_condition(const struct timeout_entry *entry)
 {
     static const struct {
@@ -254,6 +265,7 @@ check_entry(const struct timeout_entry *entry)
         check_condition(entry);
         check_sets(entry);
         check_next_state(entry);
+        check_removes(entry);
         check_effects(entry);
     }
     return true;

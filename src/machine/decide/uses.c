@@ -20,8 +20,8 @@ count_resources(const struct attribute *attribute, struct names *names)
 
 /* Finds the attribute `name` in `attributes`, and appends its resources to `uses`. */
 static void
-add_uses(uint16_t kind, struct bytes attributes, struct bytes name, struct arena *arena,
-         struct machine_uses *uses)
+add_uses(uint16_t kind, enum machine_supply how, struct bytes attributes, struct bytes name,
+         struct arena *arena, struct machine_uses *uses)
 {
     struct attribute attribute;
     if (!attributes_find(attributes, name, &attribute)) {
@@ -36,14 +36,14 @@ add_uses(uint16_t kind, struct bytes attributes, struct bytes name, struct arena
     if (attribute.type == VALUE_MAP) {
         struct counts counts = counts_begin(attribute.value);
         while (counts_next(&counts)) {
-            list[uses->count++] = (struct machine_use){kind, counts.name, counts.count};
+            list[uses->count++] = (struct machine_use){kind, how, counts.name, counts.count};
         }
     } else if (attribute.type == VALUE_LIST) {
         for (uint32_t i = 0; i < names.count; i++) {
-            list[uses->count++] = (struct machine_use){kind, names.sorted[i], 1};
+            list[uses->count++] = (struct machine_use){kind, how, names.sorted[i], 1};
         }
     } else {
-        list[uses->count++] = (struct machine_use){kind, value_text(attribute.value), 1};
+        list[uses->count++] = (struct machine_use){kind, how, value_text(attribute.value), 1};
     }
     QO_ASSERT(uses->count == room);
     uses->list = list;
@@ -58,7 +58,8 @@ machine_holds(const struct machine *machine, uint16_t state, struct bytes held, 
     for (uint16_t i = 0; i < definition->kinds_count; i++) {
         if ((definition->states[state].holds >> i & 1) != 0) {
             const struct definition_kind *kind = &definition->kinds[i];
-            add_uses(i, held, definition->attributes[kind->attribute].name, arena, &uses);
+            add_uses(i, MACHINE_SUPPLIES, held, definition->attributes[kind->attribute].name, arena,
+                     &uses);
         }
     }
     return uses;
@@ -77,8 +78,8 @@ machine_supplies(const struct machine *machine, const struct machine_step *step,
     const struct definition_rule *rule = &definition->rules[step->rule];
     for (uint32_t i = 0; i < rule->supplies_count; i++) {
         const struct definition_supply *supply = &definition->supplies[rule->supplies + i];
-        add_uses(supply->kind, step->held, definition->attributes[supply->attribute].name, arena,
-                 &uses);
+        add_uses(supply->kind, supply->how, step->held,
+                 definition->attributes[supply->attribute].name, arena, &uses);
     }
     return uses;
 }

@@ -77,10 +77,14 @@ get_supplies(struct cursor *cursor, struct definition *definition, struct defini
     rule->supplies = definition->supplies_count;
     rule->supplies_count = cursor_u8(cursor);
     for (uint32_t i = 0; i < rule->supplies_count; i++) {
-        struct definition_supply supply = {.kind = cursor_u8(cursor)};
-        if (cursor->failed || supply.kind >= definition->kinds_count || supply.kind <= last ||
-            !definition->kinds[supply.kind].counts ||
-            !decode_attribute_of(cursor, definition, 1u << CODE_COUNTS, &supply.attribute)) {
+        uint8_t head = cursor_u8(cursor);
+        struct definition_supply supply = {
+            .kind = head & ((1 << COMPILED_SUPPLY_SHIFT) - 1),
+            .how = (enum machine_supply)(head >> COMPILED_SUPPLY_SHIFT)};
+        uint32_t types = 1u << CODE_COUNTS | (supply.how == MACHINE_SETS ? 1u << CODE_AMOUNTS : 0);
+        if (cursor->failed || supply.how > MACHINE_SETS || supply.kind >= definition->kinds_count ||
+            supply.kind <= last || !definition->kinds[supply.kind].counts ||
+            !decode_attribute_of(cursor, definition, types, &supply.attribute)) {
             return false;
         }
         last = supply.kind;

@@ -146,6 +146,29 @@ definition_uses_format_5(const struct definition *definition)
     return uses || expressions_use_format_5(definition);
 }
 
+bool
+definition_uses_format_6(const struct definition *definition)
+{
+    bool uses = false;
+    for (uint32_t i = 0; i < definition->supplies_count; i++) {
+        uses = uses || definition->supplies[i].how != MACHINE_SUPPLIES;
+    }
+    return uses;
+}
+
+uint32_t
+definition_supplied_kinds(const struct definition *definition, const struct definition_rule *rule,
+                          enum machine_supply how)
+{
+    uint32_t kinds = 0;
+    for (uint32_t i = rule->supplies; i < rule->supplies + rule->supplies_count; i++) {
+        if (definition->supplies[i].how == how) {
+            kinds |= UINT32_C(1) << definition->supplies[i].kind;
+        }
+    }
+    return kinds;
+}
+
 struct attribute_set
 definition_sets(const struct definition *definition, const struct definition_rule *rule)
 {

@@ -60,6 +60,9 @@
  *   timeout   = at:u8 after_us:le64 event:le16, and if `at` is 1: attribute:u8
  *   addition  = … | 3:u8 forget:bytes8, as in the source | 4:u8 loose:set
  *
+ * Format 6 has the layout of format 5. A definition has format 6 if it uses `removes` or `sets`.
+ * They are listed with `supplies`, and add 64 or 128 to the number of the kind.
+ *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
  */
@@ -80,6 +83,8 @@ enum {
     COMPILED_FORMAT_EARLIER = 3, /* Needs LEVEL_5. */
     COMPILED_FORMAT_MORE = 4,    /* Needs LEVEL_5. */
     COMPILED_FORMAT_5 = 5,       /* Needs LEVEL_6. */
+    COMPILED_FORMAT_6 = 6,       /* Needs LEVEL_7. */
+    COMPILED_SUPPLY_SHIFT = 6,   /* The position of enum machine_supply in the byte of a kind. */
     COMPILED_HEADER_SIZE = 9,    /* Bytes before the content. */
     VERSION_MAX_BITS = 31,
 };
@@ -97,6 +102,8 @@ enum {
 #define KEEP_US_MAX (10 * DURATION_US_MAX)
 
 static_assert(QO_DECLARED_ATTRIBUTES_MAX <= 128, "an attribute is a bit of an attribute_set");
+static_assert(QO_KINDS_MAX <= 1 << COMPILED_SUPPLY_SHIFT,
+              "a supply's kind and keyword are one byte");
 static_assert(QO_STATES_MAX <= 256, "a state is one byte of an edge");
 static_assert(QO_EVENTS_MAX <= UINT16_MAX, "an event is two bytes of an edge");
 
@@ -223,8 +230,10 @@ struct definition_rule {
     uint32_t effects, effects_count;
 };
 
+/* One item of `supplies`, `removes` or `sets`. */
 struct definition_supply {
     uint16_t kind, attribute;
+    enum machine_supply how;
 };
 
 struct definition_set {
@@ -313,6 +322,13 @@ bool definition_uses_format_3(const struct definition *definition);
 /* Whether the definition has `timeouts`, `forget`, amounts, an indexed list, a loose index, or an
  * expression that needs format 5 (code.h). */
 bool definition_uses_format_5(const struct definition *definition);
+
+/* Whether the definition has `removes` or `sets`. */
+bool definition_uses_format_6(const struct definition *definition);
+
+/* The kinds that the rule lists under the keyword, one bit for each. */
+uint32_t definition_supplied_kinds(const struct definition *definition,
+                                   const struct definition_rule *rule, enum machine_supply how);
 
 /* Whether the definition has `keep` or `personal` attributes, which need format 4 or 5. */
 bool definition_has_additions(const struct definition *definition);

@@ -47,7 +47,9 @@ enum entry_word {
     ENTRY_ACCEPTS,
     ENTRY_SET,
     ENTRY_SPENDS,
-    ENTRY_SUPPLIES,
+    ENTRY_SUPPLIES, /* These three are in the sequence of enum machine_supply. */
+    ENTRY_REMOVES,
+    ENTRY_SETS,
     ENTRY_THEN,
     ENTRY_RESTART,
     ENTRY_ROLES,

@@ -66,7 +66,7 @@ put_rule_format_2(struct buf *out, const struct definition *definition,
     buf_put_u8(out, (uint8_t)rule->supplies_count);
     for (uint32_t i = 0; i < rule->supplies_count; i++) {
         const struct definition_supply *supply = &definition->supplies[rule->supplies + i];
-        buf_put_u8(out, (uint8_t)supply->kind);
+        buf_put_u8(out, (uint8_t)(supply->kind | supply->how << COMPILED_SUPPLY_SHIFT));
         buf_put_u8(out, (uint8_t)supply->attribute);
     }
     buf_put_u8(out, (uint8_t)rule->sets_count);
@@ -215,7 +215,7 @@ put_edges(struct buf *out, const struct definition *definition)
     QO_POST(next == definition->edges_count); /* The edges are sorted. */
 }
 
-/* Returns the format of the tables, which formats 4 and 5 wrap. */
+/* Returns the format of the tables, which formats 4 to 6 wrap. */
 static uint8_t
 inner_format(const struct definition *definition)
 {
@@ -227,7 +227,8 @@ inner_format(const struct definition *definition)
 uint8_t
 encode_format(const struct definition *definition)
 {
-    return definition_uses_format_5(definition)   ? COMPILED_FORMAT_5
+    return definition_uses_format_6(definition)   ? COMPILED_FORMAT_6
+           : definition_uses_format_5(definition) ? COMPILED_FORMAT_5
            : definition_has_additions(definition) ? COMPILED_FORMAT_MORE
                                                   : inner_format(definition);
 }

@@ -67,7 +67,7 @@ void read_attribute(struct draft *draft, uint16_t attribute);
 void read_bounds(struct draft *draft);
 
 /* Reads the kinds of resources: those under `resources`, and those that events list under
- * `supplies`. */
+ * `supplies`, `removes` or `sets`. */
 void read_resources(struct draft *draft, struct pair resources);
 
 void read_state(struct draft *draft, uint16_t state);

@@ -6,8 +6,8 @@
 
 static const struct vocabulary entry_vocabulary = {"an event",
                                                    {"from", "to", "when", "requires", "accepts",
-                                                    "set", "spends", "supplies", "then", "restart",
-                                                    "roles"}};
+                                                    "set", "spends", "supplies", "removes", "sets",
+                                                    "then", "restart", "roles"}};
 
 /* The entries that have been read so far for one event and one state in `from`. */
 struct earlier_entries {

@@ -5,8 +5,8 @@
 #include "read.h"
 
 /* Adds the kind `key` unless it is known already. `attribute` names the attribute that lists an
- * order's resources of this kind. It is NULL if the kind appears only under `supplies` of an event,
- * and not under `resources`. */
+ * order's resources of this kind. It is NULL if the kind appears only in events, and not under
+ * `resources`. */
 static void
 add_kind(struct draft *draft, const struct node *key, const struct node *attribute)
 {
@@ -26,14 +26,21 @@ add_kind(struct draft *draft, const struct node *key, const struct node *attribu
     kinds->sorted[kinds->count++] = (struct draft_name){key->text, key, attribute};
 }
 
-/* Adds the kinds under `supplies` in one entry of an event. In the definition, an event is one YAML
- * map or a list of maps, which are called its entries. */
+static bool
+changes_capacity(struct bytes keyword)
+{
+    return bytes_equal(keyword, bytes_text("supplies")) ||
+           bytes_equal(keyword, bytes_text("removes")) || bytes_equal(keyword, bytes_text("sets"));
+}
+
+/* Adds the kinds under `supplies`, `removes` and `sets` in one entry of an event. In the
+ * definition, an event is one YAML map or a list of maps, which are called its entries. */
 static void
 add_kinds_of_entry(struct draft *draft, const struct node *entry)
 {
     const struct node *key = entry->kind == NODE_MAP ? entry->first : NULL;
     for (; key != NULL; key = key->next->next) {
-        if (!bytes_equal(key->text, bytes_text("supplies")) || key->next->kind != NODE_MAP) {
+        if (!changes_capacity(key->text) || key->next->kind != NODE_MAP) {
             continue;
         }
         for (const struct node *kind = key->next->first; kind != NULL; kind = kind->next->next) {

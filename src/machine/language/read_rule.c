@@ -37,46 +37,98 @@ read_sets(struct draft *draft, struct pair set, struct definition_rule *rule)
     }
 }
 
-/* -- `supplies` ------------------------------------------------------------------------------ */
+/* -- `supplies`, `removes` and `sets` -------------------------------------------------------- */
 
-/* Reads a key of `supplies`, which is a kind of resources, and its value: the attribute that counts
- * the supplied resources. Stores the index of this attribute in attributes[kind]. */
+/* The items of these keywords in one entry. */
+struct supplies {
+    struct definition_supply of_kind[QO_KINDS_MAX];
+    const struct node *keywords[QO_KINDS_MAX]; /* NULL if the entry does not list the kind. */
+};
+
 static void
-read_supply(struct draft *draft, const struct node *key, uint16_t *attributes)
+check_supply(struct draft *draft, const struct node *keyword, struct pair pair,
+             const struct definition_supply *supply)
 {
-    uint16_t kind = 0;
-    struct pair pair = {key, key->next};
-    if (!read_index(draft, &draft->kinds, key, key, &kind) ||
-        !read_index(draft, &draft->attributes, pair.value, read_blame(pair), &attributes[kind])) {
-        return;
-    }
-    enum machine_type type = draft->definition.attributes[attributes[kind]].type;
-    if (type != MACHINE_COUNTS && type != 0) {
-        (void)DRAFT_ERROR(draft, pair.value, "`supplies` needs counts: declare `%s` as counts",
-                          QUOTE(pair.value->text));
-    } else if (!draft->definition.kinds[kind].counts) {
-        (void)DRAFT_ERROR(draft, key,
-                          "`%s` cannot be supplied: under `resources` it has names, not counts",
-                          QUOTE(key->text));
+    static const char *const done[] = {"supplied", "removed", "set"};
+    enum machine_type type = draft->definition.attributes[supply->attribute].type;
+    bool sets = supply->how == MACHINE_SETS;
+    const char *types = sets ? "amounts or counts" : "counts";
+    if (type != MACHINE_COUNTS && type != 0 && !(sets && type == MACHINE_AMOUNTS)) {
+        (void)DRAFT_ERROR(draft, pair.value, "`%s` needs %s: declare `%s` as %s",
+                          QUOTE(keyword->text), types, QUOTE(pair.value->text), types);
+    } else if (!draft->definition.kinds[supply->kind].counts) {
+        (void)DRAFT_ERROR(draft, pair.key,
+                          "`%s` cannot be %s: under `resources` it has names, not counts",
+                          QUOTE(pair.key->text), done[supply->how]);
     }
 }
 
-static void
-read_supplies(struct draft *draft, struct pair supplies, struct definition_rule *rule)
+/* `sets: {tries: tries + 1}` is a likely misspelling of `set`. Reports it, and returns true, if the
+ * key is an attribute and the value is not one with a number for each resource. */
+static bool
+reject_misspelled_set(struct draft *draft, struct pair pair)
 {
-    uint16_t attributes[QO_KINDS_MAX];
-    const struct node *key =
-        supplies.key == NULL ? NULL : read_map(draft, supplies, QO_KINDS_MAX, "{stock: items}");
-    memset(attributes, 0xff, sizeof attributes);
-    for (; key != NULL; key = key->next->next) {
-        if (read_first_use(draft, supplies.value, key)) {
-            read_supply(draft, key, attributes);
+    const struct draft_names *names = &draft->attributes;
+    size_t size = sizeof names->sorted[0];
+    int32_t value = pair.value->kind != NODE_TEXT
+                        ? -1
+                        : definition_find(names->sorted, names->count, size, pair.value->text);
+    enum machine_type type = value < 0 ? 0 : draft->definition.attributes[value].type;
+    if (type == MACHINE_COUNTS || type == MACHINE_AMOUNTS ||
+        definition_find(names->sorted, names->count, size, pair.key->text) < 0) {
+        return false;
+    }
+    (void)DRAFT_ERROR(draft, pair.key,
+                      "`sets` changes the capacity of resources, but `%s` is an attribute: did you "
+                      "mean `set`?",
+                      QUOTE(pair.key->text));
+    return true;
+}
+
+/* Reads a key under the keyword, which is a kind of resources, and its value: the attribute with a
+ * number for each resource. */
+static void
+read_supply(struct draft *draft, const struct node *keyword, enum machine_supply how,
+            const struct node *key, struct supplies *supplies)
+{
+    struct definition_supply supply = {.how = how};
+    struct pair pair = {key, key->next};
+    if (how == MACHINE_SETS && reject_misspelled_set(draft, pair)) {
+        return;
+    }
+    if (!read_index(draft, &draft->kinds, key, key, &supply.kind) ||
+        !read_index(draft, &draft->attributes, pair.value, read_blame(pair), &supply.attribute)) {
+        return;
+    }
+    if (supplies->keywords[supply.kind] != NULL) {
+        (void)DRAFT_ERROR(draft, key, "`%s` is under both `%s` and `%s`: keep one of them",
+                          QUOTE(key->text), QUOTE(supplies->keywords[supply.kind]->text),
+                          QUOTE(keyword->text));
+        return;
+    }
+    check_supply(draft, keyword, pair, &supply);
+    supplies->of_kind[supply.kind] = supply;
+    supplies->keywords[supply.kind] = keyword;
+}
+
+static void
+read_supplies(struct draft *draft, const struct pair *words, struct definition_rule *rule)
+{
+    struct supplies supplies = {.keywords = {NULL}};
+    for (enum machine_supply how = MACHINE_SUPPLIES; how <= MACHINE_SETS; how++) {
+        struct pair word = words[ENTRY_SUPPLIES + how];
+        const struct node *key =
+            word.key == NULL ? NULL : read_map(draft, word, QO_KINDS_MAX, "{stock: items}");
+        for (; key != NULL; key = key->next->next) {
+            if (read_first_use(draft, word.value, key)) {
+                read_supply(draft, word.key, how, key, &supplies);
+            }
         }
     }
     rule->supplies = draft->definition.supplies_count;
     for (uint16_t i = 0; i < draft->kinds.count; i++) {
-        if (attributes[i] != UINT16_MAX) {
-            definition_add_supply(&draft->definition, (struct definition_supply){i, attributes[i]});
+        if (supplies.keywords[i] != NULL) {
+            definition_add_supply(&draft->definition, supplies.of_kind[i]);
             rule->supplies_count++;
         }
     }
@@ -234,6 +286,6 @@ read_rule(struct draft *draft, const struct draft_entry *entry, struct definitio
     read_when(draft, words[ENTRY_WHEN], rule);
     read_sets(draft, words[ENTRY_SET], rule);
     read_kinds(draft, words[ENTRY_SPENDS], &rule->spends);
-    read_supplies(draft, words[ENTRY_SUPPLIES], rule);
+    read_supplies(draft, words, rule);
     read_effects(draft, words[ENTRY_THEN], rule);
 }

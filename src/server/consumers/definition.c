@@ -27,6 +27,7 @@ encode_filters(struct node *node, const struct wire_request *wire)
         .states = names_of(&wire->states),
         .events = names_of(&wire->events),
         .enters = names_of(&wire->enters),
+        .resources = names_of(&wire->resources),
         .skip_imported = wire->skip_imported,
         .match = attributes_count(wire->match) > 0 ? wire->match : BYTES_NONE,
     };
@@ -242,6 +243,31 @@ check_names(struct warnings *warnings, const char *param, const char *kind,
     }
 }
 
+/* Finds a kind of resources, if the machine uses it with counts. */
+static int32_t
+find_countable_kind(const struct machine *machine, struct bytes kind)
+{
+    for (uint16_t i = 0; i < machine_kind_count(machine); i++) {
+        if (machine_kind_counts(machine, i) && bytes_equal(machine_kind_name(machine, i), kind)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+static void
+check_kinds(struct warnings *warnings, const struct wire_texts *resources)
+{
+    struct bytes last = BYTES_NONE;
+    for (uint32_t i = 0; i < resources->count; i++) {
+        struct bytes kind = wire_resource_kind(resources->items[i]);
+        if (last.data == NULL || !bytes_equal(kind, last)) {
+            check_name(warnings, "resources", "kind with counts", kind, find_countable_kind);
+        }
+        last = kind;
+    }
+}
+
 void
 consumer_put_warnings(struct node *node, const struct wire_request *wire,
                       struct consumer_warnings *out)
@@ -254,6 +280,7 @@ consumer_put_warnings(struct node *node, const struct wire_request *wire,
     check_names(&warnings, "enters", "state", &wire->enters, machine_state_find);
     check_names(&warnings, "events", "event", &wire->events, machine_event_find);
     check_names(&warnings, "include", "attribute", &wire->include, machine_attribute_find);
+    check_kinds(&warnings, &wire->resources.names);
     while (attributes_next(&match, &wanted)) {
         check_name(&warnings, "match", "attribute", wanted.name, machine_attribute_find);
     }

@@ -178,8 +178,7 @@ append_chosen(void *context, const struct event_record *event, const struct defi
     struct choosing *choosing = context;
     struct buf *out = choosing->reading->out;
     size_t before = out->size;
-    struct wire_event rendered =
-        render_event(event, definition, reading_definition(choosing->reading, event->left));
+    struct wire_event rendered = reading_render_event(choosing->reading, event, definition);
     rendered.has_attempt = true;
     rendered.attempt = attempt;
     rendered.order = included_order(&choosing->included, choosing->reading,

@@ -102,6 +102,8 @@ add_level_6(struct reading *reading, struct consumer_state *state, struct wire_c
     consumer->enters = filter_of(&state->filters.enters);
     consumer->skip_imported = state->filters.skip_imported;
     consumer->match = state->filters.match;
+    consumer->has_level_7 = store_view_applied(reading->view)->level >= LEVEL_7;
+    consumer->resources = filter_of(&state->filters.resources);
     consumer->include = filter_of(&state->options.include);
     consumer->concurrency = state->options.concurrency;
     consumer->headers = state->options.headers;

@@ -56,6 +56,8 @@ append_feed_events(struct reading *reading, struct wire_list *list, size_t bytes
         .states_count = states->names.count,
         .orders = orders->present ? orders->names.items : NULL,
         .orders_count = orders->names.count,
+        .resources = wire->resources.present ? wire->resources.names.items : NULL,
+        .resources_count = wire->resources.names.count,
         .skip_imported = wire->skip_imported,
     };
     struct event_sink sink = {reading, list, reading->out->size, bytes_max};

@@ -58,8 +58,8 @@ copy_names(struct arena *arena, const struct wire_names *names)
 static size_t
 filter_bytes(const struct wire_request *wire)
 {
-    const struct wire_texts lists[] = {wire->machines.names, wire->states.names,
-                                       wire->orders.names};
+    const struct wire_texts lists[] = {wire->machines.names, wire->states.names, wire->orders.names,
+                                       wire->resources.names};
     size_t bytes = 0;
     for (size_t list = 0; list < sizeof lists / sizeof lists[0]; list++) {
         for (uint32_t i = 0; i < lists[list].count; i++) {
@@ -97,6 +97,7 @@ copy_filter(struct node *node, const struct request *request, struct arena *aren
         .machines = copy_names(arena, &wire->machines),
         .states = copy_names(arena, &wire->states),
         .orders = copy_names(arena, &wire->orders),
+        .resources = copy_names(arena, &wire->resources),
         .skip_imported = wire->skip_imported,
     };
 }

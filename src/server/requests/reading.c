@@ -20,6 +20,7 @@ static _Thread_local struct {
     struct wire_request get; /* For jobs with `is_plain_get`. Its other fields stay zero. */
     struct buf record;
     struct arena rendered; /* Holds the lists of the order that was rendered last. */
+    struct buf maps;       /* Holds the maps of the event that was rendered last. */
 } scratch;
 
 static const struct wire_request *
@@ -231,6 +232,13 @@ reading_put_order(struct reading *reading, struct bytes id, const struct order_r
     return reading_fits(reading, before);
 }
 
+struct wire_event
+reading_render_event(const struct reading *reading, const struct event_record *event,
+                     const struct definition *definition)
+{
+    return render_event(event, definition, reading_definition(reading, event->left), &scratch.maps);
+}
+
 bool
 reading_put_event(void *context, const struct event_record *event,
                   const struct definition *definition)
@@ -239,8 +247,7 @@ reading_put_event(void *context, const struct event_record *event,
     struct buf *out = sink->reading->out;
     size_t before = out->size;
     QO_ASSERT(before >= sink->start);
-    struct wire_event rendered =
-        render_event(event, definition, reading_definition(sink->reading, event->left));
+    struct wire_event rendered = reading_render_event(sink->reading, event, definition);
     wire_put_event(out, &rendered);
     /* The first event is always added. It is far smaller than the maximum size of a message. */
     if (sink->list->count > 0 && out->size - sink->start > sink->bytes_max) {

@@ -62,6 +62,11 @@ struct wire_order reading_render_order(const struct reading *reading, struct byt
 /* Appends an order to a list. Returns false and appends nothing if the message is full. */
 bool reading_put_order(struct reading *reading, struct bytes id, const struct order_record *record);
 
+/* A rendered event is valid until the next one is rendered. */
+struct wire_event reading_render_event(const struct reading *reading,
+                                       const struct event_record *event,
+                                       const struct definition *definition);
+
 /* The list in an answer to which reading_put_event() adds events. */
 struct event_sink {
     struct reading *reading;

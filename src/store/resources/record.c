@@ -1,6 +1,8 @@
 /* See store/resource.h. Thread: any; pure.
  *
- *   record  capacity:le64 held:le64 count:u8 (holder:bytes8)*
+ *   record    capacity:le64 held:le64 count:u8 (holder:bytes8)* history?
+ *   history   link capacity put_at     varints (varint.h); `link` is 2 * seq + is_cut
+ *   idle row  history
  *
  * `count` is the number of holders. A resource has either its own capacity or that of its kind. In
  * the second case, `capacity` contains a placeholder, the initial capacity: 0 if orders hold the
@@ -12,8 +14,11 @@
 #include "store/resource.h"
 
 #include "common/assert.h"
+#include "common/hash.h"
+#include "varint.h"
 
-enum { OWN_CAPACITY = 0x80 };
+enum { OWN_CAPACITY = 0x80, IDLE_KIND = 0x8000 };
+static_assert(QO_CLUSTER_KINDS_MAX < IDLE_KIND, "no kind has the number of idle rows");
 static_assert(QO_RESOURCE_HOLDERS_MAX < OWN_CAPACITY, "the highest bit of the count is free");
 
 /* Returns the capacity that a kind has as long as no other one is stored for it. */
@@ -31,6 +36,27 @@ resource_kind_decode(struct bytes row, struct resource_kind *kind)
     bool decodes = resource_record_decode(row, kind, &record);
     kind->capacity = record.capacity;
     return decodes;
+}
+
+void
+resource_history_encode(const struct resource_history *history, struct buf *out)
+{
+    uint8_t *at = buf_reserve(out, 3 * (size_t)VARINT_MAX);
+    at = varint_put(at, history->seq << 1 | history->is_cut);
+    at = varint_put(at, (uint64_t)history->capacity);
+    at = varint_put(at, (uint64_t)history->put_at);
+    out->size = (size_t)(at - out->data);
+}
+
+static void
+read_history(struct cursor *cursor, struct resource_history *history)
+{
+    uint64_t link = varint_read(cursor);
+    history->is_present = true;
+    history->is_cut = (link & 1) != 0;
+    history->seq = link >> 1;
+    history->capacity = (int64_t)varint_read(cursor);
+    history->put_at = (int64_t)varint_read(cursor);
 }
 
 void
@@ -52,6 +78,9 @@ resource_record_encode(const struct resource_record *record, const struct resour
     for (uint32_t i = 0; i < record->holders_count; i++) {
         buf_put_bytes8(out, record->holders[i]);
     }
+    if (record->history.is_present) {
+        resource_history_encode(&record->history, out);
+    }
 }
 
 bool
@@ -59,6 +88,8 @@ resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
                        struct resource_record *record)
 {
     /* The array of holders stays uninitialised, because it is large and usually empty. */
+    record->has_row = encoded.data != NULL;
+    record->history = (struct resource_history){.is_present = false};
     record->capacity = kind->capacity;
     record->has_own_capacity = false;
     record->held = 0;
@@ -81,5 +112,69 @@ resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
     for (uint32_t i = 0; i < record->holders_count; i++) {
         record->holders[i] = cursor_bytes8(&cursor);
     }
+    if (kind->counts && !cursor_done(&cursor)) {
+        read_history(&cursor, &record->history);
+    }
     return cursor_done(&cursor) && record->capacity >= 0 && record->held >= 0;
+}
+
+/* -- Finding the history ------------------------------------------------------------------- */
+
+struct resource_idle_key
+resource_idle_key(uint16_t kind, struct bytes name)
+{
+    struct resource_idle_key key = {.kind = kind | IDLE_KIND};
+    const struct sha256 hash = hash_sha256(name);
+    memcpy(key.name, hash.bytes, sizeof key.name);
+    return key;
+}
+
+/* Leaves `history` unchanged if the resource has no idle row. */
+static void
+load_idle_history(uint16_t kind, struct bytes name, const struct resource_rows *rows,
+                  struct resource_history *history)
+{
+    const struct resource_idle_key key = resource_idle_key(kind, name);
+    struct bytes row = rows->read(rows->context, key.kind, bytes_make(key.name, sizeof key.name));
+    if (row.data != NULL) {
+        struct cursor cursor = cursor_of(row);
+        read_history(&cursor, history);
+        if (!cursor_done(&cursor)) {
+            qo_fatal(FATAL_CORRUPT, "the idle row of a resource does not decode");
+        }
+    }
+}
+
+/* Returns the history of the default capacity, which has only puts. */
+static struct resource_history
+load_default_history(uint16_t kind, const struct resource_rows *rows)
+{
+    const struct resource_kind initial = {.counts = true};
+    struct resource_record record;
+    if (!resource_record_decode(rows->read(rows->context, kind, BYTES_NONE), &initial, &record)) {
+        qo_fatal(FATAL_CORRUPT, "the row of a kind of resources does not decode");
+    }
+    return record.history.is_present ? record.history
+                                     : (struct resource_history){.is_present = true,
+                                                                 .is_cut = record.has_row,
+                                                                 .capacity = record.capacity};
+}
+
+void
+resource_history_load(struct resource_record *record, uint16_t kind, struct bytes name,
+                      const struct resource_rows *rows)
+{
+    struct resource_history *history = &record->history;
+    if (!record->has_row && name.size > 0) {
+        load_idle_history(kind, name, rows, history);
+    }
+    if (!history->is_present && record->has_own_capacity) {
+        *history = (struct resource_history){
+            .is_present = true, .is_cut = true, .capacity = record->capacity};
+    } else if (!history->is_present) {
+        *history = load_default_history(kind, rows);
+        history->is_cut = history->is_cut || record->has_row;
+    } else if (!record->has_own_capacity && history->capacity != record->capacity) {
+        history->put_at = load_default_history(kind, rows).put_at;
+    }
 }

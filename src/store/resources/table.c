@@ -6,8 +6,9 @@
 #include "common/hash.h"
 
 /* A lookup mostly waits for memory. So there are few buckets, the resources lie close together in
- * an arena, and each has room for a record without holders right after its key. */
-enum { BUCKETS_MIN = 4, RECORD_CAPACITY_MIN = 8 + 8 + 1 };
+ * an arena, and each has room for a record without holders right after its key, including a
+ * typical history. */
+enum { BUCKETS_MIN = 4, RECORD_CAPACITY_MIN = 8 + 8 + 1 + 10 };
 
 static uint32_t
 hash_of_key(struct bytes key)

@@ -172,9 +172,10 @@ set_options(struct ctl *ctl, struct qo_request *request)
 static void
 copy_definition(json_t *consumer, struct qo_request *request)
 {
-    static const char *const keys[] = {
-        "machines",  "states", "events", "lease_ms",      "retry_ms", "max_leases", "max_failures",
-        "skip_dead", "url",    "enters", "skip_imported", "match",    "include",    "concurrency"};
+    static const char *const keys[] = {"machines", "states",      "events",        "lease_ms",
+                                       "retry_ms", "max_leases",  "max_failures",  "skip_dead",
+                                       "url",      "enters",      "skip_imported", "match",
+                                       "include",  "concurrency", "resources"};
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         json_t *value = json_object_get(consumer, keys[i]);
         if (value != NULL && !json_is_null(value)) {

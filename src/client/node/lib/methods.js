@@ -37,6 +37,7 @@ const METHODS = new Map([
   ['resource.put', ['write', 'none']],
   ['resource.get', ['read', 'none']],
   ['resource.list', ['read', 'none']],
+  ['resource.history', ['read', 'none']],
   ['keep.status', ['read', 'none']],
   ['keep.hold', ['write', 'none']],
   ['keep.release', ['write', 'none']],

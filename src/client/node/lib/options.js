@@ -26,7 +26,7 @@ const CALL = ['timeoutMs', 'deadlineMs', 'signal', 'node', 'trace'];
 const READ = [...CALL, 'consistency', 'minSeq'];
 const PAGE = [...READ, 'limit', 'cursor'];
 const WRITE = [...CALL, 'requestId', 'actor'];
-const FILTER = ['shards', 'machines', 'states', 'ids', 'fromSeq', 'epoch'];
+const FILTER = ['shards', 'machines', 'states', 'ids', 'resources', 'fromSeq', 'epoch'];
 
 /** @type {Record<string, string[]>} The options of each method. Other methods accept those in CALL. */
 const OPTIONS = {
@@ -51,7 +51,7 @@ const OPTIONS = {
   'consumer.put': [
     ...CALL, 'machines', 'states', 'events', 'fromSeq', 'leaseMs', 'retryMs', 'maxLeases', 'maxFailures',
     'skipDead', 'url', 'secretVersion', 'enters', 'skipImported', 'match', 'include', 'concurrency',
-    'headers', 'workers',
+    'headers', 'workers', 'resources',
   ],
   'consumer.list': READ,
   'consumer.parked': [...PAGE, 'dead'],

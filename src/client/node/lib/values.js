@@ -205,14 +205,15 @@ async function* decodeMessages(stream) {
 const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'headers', 'limits', 'match', 'store', 'states']);
 
 /**
- * Whether the keys inside the value are data, such as the names of attributes, and must not be converted to
- * camelCase. In an event, `resources` is such a map: its keys are the kinds and names of resources. Elsewhere
- * `resources` is a list.
+ * Returns down to which depth the keys inside the value are data, such as the names of attributes, and must
+ * not be converted to camelCase. In an event, `resources` and `levels` have the kinds and names of resources.
+ * Elsewhere `resources` is a list.
  * @param {string} key
  * @param {unknown} value
  */
-function hasNames(key, value) {
-  return KEYS_WITH_NAMES.has(key) || (key === 'resources' && !Array.isArray(value));
+function depthOfNames(key, value) {
+  if (key === 'levels') return 2;
+  return KEYS_WITH_NAMES.has(key) || (key === 'resources' && !Array.isArray(value)) ? Infinity : 0;
 }
 
 /** @type {Map<string, string>} A cache. It stays small, because the protocol has few keys. */
@@ -229,21 +230,21 @@ function toCamelCase(key) {
  * Converts a decoded value for the application: a BigInt becomes a number if that loses no precision, and the
  * protocol's keys become camelCase.
  * @param {unknown} value
- * @param {boolean} [isNamed] the keys are data (see hasNames()) and are not converted
+ * @param {number} [named] the depth down to which keys are not converted: see depthOfNames()
  * @returns {any}
  */
-function fromWire(value, isNamed = false) {
+function fromWire(value, named = 0) {
   if (typeof value === 'bigint') {
     const number = Number(value);
     return Number.isSafeInteger(number) ? number : value;
   }
   if (value === null || typeof value !== 'object' || isBytes(value)) return value;
-  if (Array.isArray(value)) return value.map((item) => fromWire(item, isNamed));
+  if (Array.isArray(value)) return value.map((item) => fromWire(item, named));
   /** @type {Record<string, unknown>} */
   const made = {};
   for (const [key, item] of Object.entries(value)) {
-    const its = fromWire(item, isNamed || hasNames(key, item));
-    if (isNamed) setOwn(made, key === PROTO ? '__proto__' : key, its);
+    const its = fromWire(item, named > 0 ? named - 1 : depthOfNames(key, item));
+    if (named > 0) setOwn(made, key === PROTO ? '__proto__' : key, its);
     else made[camelCase.get(key) ?? toCamelCase(key)] = its;
   }
   return made;

@@ -419,13 +419,13 @@ class AsyncClient:
 
     def feed(self, *, from_seq: Optional[int] = None, epoch: Optional[int] = None,
              machines: Optional[Sequence[str]] = None, states: Optional[Sequence[str]] = None,
-             shards: Optional[Sequence[int]] = None,
-             ids: Optional[Sequence[str]] = None) -> Pages[Event]:
+             shards: Optional[Sequence[int]] = None, ids: Optional[Sequence[str]] = None,
+             resources: Optional[Sequence[str]] = None) -> Pages[Event]:
         """Iterates over all events from the position `from_seq` on, and waits for new ones. 1 is the first
         event; None starts with the next new event. Store `event.seq + 1` and `event.epoch` together with
         your results. After a restart, pass them as `from_seq` and `epoch` to continue."""
         params = {"from_seq": from_seq, "epoch": epoch, "machines": machines, "states": states,
-                  "shards": shards, "ids": ids}
+                  "shards": shards, "ids": ids, "resources": resources}
         return Feed(partial(self._call, "feed.read", is_limited=False), params)
 
     async def get_machine(self, machine: str, /, version: Optional[int] = None, *,
@@ -455,20 +455,21 @@ class AsyncClient:
                            enters: Optional[Sequence[str]] = None, skip_imported: Optional[bool] = None,
                            match: Optional[Mapping[str, Any]] = None, include: Optional[Sequence[str]] = None,
                            concurrency: Optional[int] = None, headers: Optional[Mapping[str, str]] = None,
-                           workers: Optional[Sequence[str]] = None,
+                           workers: Optional[Sequence[str]] = None, resources: Optional[Sequence[str]] = None,
                            timeout: Optional[float] = None) -> Record:
         """Creates a consumer, or replaces its whole definition: omitted options get their defaults, except
         `secret_version`, `headers` and `workers`. A new consumer starts at `from_seq`, by default with the
         next event; an existing one keeps its position. With `url`, gateways deliver the events as webhooks.
-        The options from `enters` on need cluster level 6. Returns `created` and `changed`, and `warnings`
-        if retention has removed the oldest events, or if no definition has one of the names."""
+        The options from `enters` on need cluster level 6, and `resources` level 7. Returns `created` and
+        `changed`, and `warnings` if retention has removed the oldest events, or if no definition has one of
+        the names."""
         return await self.call("consumer.put", {
             "name": name, "machines": machines, "states": states, "events": events, "from_seq": from_seq,
             "lease_ms": lease_ms, "retry_ms": retry_ms, "max_leases": max_leases,
             "max_failures": max_failures, "skip_dead": skip_dead, "url": url,
             "secret_version": secret_version, "enters": enters, "skip_imported": skip_imported,
             "match": match, "include": include, "concurrency": concurrency, "headers": headers,
-            "workers": workers}, timeout=timeout)
+            "workers": workers, "resources": resources}, timeout=timeout)
 
     async def get_consumer(self, name: str, /, *, timeout: Optional[float] = None) -> Consumer:
         """Returns the definition and the state of a consumer."""

@@ -171,11 +171,12 @@ class ResourceTaken(Refused):
 
 
 class Insufficient(Refused):
-    """The order needs more of a resource than is available, including the units that it already holds."""
+    """The order needs more of a resource than is available, including the units that it already holds, or it
+    removes more than the capacity."""
 
     number, code = 208, "insufficient"
     resource: str  # The kind and name of the resource.
-    available: int  # The number of available units.
+    available: int  # The number of available units; for `removes`, the capacity.
 
 
 class InvalidMachine(Refused):

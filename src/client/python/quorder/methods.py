@@ -34,6 +34,7 @@ METHODS = {
     "resource.put": ("write", "none"),
     "resource.get": ("read", "none"),
     "resource.list": ("read", "none"),
+    "resource.history": ("read", "none"),
     "keep.status": ("read", "none"),
     "keep.hold": ("write", "none"),
     "keep.release": ("write", "none"),

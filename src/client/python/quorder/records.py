@@ -84,6 +84,9 @@ class Event(Record):
     cause: Optional[Dict[str, Any]]
     # The changes in free resources, such as `{"stock": {"soup": -2}}`.
     resources: Optional[Dict[str, Dict[str, int]]]
+    # The resources with counts whose capacity or held amount the event has changed. Keys: capacity, held,
+    # capacity_change, held_change.
+    levels: Optional[Dict[str, Dict[str, Dict[str, Any]]]]
     # The first 16 optional effects that were refused. Keys: order, event, code.
     not_done: Optional[List[Dict[str, Any]]]
     principal: Optional[str]  # The client's principal, if it is not the actor.
@@ -91,7 +94,7 @@ class Event(Record):
     # Only from a consumer with `include`: the order when the event was leased; None if it was removed. Keys:
     # state, version, attributes.
     order: Optional[Dict[str, Any]]
-    may_lack = frozenset({"cause", "resources", "not_done", "principal", "attempt", "order"})
+    may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order"})
 
 
 class Counts(Record):
@@ -195,6 +198,7 @@ class Consumer(Record):
     paused_until: Optional[int]  # The end of the pause that a worker has requested.
     lost: int  # The number of failed events that retention, or the limit of dead letters, has removed.
     waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
+    resources: Optional[List[str]]  # Only events with `levels` of these kinds or resources; None: all.
 
 
 class FailedEvent(Record):

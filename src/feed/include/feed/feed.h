@@ -46,6 +46,10 @@ struct feed_filter {
     size_t states_count;
     const struct bytes *orders; /* Ids, sorted by their bytes. */
     size_t orders_count;
+    /* Kinds, and resources as `kind/name`, sorted by their bytes. Selects the events that change
+     * their levels. */
+    const struct bytes *resources;
+    size_t resources_count;
     bool skip_imported; /* Skips the events with which orders were imported. */
     bool skip_removed;  /* Skips removed events, instead of reporting them as lost. */
 };

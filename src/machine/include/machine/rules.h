@@ -11,9 +11,10 @@
 
 /* An amount of one resource. */
 struct machine_use {
-    uint16_t kind;     /* The index of the kind in the machine. */
-    struct bytes name; /* 1 to QO_RESOURCE_NAME_MAX bytes. */
-    int64_t count;     /* At least 1. Always 1 if the order only names the resource. */
+    uint16_t kind;           /* The index of the kind in the machine. */
+    enum machine_supply how; /* Only from machine_supplies(): the meaning of `count`. */
+    struct bytes name;       /* 1 to QO_RESOURCE_NAME_MAX bytes. */
+    int64_t count; /* At least 1, except with `sets`. 1 if the order only names the resource. */
 };
 struct machine_uses {
     const struct machine_use *list; /* Sorted by kind, then by name; no resource twice. */
@@ -23,7 +24,7 @@ struct machine_uses {
 /* The resources that an order with the attributes `held` holds in the state. */
 struct machine_uses machine_holds(const struct machine *machine, uint16_t state, struct bytes held,
                                   struct arena *arena);
-/* Returns the resources whose capacity the step increases. A step is the outcome of an accepted
+/* Returns the resources whose capacity the step changes. A step is the outcome of an accepted
  * command (machine/machine.h). */
 struct machine_uses machine_supplies(const struct machine *machine, const struct machine_step *step,
                                      struct arena *arena);

@@ -48,4 +48,8 @@ struct machine_findings {
     bool more; /* Some errors or warnings did not fit. */
 };
 
+/* The keyword with which an event changes the capacity of resources. Compiled definitions contain
+ * these numbers. */
+enum machine_supply { MACHINE_SUPPLIES = 0, MACHINE_REMOVES = 1, MACHINE_SETS = 2 };
+
 #endif

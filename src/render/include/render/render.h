@@ -26,9 +26,13 @@ struct wire_order render_order(struct bytes id, const struct order_record *recor
 
 /* `definition` is the order's definition after the event, and `left` is its definition before the
  * event. They differ only if the event is a manual correction that moved the order to another
- * definition. */
+ * definition. Overwrites `maps`, into which `resources` and `levels` of the result may point. */
 struct wire_event render_event(const struct event_record *event,
-                               const struct definition *definition, const struct definition *left);
+                               const struct definition *definition, const struct definition *left,
+                               struct buf *maps);
+/* An event has no key `levels` if it would be larger than this, so that it fits into a message.
+ * That takes thousands of resources, and so many kinds. */
+enum { RENDER_LEVELS_MAX = 384 * 1024 };
 
 /* render_failure() returns the error of a failed command. Its parameter `operation` is RENDER_ALONE
  * for a single request, and RENDER_ATOMIC for an atomic order.batch, whose error names the failed

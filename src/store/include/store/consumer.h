@@ -209,6 +209,8 @@ struct consumer_filters {
     struct consumer_names enters;
     bool skip_imported;
     struct bytes match; /* An attribute list that is not empty, or BYTES_NONE. */
+    /* From LEVEL_7 on, and stored only if it is used: kinds, and resources as `kind/name`. */
+    struct consumer_names resources;
 };
 void consumer_filters_encode(const struct consumer_filters *filters, struct buf *out);
 bool consumer_filters_decode(struct bytes encoded, struct arena *arena,

@@ -117,10 +117,11 @@ struct event_record {
      * event. Otherwise `cause_id.data` is NULL. */
     struct bytes cause_id;
     uint64_t cause_seq;
-    /* These two fields also count as personal data. They are canonical MessagePack, as in the
+    /* These fields also count as personal data. The first two are canonical MessagePack, as in the
      * protocol. `data` is NULL if the field is absent. */
     struct bytes resources; /* How the event changed the free amount of each resource. */
     struct bytes not_done;  /* Optional effects that were refused. */
+    struct bytes movements; /* Replaces `resources` from LEVEL_7 on: see store/movement.h. */
 };
 
 /* How to find the event of an earlier version: call order_record_near(). It returns the lowest

@@ -8,7 +8,9 @@
  * without its own capacity has the capacity of its kind. The capacity of a kind is stored in a row
  * whose key has no name. Without that row, the capacity is 1 for kinds of names and 0 for countable
  * kinds. A resource that is not held and has no capacity of its own has no row, so that resources
- * that are no longer in use take no space.
+ * that are no longer in use do not slow down lists. Such a resource is *idle*. From LEVEL_7 on, a
+ * countable one that has a history keeps it in an *idle row*, whose key has only a hash of the
+ * name, because retention must remove the name together with the orders.
  *
  * Thread: see each function. Memory: records point into the bytes from which they were decoded.
  */
@@ -20,9 +22,22 @@
 
 #include "common/bytes.h"
 #include "common/limits.h"
+#include "store/movement.h"
 #include "store/store.h"
 
+/* The newest end of a countable resource's history (store/movement.h). */
+struct resource_history {
+    bool is_present; /* False for kinds of names, and in rows that were written below LEVEL_7. */
+    bool is_cut;     /* See struct history_link. */
+    uint64_t seq;    /* The last event that has changed the resource, or 0. */
+    /* The capacity after that event, or at the start of the history. If the present capacity
+     * differs, resource.put has changed it, last at the time `put_at`. */
+    int64_t capacity, put_at;
+};
+
 struct resource_record {
+    bool has_row; /* Set by resource_record_decode(). */
+    struct resource_history history;
     int64_t capacity;
     bool has_own_capacity; /* Otherwise `capacity` is that of the kind. */
     int64_t held;          /* Can exceed `capacity`, which may have been lowered since. */
@@ -50,6 +65,37 @@ void resource_record_encode(const struct resource_record *record, const struct r
  * decode. Then the caller must end the node. */
 bool resource_record_decode(struct bytes encoded, const struct resource_kind *kind,
                             struct resource_record *record_out);
+
+/* Reads the rows of resources. `read` returns BYTES_NONE if there is no row. Its result must be
+ * valid until the next call. */
+struct resource_rows {
+    struct bytes (*read)(void *context, uint16_t kind, struct bytes name);
+    void *context;
+};
+/* Completes `history` of a decoded countable resource from its idle row and the row of its kind.
+ * Reads no row in the usual case. `name` is BYTES_NONE for the record in the kind's own row. Ends
+ * the node if a row does not decode. */
+void resource_history_load(struct resource_record *record, uint16_t kind, struct bytes name,
+                           const struct resource_rows *rows);
+/* Returns the link from the present to the history, which must have been loaded. */
+static inline struct history_link
+resource_history_link(const struct resource_record *record)
+{
+    const struct resource_history *history = &record->history;
+    return (struct history_link){.seq = history->seq,
+                                 .is_cut = history->is_cut,
+                                 .put_change = record->capacity - history->capacity,
+                                 .put_at = history->put_at};
+}
+
+/* The kind and the name under which the idle row of a resource is stored. */
+struct resource_idle_key {
+    uint16_t kind;
+    uint8_t name[16];
+};
+struct resource_idle_key resource_idle_key(uint16_t kind, struct bytes name);
+/* Appends the value of an idle row. */
+void resource_history_encode(const struct resource_history *history, struct buf *out);
 
 /* The next store_commit() writes the changes of the first two functions. The third reads the newest
  * record, including these changes, and usually from memory. If `name` is BYTES_NONE, they access

@@ -110,10 +110,10 @@ enum wire_repeat {
       PARAMS({ATOMIC, REQUIRED}, {OPERATIONS, REQUIRED}, {BATCH_REQUEST_ID}))                      \
     X(WIRE_FEED_READ, "feed.read", LOCAL, NONE, 1, READ, SILENT,                                   \
       PARAMS({FROM_SEQ}, {LIMIT}, {WAIT_MS}, {EPOCH}, {SHARDS}, {MACHINES}, {ENTERED_STATES},      \
-             {ORDERS, FROM_LEVEL(4)}, {SKIP_IMPORTED, FROM_LEVEL(5)}))                             \
+             {ORDERS, FROM_LEVEL(4)}, {SKIP_IMPORTED, FROM_LEVEL(5)}, {RESOURCES, FROM_LEVEL(7)})) \
     X(WIRE_FEED_SUBSCRIBE, "feed.subscribe", LOCAL, NONE, 1, READ, SILENT,                         \
       PARAMS({FROM_SEQ}, {EPOCH}, {SHARDS}, {MACHINES}, {ENTERED_STATES}, {ORDERS, FROM_LEVEL(4)}, \
-             {SKIP_IMPORTED, FROM_LEVEL(5)}, {CREDIT, REQUIRED}))                                  \
+             {SKIP_IMPORTED, FROM_LEVEL(5)}, {RESOURCES, FROM_LEVEL(7)}, {CREDIT, REQUIRED}))      \
     X(WIRE_FEED_CREDIT, "feed.credit", LOCAL, NONE, 1, NONE, SILENT,                               \
       PARAMS({SUBSCRIPTION, REQUIRED}, {CREDIT, REQUIRED}))                                        \
     X(WIRE_FEED_UNSUBSCRIBE, "feed.unsubscribe", LOCAL, NONE, 1, NONE, SILENT,                     \
@@ -130,6 +130,8 @@ enum wire_repeat {
       PARAMS({KIND, REQUIRED}, {RESOURCE_NAMES, REQUIRED}, READ))                                  \
     X(WIRE_RESOURCE_LIST, "resource.list", LINEARIZABLE, NONE, 4, READ, SILENT,                    \
       PARAMS({KIND, REQUIRED}, {LIMIT}, {RESOURCE_CURSOR}, READ))                                  \
+    X(WIRE_RESOURCE_HISTORY, "resource.history", LINEARIZABLE, NONE, 7, READ, SILENT,              \
+      PARAMS({KIND, REQUIRED}, {RESOURCE_NAME, REQUIRED}, {LIMIT}, {CURSOR}, READ))                \
     X(WIRE_KEEP_STATUS, "keep.status", LINEARIZABLE, NONE, 5, READ, SILENT,                        \
       PARAMS({MACHINE}, {KEEP}))                                                                   \
     X(WIRE_KEEP_HOLD, "keep.hold", WRITE, NONE, 5, OPERATE, RECORDED,                              \
@@ -142,7 +144,8 @@ enum wire_repeat {
              {RETRY_MS}, {MAX_LEASES}, {MAX_FAILURES}, {SKIP_DEAD}, {URL}, {SECRET_VERSION},       \
              {ENTERS, FROM_LEVEL(6)}, {SKIP_IMPORTED, FROM_LEVEL(6)},                              \
              {CONSUMER_MATCH, FROM_LEVEL(6)}, {INCLUDE, FROM_LEVEL(6)},                            \
-             {CONCURRENCY, FROM_LEVEL(6)}, {HEADERS, FROM_LEVEL(6)}, {WORKERS, FROM_LEVEL(6)}))    \
+             {CONCURRENCY, FROM_LEVEL(6)}, {HEADERS, FROM_LEVEL(6)}, {WORKERS, FROM_LEVEL(6)},     \
+             {RESOURCES, FROM_LEVEL(7)}))                                                          \
     X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, NONE, 5, READ, SILENT,                    \
       PARAMS({CONSUMER}, {CURSOR, FROM_LEVEL(6)}, READ))                                           \
     X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, CONSUMER_REQUEST, 5, READ, SILENT,               \
@@ -248,6 +251,7 @@ struct wire_param {
     bool required;
     bool lines;        /* Strings: newlines and tabs are allowed, from LEVEL_4 on. */
     bool wildcard;     /* A list of names may contain `*`. */
+    bool resources;    /* A list of ids has kinds and resources (`kind/name`) instead. */
     uint8_t level;     /* The lowest cluster level that has the parameter; 0 for all levels. */
     bool of_operation; /* The field is in struct wire_operation, else in struct wire_request. */
     uint16_t offset;   /* The offset of the field in that struct. */

@@ -65,6 +65,14 @@ struct wire_names {
     struct wire_texts names;
 };
 
+/* Returns the kind of an item of the filter `resources`: the part before the first slash. */
+static inline struct bytes
+wire_resource_kind(struct bytes item)
+{
+    const uint8_t *slash = memchr(item.data, '/', item.size);
+    return slash == NULL ? item : bytes_make(item.data, (size_t)(slash - item.data));
+}
+
 struct wire_numbers {
     bool present;
     const uint64_t *items;
@@ -152,8 +160,9 @@ struct wire_request {
     uint64_t epoch;
     struct wire_shards shards;
     struct wire_names machines;
-    struct wire_names states; /* Also order.list. */
-    struct wire_names orders; /* In the message: `ids`. */
+    struct wire_names states;    /* Also order.list. */
+    struct wire_names orders;    /* In the message: `ids`. */
+    struct wire_names resources; /* Also consumer.put. */
     uint64_t subscription;
     uint64_t credit;
 
@@ -162,7 +171,7 @@ struct wire_request {
     uint64_t version;
 
     struct bytes kind;       /* resource.* */
-    struct bytes name;       /* resource.put, keep.hold, keep.release */
+    struct bytes name;       /* resource.put, .history; keep.hold, keep.release */
     struct wire_texts names; /* resource.get, in the order of the request. */
     uint64_t capacity;       /* resource.put */
     bool has_expect_capacity;

@@ -108,6 +108,7 @@ enum wire_list_kind {
     WIRE_LIST_FORGOTTEN,     /* wire_put_text() with an id; cursor, applied_seq */
     WIRE_LIST_RESOURCES,     /* resource.get: wire_put_resource(); applied_seq */
     WIRE_LIST_RESOURCE_PAGE, /* resource.list: wire_put_resource(); applied_seq, cursor */
+    WIRE_LIST_CHANGES,       /* wire_put_resource_change(); cursor, applied_seq, complete */
     WIRE_LIST_FEED_READ,     /* wire_put_event(); next_seq, high_seq, epoch */
     WIRE_LIST_FEED_EVENTS,   /* wire_begin_feed_events(): wire_put_event(); next_seq, high_seq */
     WIRE_LIST_BATCH,         /* wire_put_batch_receipt() and wire_put_batch_error() */
@@ -164,6 +165,7 @@ void wire_put_feed_ended(struct buf *buf, uint64_t subscription, uint64_t next_s
 
 void wire_put_refused(struct buf *buf, const struct wire_refused *refused);
 void wire_put_resource(struct buf *buf, const struct wire_resource *resource);
+void wire_put_resource_change(struct buf *buf, const struct wire_resource_change *change);
 void wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer);
 void wire_put_parked(struct buf *buf, const struct wire_parked *parked);
 void wire_put_batch_receipt(struct buf *buf, const struct wire_receipt *receipt);

@@ -79,11 +79,11 @@ struct wire_event {
     /* The attributes that the command changed. The value nil means that the attribute was
      * removed. */
     struct bytes attributes;
-    /* Optional keys. `cause` is omitted if cause_id is BYTES_NONE. `resources` and `not_done` are
-     * MessagePack objects, which are copied from the store unchanged. */
+    /* Optional keys. `cause` is omitted if cause_id is BYTES_NONE. `resources`, `levels` and
+     * `not_done` are MessagePack objects. */
     struct bytes cause_id;
     uint64_t cause_seq;
-    struct bytes resources, not_done;
+    struct bytes resources, levels, not_done;
     /* The authenticated client that sent the command. BYTES_NONE if there was none, or if it is the
      * same as `actor`. */
     struct bytes principal;
@@ -144,6 +144,8 @@ struct wire_consumer {
     int64_t paused_until; /* 0 is encoded as nil. */
     uint64_t lost;
     struct wire_texts waiting;
+    bool has_level_7; /* If false, the key `resources` is omitted. */
+    struct wire_filter resources;
 };
 
 /* consumer.parked */
@@ -165,6 +167,14 @@ struct wire_resource {
     int64_t available;    /* Never below 0. */
     bool counts;          /* Encoder only: the kind is countable, so `held_by` is omitted. */
     struct bytes held_by; /* BYTES_NONE if no order holds the resource. */
+};
+
+/* An element of resource.history. If `seq` or `at` is 0, it is encoded as nil. */
+struct wire_resource_change {
+    uint64_t seq;
+    int64_t at;
+    struct bytes id, machine, event, actor, reason;
+    int64_t capacity, held, capacity_change, held_change;
 };
 
 /* The `reason` of a bad_request, unknown_method or invalid_machine if the cluster level is too low.
@@ -362,9 +372,10 @@ struct wire_hold {
 /* A result that consists of one list and some other keys, such as a page of order.list. Fields that
  * the result does not have are zero. */
 struct wire_page {
-    struct bytes elements; /* Decoding: the elements of `orders`, `events`, `results`, `machines`,
-                              `versions`, `resources` or `refusals`, one after the other. */
-    uint32_t count;        /* Decoding: the number of elements. */
+    struct bytes
+        elements;   /* Decoding: the elements of `orders`, `events`, `results`, `machines`,
+                       `versions`, `resources`, `changes` or `refusals`, one after the other. */
+    uint32_t count; /* Decoding: the number of elements. */
     bool more;
     uint64_t applied_seq; /* Also decoded from the result of order.get, which has no list. */
     struct bytes cursor;

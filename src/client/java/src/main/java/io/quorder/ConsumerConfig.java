@@ -103,5 +103,13 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("workers", List.of(workers));
   }
 
+  /**
+   * Only events with {@code levels} of these kinds or resources, such as {@code stock} or {@code
+   * stock/mug}.
+   */
+  public ConsumerConfig resources(String... resources) {
+    return param("resources", List.of(resources));
+  }
+
   // end
 }

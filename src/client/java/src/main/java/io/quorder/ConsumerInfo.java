@@ -164,6 +164,12 @@ public record ConsumerInfo(
     return from.strings("waiting");
   }
 
+  /** Only events with {@code levels} of these kinds or resources; null: all. */
+  public List<String> resources() {
+    Fields from = new Fields(fields);
+    return from.isNil("resources") ? null : from.strings("resources");
+  }
+
   /**
    * The right of one worker to the events of a shard.
    *

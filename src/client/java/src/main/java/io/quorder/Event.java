@@ -91,6 +91,12 @@ public record Event(
     return from.mapOf("resources");
   }
 
+  /** The resources with counts whose capacity or held amount the event has changed. */
+  public Map<String, Map<String, Level>> levels() {
+    Fields from = new Fields(fields);
+    return from.objectsByKind("levels", Level::of);
+  }
+
   /** The first 16 optional effects that were refused. */
   public List<NotDone> notDone() {
     Fields from = new Fields(fields);
@@ -112,6 +118,24 @@ public record Event(
   public record Cause(String id, long seq) {
     static Cause of(Fields from) {
       return new Cause(from.string("id"), from.integer("seq"));
+    }
+  }
+
+  /**
+   * A resource with counts after an event.
+   *
+   * @param capacity The number of units that exist.
+   * @param held The number of units that orders hold.
+   * @param capacityChange The change of {@code capacity}.
+   * @param heldChange The change of {@code held}.
+   */
+  public record Level(long capacity, long held, long capacityChange, long heldChange) {
+    static Level of(Fields from) {
+      return new Level(
+          from.integer("capacity"),
+          from.integer("held"),
+          from.integer("capacity_change"),
+          from.integer("held_change"));
     }
   }
 

@@ -45,5 +45,13 @@ public final class FeedOptions extends Options<FeedOptions> {
     return param("skip_imported", true);
   }
 
+  /**
+   * Only events with {@code levels} of these kinds or resources, such as {@code stock} or {@code
+   * stock/mug}.
+   */
+  public FeedOptions resources(String... resources) {
+    return param("resources", List.of(resources));
+  }
+
   // end
 }

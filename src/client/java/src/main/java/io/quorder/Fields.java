@@ -2,6 +2,7 @@ package io.quorder;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -72,5 +73,16 @@ record Fields(Map<String, Object> values) {
 
   <T> List<T> objects(String key, Function<Fields, T> convert) {
     return list(key).stream().map(one -> one == null ? null : convert.apply(of(one))).toList();
+  }
+
+  /** Reads a map from kinds of resources to maps from their names to objects. */
+  <T> Map<String, Map<String, T>> objectsByKind(String key, Function<Fields, T> convert) {
+    Map<String, Map<String, T>> kinds = new LinkedHashMap<>();
+    for (Map.Entry<String, Object> kind : map(key).entrySet()) {
+      Map<String, T> names = new LinkedHashMap<>();
+      of(kind.getValue()).values.forEach((name, one) -> names.put(name, convert.apply(of(one))));
+      kinds.put(kind.getKey(), names);
+    }
+    return kinds;
   }
 }

@@ -3,7 +3,8 @@
 package io.quorder;
 
 /**
- * The order needs more of a resource than is available, including the units that it already holds.
+ * The order needs more of a resource than is available, including the units that it already holds,
+ * or it removes more than the capacity.
  */
 public final class InsufficientException extends RefusedException {
   private static final long serialVersionUID = 1L;
@@ -17,7 +18,7 @@ public final class InsufficientException extends RefusedException {
     return fields().string("resource");
   }
 
-  /** The number of available units. */
+  /** The number of available units; for {@code removes}, the capacity. */
   public long available() {
     return fields().integer("available");
   }

@@ -53,6 +53,7 @@ record Method(Kind kind, Repeat repeat) {
     add("resource.put", Kind.WRITE, Repeat.NONE);
     add("resource.get", Kind.READ, Repeat.NONE);
     add("resource.list", Kind.READ, Repeat.NONE);
+    add("resource.history", Kind.READ, Repeat.NONE);
     add("keep.status", Kind.READ, Repeat.NONE);
     add("keep.hold", Kind.WRITE, Repeat.NONE);
     add("keep.release", Kind.WRITE, Repeat.NONE);

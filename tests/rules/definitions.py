@@ -251,8 +251,11 @@ class Maker:
         if held and self.chance(0.3) and (spent := self.some(held, 2)):
             words["spends"] = spent
         counts = draft.of_type("counts")
-        if counts and self.chance(0.15):
-            words["supplies"] = {self.random.choice(["stock", "cash"]): self.random.choice(counts)}
+        for kind in ("stock", "cash"):
+            word = self.random.choice(["supplies", "supplies", "removes", "sets"])
+            numbers = counts + draft.of_type("amounts") if word == "sets" else counts
+            if numbers and self.chance(0.15) and (word != "removes" or not timer or self.chance(self.wild)):
+                words.setdefault(word, {})[kind] = self.random.choice(numbers)
         return words
 
     def less(self, draft: Draft, start: str) -> list[str]:

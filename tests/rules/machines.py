@@ -12,7 +12,7 @@ from expressions import Node
 NEW_TOP = {"resources"}
 NEW_ATTRIBUTE = {"indexed", "min", "max"}
 NEW_STATE = {"holds", "timeouts"}
-NEW_EVENT = {"when", "set", "spends", "supplies", "then"}
+NEW_EVENT = {"when", "set", "spends", "supplies", "removes", "sets", "then"}
 
 
 @dataclass
@@ -71,7 +71,7 @@ class Entry:
     when_text: Optional[str]
     set: dict[str, Node]
     spends: tuple[str, ...]
-    supplies: dict[str, str]
+    supplies: dict[str, tuple[str, str]]  # By kind: `supplies`, `removes` or `sets`, and the attribute.
     then: list[Effect]
 
 
@@ -138,7 +138,9 @@ def read_entry(start: str, words: dict[str, Any], types: dict[str, str]) -> Entr
                  words.get("restart") == "true",
                  None if when is None else expressions.read(when, types), when,
                  {name: expressions.read(text, types) for name, text in words.get("set", {}).items()},
-                 listed(words.get("spends")), words.get("supplies", {}),
+                 listed(words.get("spends")),
+                 {kind: (word, name) for word in ("supplies", "removes", "sets")
+                  for kind, name in words.get(word, {}).items()},
                  [read_effect(effect, types) for effect in words.get("then", [])])
 
 

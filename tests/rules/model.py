@@ -174,7 +174,7 @@ class World:
         self.begun = 0  # The number of events before the last command.
         self.refusals: list[tuple[str, str, Refused]] = []  # The timeouts that were refused.
         # For each resource: the last capacity that was set with `put`, and the amounts spent and supplied
-        # since.
+        # since. The latter include `removes` and `sets`.
         self.base: Numbers = {}
         self.spent: Numbers = {}
         self.supplied: Numbers = {}
@@ -250,14 +250,15 @@ class World:
         """Takes and frees resources. Returns the change in the number of free units of each resource."""
         before = {} if order is None else order.holds()
         now = after.holds()
-        supplies = {kind: after.attributes.get(name) or {} for kind, name in entry.supplies.items()}
+        supplies = {kind: after.attributes.get(name) or {} for kind, (_, name) in entry.supplies.items()}
         free: dict[str, Names] = {}
         for kind in sorted({*before, *now, *supplies}):
-            had, has, comes = before.get(kind, {}), now.get(kind, {}), supplies.get(kind, {})
-            assert isinstance(comes, dict)
-            for name in sorted({*had, *has, *comes}):
+            had, has, named = before.get(kind, {}), now.get(kind, {}), supplies.get(kind, {})
+            assert isinstance(named, dict)
+            for name in sorted({*had, *has, *named}):
                 more = has.get(name, 0) - had.get(name, 0)
-                capacity = self.capacity_of(kind, name) + comes.get(name, 0)
+                comes = self.supply(entry.supplies[kind][0], kind, name, named[name]) if name in named else 0
+                capacity = self.capacity_of(kind, name) + comes
                 if more > 0:
                     try:
                         self.check_free(kind, name, had.get(name, 0), more, capacity)
@@ -266,15 +267,35 @@ class World:
                             raise
                         owed.resources.append((kind, name, had.get(name, 0), more))
                 gone = -more if more < 0 and kind in entry.spends else 0
-                if comes.get(name, 0) - gone - more:
-                    free.setdefault(kind, {})[name] = comes.get(name, 0) - gone - more
-                if comes.get(name, 0) or gone or more and (kind, name) in self.capacity:
+                if comes - gone - more:
+                    free.setdefault(kind, {})[name] = comes - gone - more
+                if name in named or gone or more and (kind, name) in self.capacity:
                     gone = min(gone, capacity)  # The capacity may be lower than the number held.
                     self.base.setdefault((kind, name), self.capacity_of(kind, name))
                     self.capacity[kind, name] = capacity - gone
                     self.spent[kind, name] = self.spent.get((kind, name), 0) + gone
-                    self.supplied[kind, name] = self.supplied.get((kind, name), 0) + comes.get(name, 0)
+                    self.supplied[kind, name] = self.supplied.get((kind, name), 0) + comes
         return free
+
+    def supply(self, word: str, kind: str, name: str, count: int) -> int:
+        """Returns the change of the capacity by `supplies`, `removes` or `sets`."""
+        capacity = self.capacity_of(kind, name)
+        if word == "removes" and count > capacity:
+            raise Refused("insufficient", resource=f"{kind}/{name}", available=capacity)
+        return {"supplies": min(count, 2**53 - capacity), "removes": -count, "sets": count - capacity}[word]
+
+    def levels_since(self, before: dict[str, tuple[int, int, frozenset[str]]]) -> dict[str, dict[str, Names]]:
+        """Returns the key `levels`. `before` is the result of resources() before the event."""
+        now = self.resources()
+        levels: dict[str, dict[str, Names]] = {}
+        for path in {*before, *now}:
+            kind, _, name = path.partition("/")
+            old, new = (one.get(path, (self.usual_of(kind), 0))[:2] for one in (before, now))
+            if self.kinds[kind] and old != new:
+                levels.setdefault(kind, {})[name] = {
+                    "capacity": new[0], "held": new[1],
+                    "capacity_change": new[0] - old[0], "held_change": new[1] - old[1]}
+        return levels
 
     def check_free(self, kind: str, name: str, had: int, more: int, capacity: int,
                    but: Optional[str] = None) -> None:
@@ -391,9 +412,12 @@ class World:
         after = self.entered(order, machine, entry, operation, result)
         owed = Owed(any(targets(effect, after) for effect in entry.then))
         self.claim_unique(order, after, owed)
+        resources = self.resources()
         free = self.exchange(order, after, entry, owed)
         self.orders[operation.id] = after
         done = self.record(order, entry, operation, after, scope, brought, free)
+        if levels := self.levels_since(resources):
+            done.event["levels"] = levels
         done.owed = owed
         return done
 

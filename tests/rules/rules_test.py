@@ -99,7 +99,7 @@ class Run:
             self.counts["orders forgotten"] += event["event"] == "@forget"
             self.counts["reminders"] += event["event"] == "remind" and event["actor"] == "timer"
             for what, name in (("cause", "effects"), ("not_done", "effects not done"),
-                               ("resources", "resources moved")):
+                               ("resources", "resources moved"), ("levels", "levels changed")):
                 self.counts[name] += what in event
 
     def count(self, world: World) -> None:

@@ -24,6 +24,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "apply/movements.h"
 #include "common/arena.h"
 #include "common/hash.h"
 #include "common/level.h"
@@ -136,6 +137,16 @@ state_name(const struct definition *definition, uint16_t state)
     return state == RECORD_NONE ? BYTES_NONE : machine_state_name(definition->machine, state);
 }
 
+static void
+set_movements(json_t *out, const char *name, enum movements_key key,
+              const struct event_record *event)
+{
+    struct buf map = {0};
+    movements_put(&map, key, event->movements, event->seq);
+    set_object(out, name, map.size > 0 ? buf_bytes(&map) : BYTES_NONE);
+    buf_free(&map);
+}
+
 static json_t *
 show_event(const struct stage *stage, const struct event_record *event)
 {
@@ -157,7 +168,8 @@ show_event(const struct stage *stage, const struct event_record *event)
         set_integer(cause, "seq", (int64_t)event->cause_seq);
         json_set(out, "cause", cause);
     }
-    set_object(out, "resources", event->resources);
+    set_movements(out, "resources", MOVEMENTS_RESOURCES, event);
+    set_movements(out, "levels", MOVEMENTS_LEVELS, event);
     set_object(out, "not_done", event->not_done);
     return out;
 }
@@ -264,9 +276,12 @@ with_capacity(struct bytes row, const struct resource_kind *kind, struct buf *ou
     if (!resource_record_decode(row, kind, &record)) {
         abort();
     }
+    /* A kind of names has no history, and keeps any capacity. */
+    const struct resource_kind plain = {.capacity = 1, .keeps_own_capacity = true};
+    record.has_own_capacity = true;
+    record.history.is_present = false;
     buf_clear(out);
-    buf_put_le64(out, (uint64_t)record.capacity);
-    buf_append(out, row.data + 8, row.size - 8);
+    resource_record_encode(&record, &plain, out);
     return buf_bytes(out);
 }
 

@@ -425,7 +425,7 @@ write_mark(struct log *log)
     uint64_t size = log_pair_encode(&log->mark, bytes_make(mark, sizeof mark));
     log->mark_io = (struct log_io){
         .kind = LOG_IO_WRITE,
-        .lane = LOG_LANE_BACKGROUND,
+        .lane = LOG_LANE_METADATA,
         .file = log->mark.file,
         .offset = log_pair_first(&log->mark),
         .data = log->mark.copy,

@@ -65,7 +65,7 @@ submit_zeros(struct log *log, const struct log_segment *segment)
     uint64_t left = log->root.segment_bytes - log->emptied_to;
     log->work = LOG_WORK_EMPTY;
     log->work_io = (struct log_io){.kind = LOG_IO_WRITE,
-                                   .lane = LOG_LANE_BACKGROUND,
+                                   .lane = LOG_LANE_SEGMENTS,
                                    .file = segment->file,
                                    .offset = log->emptied_to,
                                    .data = log->zeros,

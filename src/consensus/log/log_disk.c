@@ -1,5 +1,4 @@
-/* See log_disk.h. Thread: the loop, and one thread for each of the two lanes (queues of
- * requests). */
+/* See log_disk.h. Thread: the loop, and one thread for each lane (queue of requests). */
 #include "log/log_disk.h"
 
 #include <dirent.h>
@@ -16,13 +15,13 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
+#include "common/clock.h"
 #include "common/directory.h"
 #include "common/histogram.h"
 #include "common/ring.h"
 #include "log_aio.h"
 #include "log_meta.h"
-
-enum { ZEROS_BYTES = 1024 * 1024 };
+#include "log_pace.h"
 
 /* A thread, and the rings for its requests and their results. */
 struct lane {
@@ -49,6 +48,7 @@ struct log_disk_real {
     struct histogram appends;
     struct log_aio *aio; /* NULL if the kernel does not provide it. */
     struct lane lanes[LOG_LANES];
+    struct log_pace pace;
     uv_async_t wake;
     void (*closed)(void *context);
     void *closed_context;
@@ -167,16 +167,35 @@ disk_write(void *context, int file, uint64_t offset, const uint8_t *data, size_t
     return 0;
 }
 
+/* Writes in pieces, between which appends get the disk (log_pace.h). */
 static int
-fill_with_zeros(int file, uint64_t size)
+write_paced(struct log_disk_real *real, int file, uint64_t offset, const uint8_t *data,
+            uint64_t size)
+{
+    int error = 0;
+    for (uint64_t at = 0; at < size && error == 0;) {
+        struct log_piece piece = log_pace_next(&real->pace, clock_monotonic_us());
+        uint64_t bytes = piece.bytes < size - at ? piece.bytes : size - at;
+        error = disk_write(real, file, offset + at, data + at, (size_t)bytes);
+        at += bytes;
+        if (piece.pauses) {
+            log_pace_pause(&real->pace);
+        }
+    }
+    return error;
+}
+
+static int
+fill_with_zeros(struct log_disk_real *real, int file, uint64_t size)
 {
     void *memory;
-    const uint8_t *zeros = log_blocks_alloc(ZEROS_BYTES, &memory);
+    const uint8_t *zeros = log_blocks_alloc(LOG_PACE_PIECE_MAX, &memory);
     int error = 0;
-    for (uint64_t at = 0; at < size && error == 0; at += ZEROS_BYTES) {
+    log_pace_begin(&real->pace);
+    for (uint64_t at = 0; at < size && error == 0; at += LOG_PACE_PIECE_MAX) {
         uint64_t left = size - at;
-        error =
-            disk_write(NULL, file, at, zeros, (size_t)(left < ZEROS_BYTES ? left : ZEROS_BYTES));
+        error = write_paced(real, file, at, zeros,
+                            left < LOG_PACE_PIECE_MAX ? left : LOG_PACE_PIECE_MAX);
     }
     mem_free(memory);
     return error;
@@ -205,7 +224,7 @@ disk_create(void *context, const char *name, uint64_t size, int *file_out)
     if (file < 0) {
         return error == 0 ? errno : error;
     }
-    error = fill_with_zeros(file, size);
+    error = fill_with_zeros(real, file, size);
     if (error == 0 && (fsync(file) != 0 || fsync(real->directory) != 0)) {
         error = errno;
     }
@@ -243,7 +262,9 @@ run_io(struct log_disk_real *real, struct log_io *io)
 {
     switch (io->kind) {
     case LOG_IO_WRITE:
-        io->error = disk_write(real, io->file, io->offset, io->data, (size_t)io->size);
+        io->error = io->lane == LOG_LANE_SEGMENTS
+                        ? write_paced(real, io->file, io->offset, io->data, io->size)
+                        : disk_write(real, io->file, io->offset, io->data, (size_t)io->size);
         break;
     case LOG_IO_CREATE:
         io->error = disk_create(real, io->name, io->size, &io->file);
@@ -337,12 +358,22 @@ disk_submit(void *context, struct log_io *io)
     QO_PRE(!real->appending && io->kind == LOG_IO_WRITE);
     real->appending = true;
     real->began_ns = uv_hrtime();
+    if (!skips_syncs) { /* Otherwise appends do not wait for the disk. */
+        log_pace_appended(&real->pace, io->size, clock_monotonic_us());
+    }
     if (real->in_callback) {
         start_append(real, io);
         return;
     }
     real->next = io;
     (void)uv_idle_start(&real->turn, turn_ended);
+}
+
+static void
+disk_hurry(void *context)
+{
+    struct log_disk_real *real = context;
+    log_pace_hurry(&real->pace);
 }
 
 static void
@@ -423,7 +454,9 @@ log_disk_open(const char *directory, struct uv_loop_s *loop)
         .remove = disk_remove,
         .close = disk_close,
         .submit = disk_submit,
+        .hurry = disk_hurry,
     };
+    log_pace_init(&real->pace);
     if (loop != NULL) {
         real->looped = true;
         int status = uv_async_init(loop, &real->wake, complete_lanes);
@@ -458,6 +491,7 @@ free_disk(struct log_disk_real *real)
     if (real->closed != NULL) {
         real->closed(real->closed_context);
     }
+    log_pace_free(&real->pace);
     mem_free(real);
 }
 
@@ -486,6 +520,7 @@ log_disk_close(struct log_disk_real *real, void (*closed)(void *context), void *
     if (real->aio != NULL) {
         log_aio_close(real->aio);
     }
+    log_pace_hurry(&real->pace);
     for (unsigned i = 0; i < LOG_LANES; i++) {
         struct lane *lane = &real->lanes[i];
         submit_to_lane(lane, &lane->quit);

@@ -10,7 +10,7 @@ write_copy(struct log *log, uint64_t offset)
 {
     log->manifest_io = (struct log_io){
         .kind = LOG_IO_WRITE,
-        .lane = LOG_LANE_BACKGROUND,
+        .lane = LOG_LANE_METADATA,
         .file = log->manifest.file,
         .offset = offset,
         .data = log->manifest.copy,

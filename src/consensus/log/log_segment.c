@@ -71,7 +71,7 @@ submit_work(struct log *log, enum log_work work, struct log_io io)
 {
     QO_PRE(log->work == LOG_WORK_NONE);
     log->work = work;
-    io.lane = LOG_LANE_BACKGROUND;
+    io.lane = LOG_LANE_SEGMENTS;
     io.owner = log;
     io.done = log_segment_work_done;
     log->work_io = io;

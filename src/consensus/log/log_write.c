@@ -158,6 +158,7 @@ log_pump(struct log *log)
     }
     log_segments_work(log);
     if (log_segments_ahead(log) < 1) {
+        log->disk->hurry(log->disk->context);
         return; /* log_segment_work_done() will call this function again. */
     }
     if (log_seal_due(log)) {
@@ -168,6 +169,7 @@ log_pump(struct log *log)
     struct plan plan = plan_write(log, room < bound ? room : bound);
     if (plan.records == 0) {
         if (!start_next_segment(log)) {
+            log->disk->hurry(log->disk->context);
             return;
         }
         room = log->root.segment_bytes - log->position;

@@ -77,9 +77,15 @@ append_done(void *context)
 }
 
 static void
-background_done(void *context)
+metadata_done(void *context)
 {
-    complete_operation(context, LOG_LANE_BACKGROUND);
+    complete_operation(context, LOG_LANE_METADATA);
+}
+
+static void
+segments_done(void *context)
+{
+    complete_operation(context, LOG_LANE_SEGMENTS);
 }
 
 /* Schedules the completion of the first operation in a lane. A lane is a queue of operations that
@@ -87,10 +93,13 @@ background_done(void *context)
 static void
 plan_completion(struct disk *disk, enum log_lane lane)
 {
+    static void (*const done[LOG_LANES])(void *context) = {[LOG_LANE_APPEND] = append_done,
+                                                           [LOG_LANE_METADATA] = metadata_done,
+                                                           [LOG_LANE_SEGMENTS] = segments_done};
     if (disk->sim.counts[lane] > 0 && !disk->planned[lane]) {
         disk->planned[lane] = true;
-        event_plan(chance_between(disk->sync_us_min, disk->sync_us_max), disk->id,
-                   lane == LOG_LANE_APPEND ? append_done : background_done, disk);
+        event_plan(chance_between(disk->sync_us_min, disk->sync_us_max), disk->id, done[lane],
+                   disk);
     }
 }
 
@@ -118,8 +127,8 @@ disk_init(struct disk *disk, unsigned id)
 bool
 disk_idle(const struct disk *disk)
 {
-    return disk->sim.counts[LOG_LANE_APPEND] == 0 && disk->sim.counts[LOG_LANE_BACKGROUND] == 0 &&
-           !disk->full;
+    return disk->sim.counts[LOG_LANE_APPEND] == 0 && disk->sim.counts[LOG_LANE_METADATA] == 0 &&
+           disk->sim.counts[LOG_LANE_SEGMENTS] == 0 && !disk->full;
 }
 
 void

@@ -222,6 +222,21 @@ appends_wait_for_room_until_a_tick(void **state)
     assert_true(world.in_order);
 }
 
+static void
+the_disk_hurries_only_if_an_append_waits_for_a_segment(void **state)
+{
+    (void)state;
+    while (world.sim.hurries == 0) {
+        assert_int_equal(world.told, world.appended);
+        append(&large_entry);
+        (void)sim_step_lane(&world.sim, LOG_LANE_APPEND);
+    }
+    assert_int_equal(world.told, world.appended - 1);
+    assert_int_equal(world.sim.counts[LOG_LANE_SEGMENTS], 1);
+    settle();
+    assert_int_equal(world.told, world.appended);
+}
+
 /* -- Order ------------------------------------------------------------------------------------- */
 
 static void
@@ -374,6 +389,8 @@ main(void)
                                         end),
         cmocka_unit_test_setup_teardown(a_failed_write_is_exit_status_12, begin, end),
         cmocka_unit_test_setup_teardown(appends_wait_for_room_until_a_tick, begin, end),
+        cmocka_unit_test_setup_teardown(the_disk_hurries_only_if_an_append_waits_for_a_segment,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(truncated_requests_complete_in_order, begin, end),
         cmocka_unit_test_setup_teardown(one_entry_is_durable_at_once, begin, end),
         cmocka_unit_test_setup_teardown(truncating_entries_of_a_snapshot_is_a_bug, begin, end),

@@ -180,6 +180,13 @@ sim_submit(void *context, struct log_io *io)
 }
 
 static void
+sim_hurry(void *context)
+{
+    struct sim_disk *sim = context;
+    sim->hurries++;
+}
+
+static void
 set_table(struct sim_disk *sim)
 {
     sim->table = (struct log_disk){
@@ -192,6 +199,7 @@ set_table(struct sim_disk *sim)
         .remove = sim_remove,
         .close = sim_close,
         .submit = sim_submit,
+        .hurry = sim_hurry,
     };
 }
 
@@ -230,8 +238,8 @@ bool
 sim_step(struct sim_disk *sim)
 {
     unsigned lane = (unsigned)seed_below(sim->prng, LOG_LANES);
-    if (sim->counts[lane] == 0) {
-        lane = LOG_LANES - 1 - lane;
+    for (unsigned tried = 1; tried < LOG_LANES && sim->counts[lane] == 0; tried++) {
+        lane = (lane + 1) % LOG_LANES;
     }
     return sim_step_lane(sim, lane);
 }

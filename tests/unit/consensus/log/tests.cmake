@@ -4,7 +4,7 @@ target_include_directories(qo_log_testing PUBLIC
     "${CMAKE_CURRENT_LIST_DIR}" "${PROJECT_SOURCE_DIR}/src/consensus/log")
 target_link_libraries(qo_log_testing PUBLIC qo_log qo_test_support PRIVATE qo_flags)
 
-foreach(file log_model log_rules log_disk log_aio log_lane)
+foreach(file log_model log_rules log_disk log_aio log_lane log_pace)
     qo_unit_test(consensus/log/${file} LINKS qo_log_testing PkgConfig::UV Threads::Threads)
 endforeach()
 

@@ -11,11 +11,11 @@
  * left it in a cache.
  *
  * Thread: the loop. All operations block, except submit(). submit() passes an append to the
- * kernel's asynchronous I/O, unless that call would block (log_aio.h). Two threads execute the
+ * kernel's asynchronous I/O, unless that call would block (log_aio.h). Threads execute the
  * appends that would block and all other submitted requests, and wake the loop with a uv_async_t.
- * Each thread has a queue of requests, called a lane: one lane is for appends, the other one for
- * everything else. No lock is needed, because the lanes use different files, and requests and
- * results go through lock-free rings (common/ring.h).
+ * Each thread has a queue of requests, called a lane. No lock is needed, because the lanes never
+ * write the same file at the same time, and requests and results go through lock-free rings
+ * (common/ring.h).
  */
 #ifndef CONSENSUS_LOG_DISK_H
 #define CONSENSUS_LOG_DISK_H
@@ -33,7 +33,12 @@ enum log_io_kind { LOG_IO_WRITE, LOG_IO_CREATE, LOG_IO_REMOVE };
 
 /* The requests of one lane run one after the other, in order; the lanes are independent. There is
  * at most one append at a time. */
-enum log_lane { LOG_LANE_APPEND, LOG_LANE_BACKGROUND, LOG_LANES };
+enum log_lane {
+    LOG_LANE_APPEND,
+    LOG_LANE_METADATA, /* The mark and the manifest, which must not wait for the next lane. */
+    LOG_LANE_SEGMENTS, /* Prepares, cleans and removes segments, slowly (log_pace.h). */
+    LOG_LANES
+};
 
 /* A request for submit(). The caller owns it, but must not touch it until `done` is called. */
 struct log_io {
@@ -63,6 +68,8 @@ struct log_disk {
     void (*close)(void *context, int file);
     /* Does a create, write or remove in the background. At most LOG_IO_MAX per lane at a time. */
     void (*submit)(void *context, struct log_io *io);
+    /* Says that appends are waiting for the work of LOG_LANE_SEGMENTS. */
+    void (*hurry)(void *context);
 };
 
 enum { LOG_IO_MAX = 8 };

@@ -1,4 +1,4 @@
-"""Runs the distribution's PostgreSQL with two standbys on 127.0.0.1, and loads it with pgbench."""
+"""Runs PostgreSQL with two standbys on 127.0.0.1, and loads it with pgbench."""
 
 import os
 import pathlib
@@ -17,6 +17,7 @@ from builds import PROGRAM, ROOT, WARMUP_S
 HERE = pathlib.Path(__file__).resolve().parent
 STANDBYS = ("standby1", "standby2")
 START_S = 60
+CONNECT_S = 3  # Events that were due while the clients connected do not count.
 
 # A commit waits until the primary and one of the two standbys have synced it. That is a majority of
 # three, as in Quorder.
@@ -53,8 +54,8 @@ class Postgres:
     """A primary on `port` and its standbys on the next two ports. Their data is in a temporary
     directory in `parent`."""
 
-    def __init__(self, parent, port):
-        self.programs = find_programs()
+    def __init__(self, parent, port, programs=None):
+        self.programs = programs or find_programs()
         self.port = port
         self.runs = 0
         self.started = []
@@ -107,17 +108,41 @@ class Postgres:
     def version(self):
         return self.query("SHOW server_version")
 
+    def start_pgbench(self, clients, *options):
+        self.runs += 1
+        with open(HERE / "event.sql", "rb") as script:
+            return subprocess.Popen(
+                [self.programs / "pgbench", "--no-vacuum", "--protocol=prepared", f"--client={clients}",
+                 *options, "--define=n=-1", f"--define=run={self.runs}", "--file=-"], stdin=script,
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=self.environment)
+
+    def check_stock(self):
+        if self.query("SET enable_seqscan = on; SELECT stock_is_correct()") != "t":
+            sys.exit(f"{PROGRAM}: the stock in PostgreSQL does not match its orders")
+
+    def measure_latency(self, seconds, clients, rate):
+        """Returns quantiles of the ms from when an event was due until its answer."""
+        with self.start_pgbench(clients, f"--time={CONNECT_S + seconds}", f"--rate={rate}", "--log",
+                                f"--log-prefix={self.directory}/times") as pgbench:
+            output = pgbench.stdout.read()
+        if pgbench.returncode != 0:
+            sys.exit(f"{PROGRAM}: pgbench failed:\n{output}")
+        self.check_stock()
+        # A line has: client, number, latency in us, script, and the time of the answer in s and us.
+        rows = [[int(word) for word in line.split()]
+                for line in (self.directory / f"times.{pgbench.pid}").read_text().splitlines()]
+        events = [(row[4] + (row[5] - row[2]) / 1e6, row[2] / 1000) for row in rows]
+        start = max(due for due, _ in events) - seconds
+        times = sorted(ms for due, ms in events if due >= start)
+        return {"rate": len(times) / seconds,
+                **{f"p{share}": times[int(len(times) * share / 100)] for share in (50, 99, 99.9)}}
+
     def measure(self, seconds, clients):
         """Returns the events per second after the warm-up, and checks the stock."""
-        self.runs += 1
         wanted = WARMUP_S + seconds
         rates, output = [], ""
         # The time limit of pgbench includes connecting, so this function counts the seconds itself.
-        with open(HERE / "event.sql", "rb") as script, subprocess.Popen(
-                [self.programs / "pgbench", "--no-vacuum", "--protocol=prepared", f"--client={clients}",
-                 f"--time={START_S + wanted}", "--progress=1", "--define=n=-1",
-                 f"--define=run={self.runs}", "--file=-"], stdin=script, stdout=subprocess.PIPE,
-                stderr=subprocess.STDOUT, text=True, env=self.environment) as pgbench:
+        with self.start_pgbench(clients, f"--time={START_S + wanted}", "--progress=1") as pgbench:
             try:
                 while len(rates) < wanted and (line := pgbench.stdout.readline()):
                     output += line
@@ -128,8 +153,7 @@ class Postgres:
                 pgbench.terminate()
         if len(rates) < wanted or "error" in output or not any(rates[WARMUP_S:]):
             sys.exit(f"{PROGRAM}: pgbench failed:\n{output}")
-        if self.query("SET enable_seqscan = on; SELECT stock_is_correct()") != "t":
-            sys.exit(f"{PROGRAM}: the stock in PostgreSQL does not match its orders")
+        self.check_stock()
         return statistics.mean(rates[WARMUP_S:])
 
     def stop(self):

@@ -194,7 +194,7 @@ class Stock(quorder.Test):
         return {name: capacities.get(name, 0) for name in names}
 
     def test_a_booking_happens_once(self):
-        goods = {f"b-{i}": i + 1 for i in range(513)}
+        goods = {f"b-{i}": i + 1000 for i in range(513)}
         sums = {"articles": 513, "orders": 3}
         self.assertEqual(self.book(0, "received", "note", {**goods, "none": 0}, "--reason", "truck")[0],
                          {**sums, "booked": 513, "booked_before": 0})

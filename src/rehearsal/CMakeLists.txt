@@ -1,4 +1,5 @@
 qo_module(rehearsal
-    SOURCES periods.c rehearsal.c scratch.c
-    HEADERS include/rehearsal/rehearsal.h
-    USES_IN_HEADERS common machine store apply)
+    SOURCES periods.c rehearsal.c sameness.c scratch.c situation.c
+    HEADERS include/rehearsal/rehearsal.h include/rehearsal/situation.h
+    USES_IN_HEADERS common machine store apply
+    USES wire)

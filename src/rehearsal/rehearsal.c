@@ -6,6 +6,7 @@
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "inside.h"
 #include "periods.h"
 #include "scratch.h"
 
@@ -18,6 +19,8 @@ struct rehearsal {
     struct apply *apply;
     int64_t now;
     bool applies_periods;
+    rehearsal_watch_fn *watch;
+    void *watch_context;
     uint64_t index; /* The index of the last entry. */
     struct buf entry, record;
     struct arena arena; /* The memory of the last result. */
@@ -73,6 +76,12 @@ struct store *
 rehearsal_store(struct rehearsal *rehearsal)
 {
     return rehearsal->store;
+}
+
+struct apply *
+rehearsal_apply(struct rehearsal *rehearsal)
+{
+    return rehearsal->apply;
 }
 
 /* -- Steps --------------------------------------------------------------------------------- */
@@ -156,6 +165,13 @@ rehearsal_apply_periods(struct rehearsal *rehearsal)
     rehearsal->applies_periods = true;
 }
 
+void
+rehearsal_watch(struct rehearsal *rehearsal, rehearsal_watch_fn *watch, void *context)
+{
+    rehearsal->watch = watch;
+    rehearsal->watch_context = context;
+}
+
 static void
 move_clock(struct rehearsal *rehearsal, int64_t time)
 {
@@ -183,6 +199,9 @@ rehearsal_wait(struct rehearsal *rehearsal, int64_t us)
                                       .timer_deadline = due.deadline};
         move_clock(rehearsal, due.deadline);
         (void)rehearsal_command(rehearsal, &timer);
+        if (rehearsal->watch != NULL && !rehearsal->watch(rehearsal->watch_context)) {
+            return true;
+        }
     }
     move_clock(rehearsal, until);
     return true;

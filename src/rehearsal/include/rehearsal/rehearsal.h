@@ -61,6 +61,11 @@ const struct command_result *rehearsal_command(struct rehearsal *rehearsal,
  * REHEARSAL_TIMEOUTS_MAX were due. The clock is then at the last timeout that fired. */
 bool rehearsal_wait(struct rehearsal *rehearsal, int64_t us);
 
+/* From now on, rehearsal_wait() calls `watch` after each timeout. If that returns false, the wait
+ * ends at the time of this timeout, and returns true. */
+typedef bool rehearsal_watch_fn(void *context);
+void rehearsal_watch(struct rehearsal *rehearsal, rehearsal_watch_fn *watch, void *context);
+
 /* From now on, rehearsal_wait() also applies the periods `keep` and `forget` of all machines. */
 void rehearsal_apply_periods(struct rehearsal *rehearsal);
 

@@ -201,6 +201,16 @@ class Tables(Base):
                            AND conrelid IN ('@.orders'::regclass, '@.events'::regclass) ORDER BY 1""")
         self.assertEqual(keys, "PRIMARY KEY (epoch, seq)\nPRIMARY KEY (id)")
 
+    def test_events_have_the_levels_of_stock(self):
+        self.call("resource.put", kind="stock", name="cup", capacity=5)
+        self.copy()
+        self.sale("l-1", "pay", "send", attributes={"goods": {"cup": 2}})
+        self.caught_up()
+        rows = self.rows("SELECT levels FROM @.events WHERE id = 'l-1' ORDER BY seq")
+        cups = [{"stock": {"cup": {"capacity": 5, "held": held, "capacity_change": 0, "held_change": change}}}
+                for held, change in ((2, 2), (0, -2))]
+        self.assertEqual([row["levels"] for row in rows], [cups[0], None, cups[1]])
+
     def test_orders_follow_from_events(self):
         """The relay gets the events one by one, and a second relay all in one page."""
         self.call("resource.put", kind="stock", name="mug", capacity=5)

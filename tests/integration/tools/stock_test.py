@@ -28,14 +28,7 @@ resources: {stock: goods, tray: tray}
 states: {OPEN: {holds: [stock, tray]}, DONE: {final: true}}
 events: {ship: {from: OPEN, to: DONE, spends: [stock]}}
 """
-STOCK = """
-machine: stock
-version: 1
-initial: BOOKED
-attributes: {received: {type: counts}, lost: {type: counts}}
-states: {BOOKED: {final: true}}
-events: {create: {supplies: {stock: received}}}
-"""
+STOCK = (quorder.ROOT / "cluster/machines/stock.yaml").read_text()
 TRIP = """
 machine: trip
 version: 1
@@ -209,6 +202,29 @@ class Stock(quorder.Test):
             self.assertIn("has booked nothing", err)
         self.assertEqual(self.levels([*goods, "more"]), {**goods, "more": 0})
 
+    def test_a_partial_booking_reports_its_lines_and_can_continue(self):
+        goods = {f"c-{i}": 1000 for i in range(300)}
+        self.book(0, "counted", "count", {**goods, "c-299": 0})
+        sums, err = self.book(4, "lost", "fire", goods)
+        self.assertEqual((sums["booked"], sums["error"]["code"]), (256, "insufficient"))
+        self.assertIn("256 of 300 articles are booked: those before line 258.", err)
+        self.assertEqual(self.levels(["c-255", "c-256"]), {"c-255": 0, "c-256": 1000})
+        self.book(0, "counted", "recount", {"c-299": 1000})
+        self.assertEqual(self.book(0, "lost", "fire", goods)[0],
+                         {"articles": 300, "orders": 2, "booked": 44, "booked_before": 256})
+        self.assertEqual(set(self.levels(goods).values()), {0})
+
+    def test_history(self):
+        self.ctl(0, "resource", "put", "stock/h", "5")
+        self.book(0, "lost", "h", {"h": 2}, "--reason", "dropped", "--actor", "bob")
+        first = json.loads(self.ctl(0, "resource", "history", "stock/h", "-n", "1", "-o", "json")[0])
+        self.assertEqual([(one["id"], one["actor"], one["reason"], one["capacity"], one["capacity_change"])
+                          for one in first["changes"]], [("h-1", "bob", "dropped", 3, -2)])
+        self.assertEqual((first["more"], first["complete"]), (True, True))
+        out, err = self.ctl(0, "resource", "history", "stock/h", "--cursor", first["cursor"])
+        self.assertRegex(out, r"\n\S+ +- +@put +5 +5 +0 +0 ")
+        self.assertEqual(err, "")
+
     def test_long_names_need_more_orders(self):
         goods = {f"{i:03}".ljust(128, "x"): 2**40 for i in range(256)}
         self.assertEqual(self.book(0, "received", "long", goods)[0]["orders"], 3)
@@ -228,6 +244,21 @@ class Stock(quorder.Test):
                       "stock/a 1 --book lost --id x", "- --book lost --id x --dry-run",
                       "- --book lost --id " + "x" * 122):
             self.ctl(2, "resource", "put", *words.split(), text="name,capacity\nstock/a,1\n")
+
+
+class Retention(quorder.Test):
+    make_cluster = quorder.TemporaryNode
+    nodes = 1
+
+    def test_an_incomplete_history_is_marked(self):
+        with self.cluster.client(self.rng) as client:
+            client.call("machine.put", source=STOCK + "keep: 1d\n")
+            client.call("order.create", id="old", machine="stock", attributes={"received": {"mug": 1}})
+            self.cluster.advance(2 * 86400)
+            client.call("order.create", id="new", machine="stock", attributes={"received": {"mug": 1}})
+        words = ("resource", "history", "stock/mug")
+        quorder.eventually(lambda: "Earlier changes are missing" in Stock.ctl(self, 0, *words)[1])
+        self.assertIs(json.loads(Stock.ctl(self, 0, *words, "-o", "json")[0])["complete"], False)
 
 
 class DryRuns(quorder.Test):

@@ -192,7 +192,7 @@ read_next(struct outgoing *outgoing)
         next = piece->state == OUTGOING_PIECE_QUEUED && earlier ? piece : next;
     }
     if (next == NULL ||
-        !pace_allows(&outgoing->read_ms, outgoing->options.piece_ms, outgoing_now_ms(outgoing))) {
+        !pace_allows(&outgoing->read_us, outgoing->options.piece_us, outgoing_now_ms(outgoing))) {
         return false;
     }
     next->state = OUTGOING_PIECE_READING;

@@ -208,43 +208,43 @@ request_piece(struct receiver *receiver, struct receiver_piece *piece)
     (void)message_send(receiver->options.consensus, receiver->from, &message);
 }
 
-/* If a requested piece is overdue, requests it again. Otherwise requests the next piece. */
-static void
-request_next_piece(struct receiver *receiver)
+/* Returns a requested piece that is overdue. Otherwise returns a free piece if the transfer has
+ * bytes that were not requested yet, or else NULL. */
+static struct receiver_piece *
+find_next_piece(struct receiver *receiver)
 {
     struct receiver_piece *free = NULL;
+    if (receiver->state != RECEIVER_LISTING && receiver->state != RECEIVER_FETCHING) {
+        return NULL;
+    }
     for (uint32_t i = 0; i < QO_REBUILD_PIECES; i++) {
         struct receiver_piece *piece = &receiver->pieces[i];
         if (piece->state == PIECE_REQUESTED &&
             receiver_now_ms(receiver) - piece->requested_ms > PIECE_MS) {
-            if (receiver_now_ms(receiver) - receiver->answered_ms > ANSWER_MS) {
-                try_next_sender(receiver, "no answer");
-            } else {
-                request_piece(receiver, piece);
-            }
-            return;
+            return piece;
         }
         free = piece->state == PIECE_FREE ? piece : free;
     }
-    if (free != NULL && receiver->requested < receiver->size) {
-        free->offset = receiver->requested;
-        receiver->requested += piece_size(receiver->size, receiver->requested);
-        request_piece(receiver, free);
-    }
+    return receiver->requested < receiver->size ? free : NULL;
 }
 
-/* Called once per tick. */
+/* Requests as many pieces as the rate allows. Called at each tick, and whenever a piece is written
+ * or a file begins, so that the ticks do not limit the rate. */
 static void
 request_pieces(struct receiver *receiver)
 {
-    uint64_t piece_ms = pace_piece_ms(receiver->options.bytes_per_s);
-    if (piece_ms == 0) {
-        request_next_piece(receiver);
-        return;
-    }
-    while ((receiver->state == RECEIVER_LISTING || receiver->state == RECEIVER_FETCHING) &&
-           pace_allows(&receiver->paced_ms, piece_ms, receiver_now_ms(receiver))) {
-        request_next_piece(receiver);
+    uint64_t piece_us = pace_piece_us(receiver->options.bytes_per_s);
+    struct receiver_piece *piece;
+    while ((piece = find_next_piece(receiver)) != NULL &&
+           pace_allows(&receiver->paced_us, piece_us, receiver_now_ms(receiver))) {
+        if (piece->state == PIECE_FREE) {
+            piece->offset = receiver->requested;
+            receiver->requested += piece_size(receiver->size, receiver->requested);
+        } else if (receiver_now_ms(receiver) - receiver->answered_ms > ANSWER_MS) {
+            try_next_sender(receiver, "no answer");
+            return;
+        }
+        request_piece(receiver, piece);
     }
 }
 
@@ -287,6 +287,7 @@ piece_written(struct host_work *work)
     receiver->bytes += piece->bytes.size;
     receiver->fetched += piece->bytes.size;
     count_received(receiver, piece->bytes.size);
+    request_pieces(receiver);
 }
 
 static struct receiver_piece *
@@ -460,6 +461,7 @@ file_finished(struct host_work *work)
     receiver->files[receiver->number - 1].complete = true;
     receiver->answered_ms = receiver_now_ms(receiver);
     fetch_next_file(receiver);
+    request_pieces(receiver);
 }
 
 /* Called when all bytes of the listing or of a file have arrived. */

@@ -17,7 +17,6 @@
 
 enum {
     PIECE_BYTES = 960 * 1024,
-    PIECE_MS = 20,
     IDLE_MS = 60000, /* A backup expires after this time without a request. */
 };
 static_assert(PIECE_BYTES + 1024 <= QO_MESSAGE_MAX, "a piece and its head fit a message");
@@ -323,9 +322,7 @@ backups_open(struct node *node)
         .store = node->store,
         .directory = STORE_FOR_BACKUP,
         .idle_ms = IDLE_MS,
-        .piece_ms = node->options.transfer_bytes_per_s == 0
-                        ? PIECE_MS
-                        : pace_piece_ms(node->options.transfer_bytes_per_s),
+        .piece_us = pace_piece_us(node->options.transfer_bytes_per_s),
         .owner = backups,
         .made = answer_backup_begin,
         .piece_read = answer_backup_read,

@@ -36,7 +36,7 @@ static const struct number_setting numbers[] = {
     NUMBER("block_cache_bytes", block_cache_bytes, 1u << 20, UINT64_C(1) << 44),
     NUMBER("memtable_bytes", memtable_bytes, 1u << 20, UINT64_C(1) << 36),
     NUMBER("compaction_bytes_per_s", compaction_bytes_per_s, 1u << 20, UINT64_C(1) << 40),
-    NUMBER("transfer_bytes_per_s", transfer_bytes_per_s, 1u << 20, QO_TRANSFER_RATE_MAX),
+    NUMBER("transfer_bytes_per_s", transfer_bytes_per_s, 1u << 20, UINT64_MAX),
     NUMBER("heartbeat_ms", heartbeat_ms, 5, 10000),
     NUMBER("election_ms", election_ms, 50, 60000),
 };

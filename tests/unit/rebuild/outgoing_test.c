@@ -53,7 +53,7 @@ open_store(void **state)
         .host = &test.host.host,
         .directory = STORE_FOR_BACKUP,
         .idle_ms = IDLE_MS,
-        .piece_ms = PIECE_MS,
+        .piece_us = PIECE_MS * UINT64_C(1000),
         .owner = &test,
         .made = checkpoint_made,
         .piece_read = piece_read,
@@ -171,21 +171,20 @@ static void
 the_rate_is_kept_over_several_ticks(void **state)
 {
     static const struct {
-        uint64_t piece_ms;
+        uint64_t mib_per_s;
         uint32_t pieces;
-    } cases[] = {{5, 40}, {13, 15}, {QO_TICK_MS, 10}, {100, 2}};
+    } cases[] = {{5000, 1000}, {200, 40}, {77, 15}, {0, 10}, {10, 2}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        uint64_t last_ms = 0;
+        uint64_t last_us = 0, piece_us = pace_piece_us(cases[i].mib_per_s << 20);
         uint32_t pieces = 0;
         for (uint64_t tick = 0; tick < 10; tick++) {
-            while (pace_allows(&last_ms, cases[i].piece_ms, 100000 + tick * QO_TICK_MS)) {
+            while (pace_allows(&last_us, piece_us, 100000 + tick * QO_TICK_MS)) {
                 pieces++;
             }
         }
         assert_int_equal(pieces, cases[i].pieces);
     }
-    assert_int_equal(pace_piece_ms(QO_TRANSFER_RATE_MAX), 5);
 }
 
 static void

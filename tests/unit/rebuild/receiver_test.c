@@ -15,7 +15,7 @@
 #include "receiver.h"
 #include "support/folder.h"
 
-enum { PIECES = 3, REQUESTS_MAX = 16, STEPS_MAX = 500, SENDER = 2 };
+enum { PIECES = 3 * QO_REBUILD_PIECES, REQUESTS_MAX = 16, STEPS_MAX = 500, SENDER = 2 };
 
 static const struct store_file file = {
     .name = "000007.sst", .size = (uint64_t)PIECES * PIECE_BYTES, .mark = 5};
@@ -254,6 +254,38 @@ a_file_is_complete_after_the_disk_was_full(void **state)
     assert_true(world.finished);
 }
 
+/* Ticks and the clock stop as soon as the receiver has requested the first pieces of the file. */
+static void
+a_high_rate_does_not_wait_for_ticks(void **state)
+{
+    static struct receiver receiver;
+    const struct rebuild_options options = {.directory = "node", .bytes_per_s = UINT64_MAX};
+    (void)state;
+    memset(&world, 0, sizeof world);
+    receiver_open(&receiver, &options);
+    world.now_ms = 1000000;
+    struct buf listing = {0};
+    listing_put(&listing, &file);
+    receiver_begin(&receiver, 50);
+    send_offer(&receiver, &listing);
+    receiver_tick(&receiver);
+    send_piece(&receiver, &listing, 0, 0);
+    world.requests_count = 0;
+    receiver_tick(&receiver);
+    run_works();
+    receiver_tick(&receiver);
+    assert_int_equal(world.requests_count, QO_REBUILD_PIECES);
+    while (world.requests_count > 0) {
+        assert_true(world.requests_count <= QO_REBUILD_PIECES);
+        send_piece(&receiver, &listing, 1, world.requests[--world.requests_count].offset);
+        struct host_work *writing = world.works[--world.works_count];
+        writing->run(writing);
+        writing->done(writing);
+    }
+    assert_int_equal(receiver.state, RECEIVER_FINISHING);
+    buf_free(&listing);
+}
+
 static void
 pass_time(struct receiver *receiver, uint64_t ms)
 {
@@ -383,6 +415,7 @@ main(void)
         cmocka_unit_test(a_file_is_complete_after_the_disk_was_full),
         cmocka_unit_test(answers_of_an_earlier_session_are_ignored),
         cmocka_unit_test(an_invalid_listing_is_rejected),
+        cmocka_unit_test(a_high_rate_does_not_wait_for_ticks),
         cmocka_unit_test(a_requested_rebuild_is_retried),
         cmocka_unit_test(unused_files_are_removed),
     };

@@ -588,9 +588,7 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_REPORT_FETCH_MS 5000u /* Between log lines about a rebuild. */
 
 /* Copying a state to another member (src/rebuild/). The state is sent in pieces, and one piece per
- * tick (QO_TICK_MS) is 50 MB per second. The highest rate that can be configured is
- * QO_REBUILD_PIECES pieces per tick. */
-#define QO_TRANSFER_RATE_MAX (QO_REBUILD_PIECES * QO_REBUILD_PIECE_BYTES * (1000ull / QO_TICK_MS))
+ * tick (QO_TICK_MS) is the default rate of 50 MiB per second. */
 #define QO_REBUILD_PIECE_BYTES QO_MIB(1u)
 #define QO_REBUILD_PIECES 4u /* In flight: enough for a round trip of 80 ms. */
 #define QO_REBUILD_LISTING_MAX QO_MIB(16u)

@@ -54,7 +54,7 @@ struct outgoing_options {
     uint64_t idle_ms;
     /* The average time between two reads. The pauses leave disk bandwidth for the node's own work.
      * 0 if the receiver limits its rate itself. */
-    uint64_t piece_ms;
+    uint64_t piece_us;
     void *owner;
     /* Called when the checkpoint has been made and can be read. */
     void (*made)(void *owner);
@@ -80,7 +80,7 @@ struct outgoing {
     /* The current checkpoint is no longer needed. It is removed as soon as it is complete and all
      * requested pieces have been read. */
     bool released;
-    uint64_t touched_ms, read_ms, turns;
+    uint64_t touched_ms, read_us, turns;
     struct outgoing_piece pieces[OUTGOING_PIECES];
     struct host_work work;
     /* The checkpoint. Valid while outgoing_is_ready(). */

@@ -20,7 +20,8 @@
  *
  * Limits    The receiver limits the bandwidth: by default it requests one piece per tick
  *           (QO_TICK_MS). At most QO_REBUILD_PIECES pieces are in flight, which limits the memory
- *           that both members need.
+ *           that both members need. If the rate allows it, a piece that has been written is
+ *           replaced by a new request at once.
  * Failures  A message may be lost: the receiver repeats its request, and after a while asks another
  *           sender. Complete files stay on the disk, even across a restart, and are reused if they
  *           are in the next listing. If the member turns out not to need a rebuild, they are

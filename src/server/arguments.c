@@ -76,10 +76,12 @@ static const char settings_text[] =
     "  --log-level LEVEL     debug, info (default), warn, error\n"
     "  --disk-reserve BYTES  reject writes when less disk is free; default: the smaller of 1 GiB\n"
     "                        and 5 %\n"
-    "  --log-bytes BYTES     log between two snapshots, default 268435456\n"
-    "  --cache-bytes BYTES   cache of recently used orders, default an eighth of the memory\n"
-    "  --block-cache-bytes BYTES  cache of the store's files, default 268435456\n"
-    "  --memtable-bytes BYTES     memory for rows that are not in files yet, default 67108864\n"
+    "  --memory-bytes BYTES  memory of the node, from which the next four defaults derive;\n"
+    "                        default: 3/4 of the first 4 GiB available, and 1/4 of the rest\n"
+    "  --log-bytes BYTES     log between two snapshots, by default up to 268435456\n"
+    "  --cache-bytes BYTES   cache of recently used orders, by default the rest of the memory\n"
+    "  --block-cache-bytes BYTES  cache of the store's files, by default up to 268435456\n"
+    "  --memtable-bytes BYTES     rows that are not in files yet, by default up to 16777216\n"
     "  --compaction-bytes-per-s BYTES  limit for writing files, default 134217728\n"
     "  --transfer-bytes-per-s BYTES    limit for backups and for copying a state to another\n"
     "                        member, default 52428800\n"
@@ -135,6 +137,7 @@ static const struct option options[] = {
     {"tls-required", required_argument, NULL, 'S'},
     {"log-level", required_argument, NULL, 'S'},
     {"disk-reserve", required_argument, NULL, 'S'},
+    {"memory-bytes", required_argument, NULL, 'S'},
     {"log-bytes", required_argument, NULL, 'S'},
     {"cache-bytes", required_argument, NULL, 'S'},
     {"block-cache-bytes", required_argument, NULL, 'S'},

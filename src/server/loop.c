@@ -26,6 +26,7 @@
 #include "members/members.h"
 #include "members/own_address.h"
 #include "members/reports.h"
+#include "process/budget.h"
 #include "process/build_version.h"
 #include "process/memory.h"
 #include "process/restart.h"
@@ -373,8 +374,7 @@ open_consensus(void)
     struct engine_options engine_options = {
         .client = dispatch_engine_client(&node),
         .worker = state_thread_worker(),
-        .cache_bytes =
-            node.options.cache_bytes != 0 ? node.options.cache_bytes : memory_default_cache(),
+        .cache_bytes = node.options.cache_bytes,
     };
     engine_options.client.behind = on_behind;
     engine_options.client.flush = on_flush;
@@ -414,6 +414,7 @@ open_store(void)
         .shards = node.identity->shards,
         .block_cache_bytes = node.options.block_cache_bytes,
         .memtable_bytes = node.options.memtable_bytes,
+        .filter_bytes = node.options.filter_bytes,
         .compaction_bytes_per_s = node.options.compaction_bytes_per_s,
         .fetchers = QO_FETCHERS_MAX,
         .checks_room = true,
@@ -446,12 +447,14 @@ loop_run(const struct node_options *options)
     memory_share_arenas();
     thread_declare(THREAD_LOOP, "qo-loop");
     node.options = *options;
+    uint64_t limit = memory_limit(), needed = budget_divide(&node.options, limit);
     node.handlers = handlers;
     int failed = uv_loop_init(&node.loop);
     QO_ASSERT(failed == 0);
     node.started_us = node_now_us(&node);
     node.polled_us = node.polled_last_us = node.started_us;
     open_consensus();
+    budget_log(&node.options, needed, limit);
     open_store();
     hello_check_secret(&node);
     node.metrics = metrics_open();

@@ -36,15 +36,16 @@ struct node_options {
     /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default: 5 %
      * of the disk, at most 1 GiB. */
     uint64_t disk_reserve;
-    uint64_t log_bytes_max;          /* 0: default */
-    uint64_t cache_bytes;            /* 0: default */
-    uint64_t block_cache_bytes;      /* 0: default */
-    uint64_t memtable_bytes;         /* 0: default */
-    uint64_t compaction_bytes_per_s; /* 0: default */
-    uint64_t transfer_bytes_per_s;   /* For backups and rebuilds; 0: default */
-    /* The part of the memory budget for the unread answers and the incomplete requests of all
-     * connections together. Never 0, and at least 16 MiB in a running node. */
+    /* The memory budget and its parts. budget_divide() replaces each 0 before the node starts. */
+    uint64_t memory_bytes;
+    uint64_t log_bytes_max, cache_bytes, block_cache_bytes, memtable_bytes;
+    uint64_t filter_bytes; /* For the indexes and filters of the files of orders. */
+    uint64_t queue_bytes;  /* For proposed writes, and again for committed entries. */
+    /* For the unread answers and the incomplete requests of all connections together. At least
+     * 16 MiB. */
     uint64_t connection_bytes;
+    uint64_t compaction_bytes_per_s;    /* 0: default */
+    uint64_t transfer_bytes_per_s;      /* For backups and rebuilds; 0: default */
     uint32_t heartbeat_ms, election_ms; /* 0: default */
     bool is_temporary;                  /* A node for tests (process/temporary.h). */
     int64_t clock;       /* The start of a temporary node's manual clock; 0 if it has none. */

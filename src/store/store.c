@@ -118,6 +118,7 @@ store_open(const struct store_options *options)
         (struct rocks_options){.shards = options->shards,
                                .block_cache_bytes = cache_bytes - cache_bytes / READ_CACHE_SHARE,
                                .memtable_bytes = options->memtable_bytes,
+                               .filter_bytes = options->filter_bytes,
                                .compaction_bytes_per_s = options->compaction_bytes_per_s,
                                .checks_room = options->checks_room,
                                .filter = removal_filter,

@@ -31,6 +31,7 @@ struct number_setting {
 
 static const struct number_setting numbers[] = {
     NUMBER("disk_reserve", disk_reserve, 0, UINT64_MAX - 1),
+    NUMBER("memory_bytes", memory_bytes, QO_MEMORY_BYTES_MIN, UINT64_C(1) << 46),
     NUMBER("log_bytes", log_bytes_max, 1u << 20, QO_LOG_BYTES_MAX_MOST),
     NUMBER("cache_bytes", cache_bytes, 1u << 20, UINT64_C(1) << 44),
     NUMBER("block_cache_bytes", block_cache_bytes, 1u << 20, UINT64_C(1) << 44),
@@ -46,7 +47,6 @@ config_init(struct config *config)
 {
     *config = (struct config){.log_level = LOG_INFO};
     config->node.disk_reserve = UINT64_MAX;
-    config->node.connection_bytes = QO_MIB(256ull);
 }
 
 bool
@@ -150,7 +150,7 @@ reject_name(const char *name, char *why_out)
         "%.64s: unknown setting; the settings are data, listen, secret_file, "
         "old_secret_file, tls_cert_file, tls_key_file, tls_client_ca_file, tls_required, "
         "log_level, "
-        "disk_reserve, log_bytes, cache_bytes, block_cache_bytes, memtable_bytes, "
+        "disk_reserve, memory_bytes, log_bytes, cache_bytes, block_cache_bytes, memtable_bytes, "
         "compaction_bytes_per_s, transfer_bytes_per_s, heartbeat_ms, election_ms",
         name);
 }

@@ -11,10 +11,11 @@
  *   tls_required: false         true: refuses plain connections
  *   log_level: info             debug, info, warn, error
  *   disk_reserve: 1073741824    bytes; with less free disk space, writes are rejected
+ *   memory_bytes: 4294967296    the budget from which the next four settings derive (budget.h)
  *   log_bytes: 268435456        bytes of log between two snapshots
  *   cache_bytes: 2147483648     cache of recently used orders
  *   block_cache_bytes: 268435456  cache of the store's files
- *   memtable_bytes: 67108864    memory for rows that are not in files yet
+ *   memtable_bytes: 16777216    memory for rows that are not in files yet
  *   compaction_bytes_per_s: 134217728  limit for writing the store's files
  *   transfer_bytes_per_s: 52428800     limit for backups and for copying another member's state
  *   heartbeat_ms: 50

@@ -61,13 +61,6 @@ memory_limit(void)
     return constrained > 0 && constrained < limit ? constrained : limit;
 }
 
-uint64_t
-memory_default_cache(void)
-{
-    uint64_t share = memory_limit() / QO_CACHE_MEMORY_SHARE;
-    return share > QO_CACHE_BYTES_MIN ? share : QO_CACHE_BYTES_MIN;
-}
-
 /* By default, glibc gives nearly every thread its own malloc arena, whose free memory other threads
  * cannot use. Caches and memtables are filled by one thread and freed by another. With one arena
  * per thread, the process would keep growing as orders pass through the caches, although the number

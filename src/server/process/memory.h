@@ -1,5 +1,5 @@
-/* memory: finds out how much memory this process may use, which determines the default size of the
- * cache of orders. Also configures the allocator. Thread: main. */
+/* memory: finds out how much memory this process may use, which determines the default of its
+ * budget (budget.h). Also configures the allocator. Thread: main. */
 #ifndef SERVER_PROCESS_MEMORY_H
 #define SERVER_PROCESS_MEMORY_H
 
@@ -7,10 +7,6 @@
 
 /* Returns the memory of the host, or the limit of the process's control group if that is lower. */
 uint64_t memory_limit(void);
-
-/* Returns the default of the setting `cache_bytes`: an eighth of memory_limit(), but no less than
- * 256 MiB. */
-uint64_t memory_default_cache(void);
 
 /* Limits the number of malloc arenas, so that threads reuse memory that other threads have freed.
  * Call this before any thread starts. */

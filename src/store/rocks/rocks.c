@@ -87,16 +87,20 @@ filter_event(void *state, int level, const char *key, size_t key_size, const cha
 struct rocks *
 rocks_open(const char *directory, const struct rocks_options *options)
 {
+    struct rocks_options chosen = *options;
+    if (rocks_holds_filters(directory, options->filter_bytes)) {
+        chosen.filter_bytes = 0;
+    }
     struct rocks *rocks = mem_zalloc(sizeof *rocks);
     rocksdb_options_t *families[FAMILIES];
     const rocksdb_options_t *given[FAMILIES];
     char *error = NULL;
-    rocks->cache = rocks_cache(options->block_cache_bytes);
+    rocks->cache = rocks_cache(&chosen);
     atomic_init(&rocks->room, options->checks_room ? ROOM_NOT_CHECKED : ROOM_ENOUGH);
     rocks->judge = options->filter;
     rocks->judge_context = options->filter_context;
     for (uint32_t family = 0; family < FAMILIES; family++) {
-        families[family] = rocks_options_of((enum family)family, options, rocks->cache);
+        families[family] = rocks_options_of((enum family)family, &chosen, rocks->cache);
         given[family] = families[family];
     }
     if (rocks->judge != NULL && !options->read_only) {
@@ -117,7 +121,7 @@ rocks_open(const char *directory, const struct rocks_options *options)
     }
     rocks->newest = rocksdb_readoptions_create();
     rocks->passing = rocksdb_readoptions_create();
-    rocksdb_readoptions_set_fill_cache(rocks->passing, 0);
+    rocksdb_readoptions_set_fill_cache(rocks->passing, chosen.filter_bytes != 0);
     rocks->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(rocks->write, 1);
     if (options->read_only) {

@@ -19,6 +19,7 @@
  * Durable   A write is not durable when it returns, because RocksDB's write-ahead log is turned
  *           off. After a crash, the database has all writes up to a certain one, and no later
  *           write, in all families. It has at least the writes before the last checkpoint.
+ *           It loses at most MEMTABLES_MAX memtables of each family.
  *           rocks_close() makes everything durable.
  * Snapshot  Shows the database as it was when the snapshot was created, between two writes.
  * Failure   A disk error or a damaged file ends the node here (FATAL_STORAGE, FATAL_CORRUPT).
@@ -49,11 +50,18 @@ typedef enum rocks_verdict (*rocks_filter_fn)(void *context, struct bytes key, s
                                               struct rocks_changed *changed_out);
 
 enum { BLOCK_CACHE_DEFAULT_BYTES = 256 * 1024 * 1024 };
+/* Writes stop while a family has this many memtables that are not flushed. That bounds the memory,
+ * and the work that a node repeats after a crash. With more than three, RocksDB would already slow
+ * writes down one memtable earlier. */
+enum { MEMTABLES_MAX = 3 };
 
 struct rocks_options {
-    uint32_t shards;                 /* The first byte of the keys of `orders` is below this. */
-    uint64_t block_cache_bytes;      /* 0: the default. */
-    uint64_t memtable_bytes;         /* For each family except `meta`. 0: the default. */
+    uint32_t shards;            /* The first byte of the keys of `orders` is below this. */
+    uint64_t block_cache_bytes; /* 0: the default. */
+    uint64_t memtable_bytes;    /* For each family except `meta`. 0: the default. */
+    /* Memory for the indexes and filters of the files of `orders`; 0: no limit. If it may not be
+     * enough for all of them, it is added to the block cache, which holds those in use. */
+    uint64_t filter_bytes;
     uint64_t compaction_bytes_per_s; /* 0: the default. */
     bool read_only;                  /* Leaves the files unchanged. Writes are not allowed. */
     bool checks_room;                /* See store/room.h. */
@@ -86,7 +94,7 @@ bool rocks_get_durable(struct rocks *rocks, enum family family, const struct key
                        struct buf *out);
 /* Reads many keys of `orders` in one call. The values are allocated in `arena`. The value of a
  * missing key is BYTES_NONE. The blocks that it reads are not added to the block cache, because
- * the state thread has its own cache of orders. */
+ * the state thread has its own cache of orders, unless the filters are in the block cache too. */
 enum { ROCKS_GET_ORDERS_MAX = 64 };
 void rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count,
                       struct arena *arena, struct bytes *values_out);

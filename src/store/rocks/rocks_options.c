@@ -1,21 +1,29 @@
 /* See rocks_private.h: the options of RocksDB. Thread: any. */
 #include "rocks_private.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "buckets.h"
 #include "common/assert.h"
+#include "common/limits.h"
+#include "directories.h"
 
 /* Sizes and rates. The rate is an estimate of what a shared disk can spare. */
 enum {
     MIB = 1024 * 1024,
-    MEMTABLE_DEFAULT_MIB = 64,
     MEMTABLE_META_MIB = 16,
-    MEMTABLES_MAX = 6,
-    BYTES_PER_BUCKET = 256, /* 262,144 buckets for 64 MiB. */
+    BYTES_PER_BUCKET = 256, /* 65,536 buckets for 16 MiB. */
     BUCKETS_MIN = 1024,
     BLOOM_BITS = 10,
     BLOCK_BYTES = 8 * 1024,
+    /* The indexes and filters of `orders` take up to 4 bytes for each order, and even a small order
+     * takes this many times as much in all files. */
+    FILE_BYTES_PER_FILTER_BYTE = 64,
+    /* A running store could soon outgrow less memory for filters. This is for 16 million orders. */
+    HELD_FILTERS_MIN_MIB = 64,
     ORDERS_TIERS_MERGED_MIN = 4, /* In one compaction. */
     /* All tiers are merged when the newer ones together reach this share of the oldest. */
     ORDERS_NEWER_PERCENT = 100,
@@ -174,8 +182,17 @@ cache_indexes(rocksdb_block_based_table_options_t *table)
     rocksdb_block_based_options_set_partition_filters(table, 1);
 }
 
+/* A read-only database is opened for a few reads, for example to check each checkpoint. Loading all
+ * filters would take time and memory in proportion to the number of orders. */
+static bool
+holds_filters(const struct rocks_options *given)
+{
+    return given->filter_bytes == 0 && !given->read_only;
+}
+
 static void
-options_of_files(rocksdb_options_t *options, enum family family, rocksdb_cache_t *cache)
+options_of_files(rocksdb_options_t *options, enum family family, const struct rocks_options *given,
+                 rocksdb_cache_t *cache)
 {
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(table, cache);
@@ -189,6 +206,8 @@ options_of_files(rocksdb_options_t *options, enum family family, rocksdb_cache_t
         /* The filter contains prefixes (buckets.h), and nearly every key has its own. Adding whole
          * keys doubled its size, to 1.5 MB for 600,000 orders, without any gain. */
         rocksdb_block_based_options_set_whole_key_filtering(table, 0);
+    }
+    if (family == FAMILY_ORDERS && holds_filters(given)) {
         /* Each open file of orders keeps its index and filter in memory, outside the cache. Reading
          * one order checks a filter in each tier, and finding each in the cache would be slow. */
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 0);
@@ -200,10 +219,10 @@ options_of_files(rocksdb_options_t *options, enum family family, rocksdb_cache_t
 }
 
 static void
-options_of_family(rocksdb_options_t *options, enum family family, uint32_t shards,
+options_of_family(rocksdb_options_t *options, enum family family, const struct rocks_options *given,
                   uint64_t memtable_bytes, rocksdb_cache_t *cache)
 {
-    options_of_files(options, family, cache);
+    options_of_files(options, family, given, cache);
     if (family == FAMILY_ORDERS) {
         options_of_tiers(options);
     } else {
@@ -226,7 +245,7 @@ options_of_family(rocksdb_options_t *options, enum family family, uint32_t shard
         /* The memtable is a hash table with about one bucket for each key. The buckets are in the
          * order of the keys (buckets.h). Iterating over the memtable is slow, but rare
          * (store_each_order()). */
-        rocksdb_options_set_prefix_extractor(options, bucket_extractor(shards));
+        rocksdb_options_set_prefix_extractor(options, bucket_extractor(given->shards));
         rocksdb_options_set_hash_link_list_rep(options, buckets < BUCKETS_MIN ? BUCKETS_MIN
                                                                               : (size_t)buckets);
     }
@@ -271,21 +290,55 @@ pin_formats(rocksdb_options_t **options)
     (void)set_by_name(options, "max_manifest_space_amp_pct=0");
 }
 
-/* Earlier releases partitioned the indexes and filters of `orders`. rocks_get_orders() does not
- * fill the block cache, so it would read these partitions from the file for each order. Therefore
- * they are pinned in the cache until their file is compacted. */
+/* A file of `orders` may have been written with partitioned indexes and filters or with whole ones,
+ * for example by another member. The kind that this node does not write is pinned in the cache
+ * until its file is compacted. Otherwise it would be read from the file for each order: a partition
+ * because rocks_get_orders() does not fill the cache, a whole filter because it does not fit. */
 static void
-pin_partitions(rocksdb_options_t **options)
+pin_filters(rocksdb_options_t **options, const struct rocks_options *given)
 {
     bool is_known = set_by_name(
-        options, "block_based_table_factory={metadata_cache_options={partition_pinning=kAll}}");
+        options,
+        holds_filters(given)
+            ? "block_based_table_factory={metadata_cache_options={partition_pinning=kAll}}"
+            : "block_based_table_factory={metadata_cache_options={unpartitioned_pinning=kAll}}");
     QO_ASSERT(is_known);
 }
 
-rocksdb_cache_t *
-rocks_cache(uint64_t bytes)
+struct directory_size {
+    const char *directory;
+    uint64_t bytes;
+};
+
+static void
+add_file_size(void *context, const char *name)
 {
-    return rocksdb_cache_create_lru(bytes == 0 ? (size_t)BLOCK_CACHE_DEFAULT_BYTES : (size_t)bytes);
+    struct directory_size *size = context;
+    char path[2 * QO_PATH_MAX];
+    struct stat file;
+    (void)snprintf(path, sizeof path, "%s/%s", size->directory, name);
+    size->bytes += stat(path, &file) == 0 ? (uint64_t)file.st_size : 0;
+}
+
+bool
+rocks_holds_filters(const char *directory, uint64_t filter_bytes)
+{
+    struct directory_size size = {.directory = directory};
+    if (filter_bytes < (uint64_t)HELD_FILTERS_MIN_MIB * MIB) {
+        return filter_bytes == 0;
+    }
+    if (access(directory, F_OK) == 0) {
+        directory_names(directory, add_file_size, &size);
+    }
+    return size.bytes / FILE_BYTES_PER_FILTER_BYTE <= filter_bytes;
+}
+
+rocksdb_cache_t *
+rocks_cache(const struct rocks_options *given)
+{
+    uint64_t bytes =
+        given->block_cache_bytes == 0 ? BLOCK_CACHE_DEFAULT_BYTES : given->block_cache_bytes;
+    return rocksdb_cache_create_lru((size_t)(bytes + given->filter_bytes));
 }
 
 rocksdb_options_t *
@@ -293,16 +346,16 @@ rocks_options_of(enum family family, const struct rocks_options *given, rocksdb_
 {
     rocksdb_options_t *options = rocksdb_options_create();
     uint64_t memtable_bytes =
-        given->memtable_bytes == 0 ? (uint64_t)MEMTABLE_DEFAULT_MIB * MIB : given->memtable_bytes;
+        given->memtable_bytes == 0 ? QO_MEMTABLE_BYTES_DEFAULT : given->memtable_bytes;
     if (family == FAMILY_META) {
         options_of_database(options, given->compaction_bytes_per_s);
     }
-    options_of_family(options, family, given->shards, memtable_bytes, cache);
+    options_of_family(options, family, given, memtable_bytes, cache);
     rocksdb_options_set_disable_auto_compactions(options,
                                                  family == FAMILY_ORDERS && given->checks_room);
     pin_formats(&options);
-    if (family == FAMILY_ORDERS) {
-        pin_partitions(&options);
+    if (family == FAMILY_ORDERS && !given->read_only) {
+        pin_filters(&options, given);
     }
     return options;
 }

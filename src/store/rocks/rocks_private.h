@@ -20,7 +20,7 @@ struct rocks {
     rocksdb_column_family_handle_t *families[FAMILIES];
     rocksdb_cache_t *cache;
     rocksdb_readoptions_t *newest;  /* For reads without a snapshot. Constant. */
-    rocksdb_readoptions_t *passing; /* Like `newest`, but does not fill the block cache. */
+    rocksdb_readoptions_t *passing; /* For rocks_get_orders(). Constant. */
     rocksdb_writeoptions_t *write;  /* Disables the write-ahead log. Constant. */
     /* The batch of the last write, to reuse its memory; NULL while a thread uses it. */
     _Atomic(rocksdb_writebatch_t *) spare;
@@ -54,10 +54,12 @@ bool rocks_has_obsolete_tables(struct rocks *rocks, const char *directory, uint6
 /* Undoes one rocksdb_disable_file_deletions(). RocksDB's function differs between versions. */
 void rocks_enable_deletions(struct rocks *rocks, char **error);
 
-/* Implemented in rocks_options.c. rocks_cache() creates a block cache of `bytes`, or of the default
- * size if `bytes` is 0. rocks_options_of() creates the options of a family. The options of
- * FAMILY_META also contain the options of the whole database. */
-rocksdb_cache_t *rocks_cache(uint64_t bytes);
+/* Implemented in rocks_options.c. rocks_holds_filters() reports whether `filter_bytes` is enough to
+ * keep all indexes and filters of `orders` in memory. If so, the caller passes a `filter_bytes` of
+ * 0 to the other two functions. rocks_cache() creates the block cache. rocks_options_of() creates
+ * the options of a family. Those of FAMILY_META also contain the options of the whole database. */
+bool rocks_holds_filters(const char *directory, uint64_t filter_bytes);
+rocksdb_cache_t *rocks_cache(const struct rocks_options *given);
 rocksdb_options_t *rocks_options_of(enum family family, const struct rocks_options *given,
                                     rocksdb_cache_t *cache);
 

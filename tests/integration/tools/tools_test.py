@@ -513,8 +513,10 @@ class Dev(quorder.Test):
     def test_node_with_a_configuration_file(self):
         self.cluster.stop()
         config = self.cluster.directory / "node.yaml"
-        config.write_text(f"data: {self.cluster.data(1)}\nlog_level: debug\nlog_bytes: 33554432\n")
-        node = subprocess.Popen([SERVER, "--config", config], stderr=subprocess.DEVNULL)
+        config.write_text(f"data: {self.cluster.data(1)}\nlog_level: debug\nlog_bytes: 134217728\n")
+        log = self.cluster.directory / "configured.log"
+        with log.open("w") as stderr:
+            node = subprocess.Popen([SERVER, "--config", config, "--memory-bytes", "268435456"], stderr=stderr)
         try:
             client = self.cluster.client()
             client.call("order.create", id="configured", machine="toggle", request_id="1")
@@ -522,6 +524,8 @@ class Dev(quorder.Test):
         finally:
             node.terminate()
             self.assertEqual(node.wait(quorder.HANG), 0)
+        self.assertRegex(log.read_text(), r"info memory_divided .* memory_bytes=268435456 .* log_bytes=134217728 ")
+        self.assertRegex(log.read_text(), r"warn memory_too_small .* needed_bytes=\d+ memory_bytes=268435456 ")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 /*
- * Goal: the default size of the cache depends on how much memory the process may use.
+ * Goal: a node finds out how much memory the process may use.
  * Method: a table of hosts with known sizes. The linker's --wrap replaces the answers of libuv and
  *     the files of the control groups.
  */
@@ -10,13 +10,12 @@
 
 #include "process/memory.h"
 
-#define MIB (UINT64_C(1) << 20)
 #define GIB (UINT64_C(1) << 30)
 
 struct host {
     uint64_t physical, cgroup_v1;
     const char *container, *service; /* The file memory.max of each group. NULL: it is missing. */
-    uint64_t limit, cache;           /* The expected results. */
+    uint64_t limit;                  /* The expected result. */
 };
 
 static const struct host *host;
@@ -65,23 +64,22 @@ __wrap_uv_get_constrained_memory(void)
 }
 
 static void
-the_cache_is_an_eighth_of_the_lowest_limit_but_never_tiny(void **state)
+the_lowest_limit_counts(void **state)
 {
     static const struct host hosts[] = {
-        {64 * GIB, 0, NULL, NULL, 64 * GIB, 8 * GIB},
-        {64 * GIB, 0, "max\n", "max\n", 64 * GIB, 8 * GIB},
-        {64 * GIB, 0, "8589934592\n", NULL, 8 * GIB, 1 * GIB},
-        {64 * GIB, 0, "8589934592\n", "4294967296\n", 4 * GIB, 512 * MIB},
-        {64 * GIB, 0, "4294967296\n", "8589934592\n", 4 * GIB, 512 * MIB},
-        {64 * GIB, 16 * GIB, NULL, NULL, 16 * GIB, 2 * GIB},
-        {4 * GIB, 16 * GIB, "8589934592\n", NULL, 4 * GIB, 512 * MIB},
-        {1 * GIB, 0, NULL, NULL, 1 * GIB, 256 * MIB},
+        {64 * GIB, 0, NULL, NULL, 64 * GIB},
+        {64 * GIB, 0, "max\n", "max\n", 64 * GIB},
+        {64 * GIB, 0, "8589934592\n", NULL, 8 * GIB},
+        {64 * GIB, 0, "8589934592\n", "4294967296\n", 4 * GIB},
+        {64 * GIB, 0, "4294967296\n", "8589934592\n", 4 * GIB},
+        {64 * GIB, 16 * GIB, NULL, NULL, 16 * GIB},
+        {4 * GIB, 16 * GIB, "8589934592\n", NULL, 4 * GIB},
+        {1 * GIB, 0, NULL, NULL, 1 * GIB},
     };
     (void)state;
     for (size_t i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
         host = &hosts[i];
         assert_int_equal(memory_limit(), host->limit);
-        assert_int_equal(memory_default_cache(), host->cache);
     }
 }
 
@@ -89,7 +87,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_cache_is_an_eighth_of_the_lowest_limit_but_never_tiny),
+        cmocka_unit_test(the_lowest_limit_counts),
     };
     return cmocka_run_group_tests_name("server/memory", tests, NULL, NULL);
 }

@@ -33,6 +33,7 @@ foreach(function consensus_host node_is_lost session_exists request_awaited requ
         request_refuse request_refuse_for_now request_result_begin request_finish request_answer)
     target_link_options(server_backups_test PRIVATE "-Wl,--wrap=${function}")
 endforeach()
+qo_unit_test(server/budget LINKS ${node})
 qo_unit_test(server/memory LINKS PkgConfig::UV)
 target_link_options(server_memory_test PRIVATE
     -Wl,--wrap=uv_get_total_memory,--wrap=uv_get_constrained_memory,--wrap=fopen)

@@ -1,6 +1,7 @@
 /*
  * Goal: a checkpoint contains a write in all column families or in none, even if the checkpoint
- * begins during the write. Checkpoints do not make RocksDB rewrite old events.
+ * begins during the write. Checkpoints do not make RocksDB rewrite old events. The rows that a
+ * crash would lose are few, and the filters of orders stay within their limit.
  * Method: the write is so large that the checkpoint begins while RocksDB has rows of the first
  * family, but none of the last. The database in memory that the simulation uses behaves in the same
  * way. tests/simulation/media/media_test.c compares the rest of its behaviour with RocksDB.
@@ -153,12 +154,131 @@ only_small_files_of_events_are_merged(void **state)
     assert_true(flushed_events_overlap(100));
 }
 
+/* The number of the last write that a crash would not lose. */
+static uint64_t
+count_durable(struct rocks *rocks, const struct key *counter)
+{
+    struct buf value = {0};
+    uint64_t count =
+        rocks_get_durable(rocks, FAMILY_META, counter, &value) ? get_le64(value.data) : 0;
+    buf_free(&value);
+    return count;
+}
+
+/* A node executes the lost writes again when it starts. The limit of the rate makes the flushes
+ * slower than the writes, as under full load. */
+static void
+a_crash_loses_at_most_48_mib_of_a_family(void **state)
+{
+    enum { ROW_BYTES = 1024 * 1024, WRITES = 100, LOST_MAX = 48 };
+    const struct rocks_options slow = {.shards = 1, .compaction_bytes_per_s = 64 * ROW_BYTES};
+    const struct key counter = key_event(0);
+    uint8_t *row = mem_zalloc(ROW_BYTES);
+    char directory[256], path[300];
+    struct batch batch = {0};
+    (void)state;
+    world_directory(directory);
+    (void)snprintf(path, sizeof path, "%s/db", directory);
+    struct rocks *rocks = rocks_open(path, &slow);
+    for (uint64_t written = 1; written <= WRITES; written++) {
+        struct key key = key_event(written);
+        put_le64(row, written);
+        batch_put(&batch, FAMILY_META, &counter, bytes_make(row, sizeof written));
+        batch_put(&batch, FAMILY_EVENTS, &key, bytes_make(row, ROW_BYTES));
+        rocks_write(rocks, &batch);
+        /* The write that fills the last memtable may be followed by one more. */
+        assert_in_range(written - count_durable(rocks, &counter), 0, LOST_MAX + 1);
+    }
+    mem_free(row);
+    batch_free(&batch);
+    rocks_close(rocks);
+    world_copy(directory, NULL);
+}
+
+enum { ORDERS = 40000 };
+
+static struct key
+order_key(uint64_t number)
+{
+    return key_order(0, bytes_make(&number, sizeof number));
+}
+
+static void
+add_orders(const char *path, const struct rocks_options *given, uint64_t first)
+{
+    struct rocks *rocks = rocks_open(path, given);
+    struct batch batch = {0};
+    for (uint64_t number = first; number < first + ORDERS; number++) {
+        struct key key = order_key(number);
+        batch_put(&batch, FAMILY_ORDERS, &key, bytes_make(&number, sizeof number));
+    }
+    rocks_write(rocks, &batch);
+    batch_free(&batch);
+    rocks_close(rocks);
+}
+
+/* Checks that the database has exactly the first `count` orders. Returns the memory that its files
+ * of orders then take outside the block cache. */
+static uint64_t
+read_orders(const char *path, const struct rocks_options *given, uint64_t count)
+{
+    struct rocks *rocks = rocks_open(path, given);
+    struct key keys[ROCKS_GET_ORDERS_MAX];
+    struct bytes values[ROCKS_GET_ORDERS_MAX];
+    struct arena arena = {0};
+    uint64_t bytes = 0;
+    for (uint64_t first = 0; first < count + ROCKS_GET_ORDERS_MAX; first += ROCKS_GET_ORDERS_MAX) {
+        for (uint32_t i = 0; i < ROCKS_GET_ORDERS_MAX; i++) {
+            keys[i] = order_key(first + i);
+        }
+        rocks_get_orders(rocks, keys, ROCKS_GET_ORDERS_MAX, &arena, values);
+        for (uint32_t i = 0; i < ROCKS_GET_ORDERS_MAX; i++) {
+            assert_int_equal(values[i].size, first + i < count ? sizeof first : 0);
+        }
+    }
+    assert_int_equal(rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS],
+                                             "rocksdb.estimate-table-readers-mem", &bytes),
+                     0);
+    arena_free(&arena);
+    rocks_close(rocks);
+    return bytes;
+}
+
+/* A filter takes more than a byte for each order. */
+static void
+filters_that_may_not_fit_are_in_the_block_cache(void **state)
+{
+    const struct rocks_options roomy = {.shards = 1, .filter_bytes = QO_MIB(64ull)};
+    const struct rocks_options small = {.shards = 1, .filter_bytes = QO_MIB(1ull)};
+    const struct rocks_options read_only = {.shards = 1, .read_only = true};
+    char directory[256], path[300], large[320];
+    (void)state;
+    world_directory(directory);
+    (void)snprintf(path, sizeof path, "%s/db", directory);
+    add_orders(path, &roomy, 0);
+    add_orders(path, &small, ORDERS);
+    assert_true(read_orders(path, &roomy, 2 * ORDERS) > ORDERS);
+    assert_true(read_orders(path, &small, 2 * ORDERS) < ORDERS / 4);
+    assert_true(read_orders(path, &read_only, 2 * ORDERS) < ORDERS / 4);
+
+    /* A sparse file lets the store look too large for `roomy`. */
+    (void)snprintf(large, sizeof large, "%s/large", path);
+    FILE *file = fopen(large, "we");
+    assert_non_null(file);
+    assert_int_equal(ftruncate(fileno(file), (off_t)QO_MIB(4097ull)), 0);
+    assert_int_equal(fclose(file), 0);
+    assert_false(rocks_holds_filters(path, roomy.filter_bytes));
+    world_copy(directory, NULL);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_checkpoint_has_a_write_in_all_families_or_none),
         cmocka_unit_test(only_small_files_of_events_are_merged),
+        cmocka_unit_test(a_crash_loses_at_most_48_mib_of_a_family),
+        cmocka_unit_test(filters_that_may_not_fit_are_in_the_block_cache),
     };
     return cmocka_run_group_tests_name("store/rocks", tests, NULL, NULL);
 }

@@ -181,9 +181,12 @@
 #define QO_LIGHT_ENTRY_BYTES_MAX QO_KIB(12u)
 #define QO_LIGHT_ENTRY_COMMANDS_MAX 64u
 #define QO_LIGHT_ENTRIES_MAX 4u
-/* The default of `cache_bytes`: 1/QO_CACHE_MEMORY_SHARE of the memory that the process may use. */
-#define QO_CACHE_MEMORY_SHARE 8u
-#define QO_CACHE_BYTES_MIN UINT64_C(268435456)
+/* The minimum of the setting `memory_bytes`. Derived: it has room for the smallest size of each
+ * part (src/server/process/budget.c). */
+#define QO_MEMORY_BYTES_MIN QO_MIB(256ull)
+/* The default of `memtable_bytes`, unless memory is short. After a crash, a node executes the
+ * entries of at most three memtables again. Measured: one holds 55,000 events of shop orders. */
+#define QO_MEMTABLE_BYTES_DEFAULT QO_MIB(16ull)
 /* Records and hash table slots that the cache examines after each entry, to evict orders. */
 #define QO_CACHE_TRIM_STEPS 4096u
 #define QO_CACHE_OVER_SHARE 16u /* The cache may exceed its limit by 1/16. */

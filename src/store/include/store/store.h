@@ -43,7 +43,8 @@ struct store_options {
     char cluster_id[65];        /* An existing store must have this id. A new store records it. */
     uint32_t shards;            /* 1 to QO_SHARDS_MAX; cannot change later. */
     uint64_t block_cache_bytes; /* 0: the default. */
-    uint64_t memtable_bytes;    /* For each family except `meta`. 0 selects 64 MiB. */
+    uint64_t memtable_bytes;    /* For each family except `meta`. 0 selects 16 MiB. */
+    uint64_t filter_bytes; /* For the indexes and filters of the files of orders. 0: no limit. */
     /* Limits the rate at which flushes and compactions together write files. 0 selects the default,
      * 128 MiB/s. */
     uint64_t compaction_bytes_per_s;

@@ -16,6 +16,10 @@ enum { RUN_EVENTS_MAX = 256 };
  * indexed values each stay below the first. */
 enum { LATE_BYTES = 4 * 1024 * 1024, LATE_BYTES_MAX = 16 * 1024 * 1024 };
 
+/* A commit pauses the state thread for about 3 us for each row. So a full journal of resources is
+ * merged in parts, of which it has this many. */
+enum { JOURNAL_MERGE_PARTS = 16 };
+
 #ifndef QO_SMALL_BOUNDS
 enum {
     /* A run is several events or list rows in one row of RocksDB (lists/runs.h). A run is closed
@@ -36,6 +40,9 @@ enum {
     AUDIT_MAX = QO_AUDIT_MAX,
     REPLACED_MAX = QO_FORGET_EVENTS_MAX,
     CENSUS_EVERY = 4096, /* Events between two writes of the counters in lists/census.h. */
+    /* Delayed index rows are also written after this many commits, which keeps the pause short
+     * while commits are small. Under full load, the census comes at about the same time. */
+    LATE_COMMITS_MAX = 256,
     CLEAN_EVENTS = QO_CLEAN_EVENTS,
     /* The memory for resources (resources/table.h): over 100,000 with short names. The table may
      * exceed it by the resources that one entry uses. */
@@ -61,6 +68,7 @@ enum {
     AUDIT_MAX = 16,
     REPLACED_MAX = 5,
     CENSUS_EVERY = 64,
+    LATE_COMMITS_MAX = 24,
     CLEAN_EVENTS = 32,
     RESOURCE_CACHE_BYTES = 512,
     RESOURCE_CACHE_BUCKETS_MAX = 8,

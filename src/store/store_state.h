@@ -38,8 +38,9 @@ struct store {
 
     /* Used by the state thread only. */
     struct fetchers *fetchers;
-    struct batch batch; /* The open batch. */
-    struct batch late;  /* Index rows that are written later: lists/late.h. */
+    struct batch batch;    /* The open batch. */
+    struct batch late;     /* Index rows that are written later: lists/late.h. */
+    uint32_t late_commits; /* Commits since they were last written. */
     /* Changes of index rows that are written right after the open batch: lists/late.h. */
     struct overflow overflow;
     struct buf event_run; /* The run of events that is being filled for the open batch. */

@@ -133,6 +133,7 @@ move_to_batch(struct store *store)
         }
     }
     batch_clear(late);
+    store->late_commits = 0;
 }
 
 void
@@ -153,6 +154,8 @@ late_commit(struct store *store, uint64_t seq)
     if (due && overflow->puts == 0) {
         move_to_batch(store);
         census_put(store, seq);
+    } else if (++store->late_commits >= LATE_COMMITS_MAX && overflow_empty(overflow)) {
+        move_to_batch(store);
     }
 #if defined(QO_MUTANT_DELETION_DELAYED)
     if (store->erases) {

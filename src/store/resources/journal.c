@@ -94,9 +94,15 @@ resource_journal_reader_end(struct resource_journal_reader *reader)
 
 /* -- Opening ------------------------------------------------------------------------------- */
 
-/* Adds the items to the table, except for resources that a newer row has added. */
+static uint32_t *
+bytes_of_row(struct resource_journal *journal, uint64_t number)
+{
+    return &journal->row_bytes[number % (JOURNAL_ROWS_MAX + 1)];
+}
+
+/* Adds the items of a row to the table, except for resources that a newer row has added. */
 static void
-load_journal_items(struct store *store, struct bytes encoded)
+load_journal_items(struct store *store, uint64_t number, struct bytes encoded)
 {
     struct resource_table *table = &store->journal.table;
 #if defined(QO_MUTANT_JOURNAL_IGNORED)
@@ -106,8 +112,10 @@ load_journal_items(struct store *store, struct bytes encoded)
     while (!cursor_done(&items)) {
         struct resource_change item = read_journal_item(&items);
         if (resource_table_find(table, item.key) == NULL) {
-            resource_table_mark_dirty(
-                table, resource_table_put(table, item.key, item.record, store->applied.index));
+            struct cached_resource *resource =
+                resource_table_put(table, item.key, item.record, store->applied.index);
+            resource->journal_row = number;
+            resource_table_mark_dirty(table, resource);
         }
     }
 }
@@ -126,14 +134,16 @@ resource_journal_open(struct store *store)
         uint64_t number = 0;
         bool is_newest = !resource_journal_exists(journal);
         if (!key_journal_decode(rocks_row(rows).key, &number) ||
-            (!is_newest && number != journal->oldest - 1)) {
+            (!is_newest &&
+             (number != journal->oldest - 1 || journal->next - number > JOURNAL_ROWS_MAX))) {
             end_for_journal();
         }
         journal->next = is_newest ? number + 1 : journal->next;
         journal->oldest = number;
         items = journal_row_items(rocks_row(rows));
         journal->bytes += items.size;
-        load_journal_items(store, items);
+        *bytes_of_row(journal, number) = (uint32_t)items.size;
+        load_journal_items(store, number, items);
     } while (items.size > 0 && rocks_next(rows));
     rocks_walk_end(rows);
 }
@@ -155,6 +165,7 @@ change_resource(struct store *store, uint16_t kind, struct bytes name, struct by
     /* The next commit may have a higher index, but no view has one in between. */
     struct cached_resource *resource = resource_table_put(table, bytes_make(key.bytes, key.size),
                                                           record, store->applied.index + 1);
+    resource->journal_row = store->journal.next;
     resource_table_mark_dirty(table, resource);
     if (!resource->is_changed) {
         resource->is_changed = true;
@@ -208,44 +219,83 @@ take_changes(struct resource_table *table, struct buf *row)
 }
 
 static void
-merge_journal(struct store *store, uint64_t index)
+write_resource_row(void *store, const struct cached_resource *resource)
 {
-    struct resource_journal *journal = &store->journal;
-    for (const struct cached_resource *resource = journal->table.dirty; resource != NULL;
-         resource = resource->next_dirty) {
-        struct key key = key_copy(cached_key(resource));
-        if (resource->record_size == 0) {
-            row_delete(store, &key);
-        } else {
-            row_put_value(store, FAMILY_INDEX, &key, cached_record(resource));
-        }
-    }
-    resource_table_merged(&journal->table, index);
-    if (journal->bytes == 0) {
-        return;
-    }
-    for (; journal->oldest < journal->next; journal->oldest++) {
-        struct key key = key_journal(journal->oldest);
+    struct key key = key_copy(cached_key(resource));
+    if (resource->record_size == 0) {
         row_delete(store, &key);
+    } else {
+        row_put_value(store, FAMILY_INDEX, &key, cached_record(resource));
     }
-    struct key key = key_journal(journal->next++);
-    row_put_value(store, FAMILY_INDEX, &key, BYTES_NONE);
-    journal->bytes = 0;
 }
 
-/* Reports whether the commit must merge, instead of adding a row with `bytes` of items. */
-static bool
-is_merge_due(const struct store *store, const struct applied_point *applied, size_t bytes)
+/* Merges the rows below the number `end`. The last of them stays, without items. */
+static void
+merge_rows(struct store *store, uint64_t end, uint64_t index)
 {
-    const struct resource_journal *journal = &store->journal;
+    struct resource_journal *journal = &store->journal;
+    resource_table_merge(&journal->table, end, index, write_resource_row, store);
+    for (uint64_t number = journal->oldest; number < end; number++) {
+        struct key key = key_journal(number);
+        journal->bytes -= *bytes_of_row(journal, number);
+        *bytes_of_row(journal, number) = 0;
+        if (number < end - 1) {
+            row_delete(store, &key);
+        } else {
+            row_put_value(store, FAMILY_INDEX, &key, BYTES_NONE);
+        }
+    }
+    journal->oldest = end - 1;
+}
+
+/* Merges the journal and the changes of the open batch. */
+static void
+merge_all(struct store *store, uint64_t index)
+{
+    struct resource_journal *journal = &store->journal;
+    if (journal->bytes == 0) {
+        resource_table_merge(&journal->table, UINT64_MAX, index, write_resource_row, store);
+    } else {
+        merge_rows(store, ++journal->next, index);
+    }
+}
+
+static bool
+is_journal_full(const struct resource_journal *journal)
+{
+    return journal->bytes > JOURNAL_BYTES_MAX ||
+           journal->next - journal->oldest > JOURNAL_ROWS_MAX ||
+           journal->table.dirty_count > JOURNAL_RESOURCES_MAX;
+}
+
+static void
+append_row(struct store *store, struct bytes row, uint64_t index)
+{
+    struct resource_journal *journal = &store->journal;
+    struct key key = key_journal(journal->next);
+    row_put(store, FAMILY_INDEX, &key, row);
+    *bytes_of_row(journal, journal->next++) = (uint32_t)row.size - 1;
+    journal->bytes += row.size - 1;
+    while (is_journal_full(journal)) {
+        /* The oldest row is usually the one without items. */
+        uint64_t end =
+            journal->oldest + 2 + (journal->next - journal->oldest) / JOURNAL_MERGE_PARTS;
+        merge_rows(store, end < journal->next ? end : journal->next, index);
+    }
+}
+
+/* Reports whether the commit must merge everything, instead of adding a row of this size. */
+static bool
+must_merge_all(const struct store *store, const struct applied_point *applied, size_t size)
+{
 #if !defined(QO_MUTANT_JOURNAL_OUTLIVES_ERASURE)
     if (store->erases || store->removes_more) {
         return true;
     }
+#else
+    (void)store;
 #endif
-    return applied->level < LEVEL_6 || journal->bytes + bytes > JOURNAL_BYTES_MAX ||
-           journal->table.dirty_count > JOURNAL_RESOURCES_MAX ||
-           (bytes > 0 && journal->next - journal->oldest >= JOURNAL_ROWS_MAX);
+    return applied->level < LEVEL_6 || size > JOURNAL_BYTES_MAX;
 }
 
 void
@@ -253,14 +303,12 @@ resource_journal_commit(struct store *store, const struct applied_point *applied
 {
     struct resource_journal *journal = &store->journal;
     if (journal->table.dirty != NULL) {
+        bool has_changes = journal->table.changed != NULL;
         take_changes(&journal->table, &store->scratch);
-        size_t bytes = store->scratch.size - 1;
-        if (is_merge_due(store, applied, bytes)) {
-            merge_journal(store, applied->index);
-        } else if (bytes > 0) {
-            struct key key = key_journal(journal->next++);
-            row_put(store, FAMILY_INDEX, &key, buf_bytes(&store->scratch));
-            journal->bytes += bytes;
+        if (must_merge_all(store, applied, store->scratch.size)) {
+            merge_all(store, applied->index);
+        } else if (has_changes) {
+            append_row(store, buf_bytes(&store->scratch), applied->index);
         }
     }
     resource_table_trim(&journal->table);

@@ -3,9 +3,11 @@
  *
  * Each row costs microseconds, and an order may change several resources with each event. So from
  * LEVEL_6 on, a commit writes all its changes of resources into one row of the journal. When the
- * journal is full, a commit *merges* it instead: it writes the row of each changed resource, and
- * deletes the journal. Every commit that erases or removes data merges too, because the names and
- * holders of resources must leave the files with their orders. Below LEVEL_6, every commit merges.
+ * journal is full, a commit also *merges* its oldest rows: it deletes them, and writes the rows of
+ * those resources that have not changed since. So no commit pauses for long, and the row of a busy
+ * resource is rarely written. Every commit that erases or removes data merges the whole journal,
+ * because the names and holders of resources must leave the files with their orders. So does every
+ * commit below LEVEL_6.
  *
  * The newest record of a resource is in the journal, or else in the resource's row. Both are
  * written atomically with the other rows of the log entry, so snapshots, checkpoints and the state
@@ -13,7 +15,7 @@
  *
  *   index 'J' ~number:be64    (key:bytes8 record:bytes16)*
  *
- * The newest row sorts first. An empty record deletes the resource's row. A merge writes a row
+ * The newest row sorts first. An empty record deletes the resource's row. A merge leaves a row
  * without items, at which readers stop, so that they never step over the deleted rows.
  *
  * Thread: state, except the functions for views, which belong to the thread that began the view.
@@ -24,6 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "bounds.h"
 #include "table.h"
 
 struct store;
@@ -34,6 +37,7 @@ struct resource_journal {
     struct resource_table table;
     uint64_t oldest, next; /* The journal has the rows from number `oldest` up to `next` - 1. */
     uint64_t bytes;        /* The size of their items. */
+    uint32_t row_bytes[JOURNAL_ROWS_MAX + 1]; /* The same for each row, as a ring. */
 };
 
 void resource_journal_open(struct store *store);

@@ -44,7 +44,7 @@ resize_buckets(struct resource_table *table, uint32_t count)
 void
 resource_table_open(struct resource_table *table, uint64_t index)
 {
-    *table = (struct resource_table){.merged_index = index};
+    *table = (struct resource_table){.merged_index = index, .evicted_index = index};
     resize_buckets(table, BUCKETS_MIN);
     int failed = pthread_mutex_init(&table->lock, NULL);
     QO_ASSERT(failed == 0);
@@ -146,15 +146,22 @@ resource_table_mark_dirty(struct resource_table *table, struct cached_resource *
 }
 
 void
-resource_table_merged(struct resource_table *table, uint64_t index)
+resource_table_merge(struct resource_table *table, uint64_t end, uint64_t index,
+                     void (*write)(void *context, const struct cached_resource *resource),
+                     void *context)
 {
-    for (; table->dirty != NULL; table->dirty = table->dirty->next_dirty) {
-        table->dirty->is_dirty = false;
+    for (struct cached_resource **at = &table->dirty; *at != NULL;) {
+        struct cached_resource *resource = *at;
+        if (resource->journal_row >= end) {
+            at = &resource->next_dirty;
+            continue;
+        }
+        write(context, resource);
+        resource->is_dirty = false;
+        *at = resource->next_dirty;
+        table->dirty_count--;
     }
-    table->dirty_count = 0;
-    pthread_mutex_lock(&table->lock);
     table->merged_index = index;
-    pthread_mutex_unlock(&table->lock);
 }
 
 /* A frequently used resource is usually dirty, and otherwise costs one read to load again. */
@@ -169,6 +176,7 @@ resource_table_trim(struct resource_table *table)
     const struct cached_resource *dirty = table->dirty;
     pthread_mutex_lock(&table->lock);
     table->arena = (struct arena){0};
+    table->evicted_index = table->merged_index;
     table->dirty = NULL;
     table->count = table->dirty_count = 0;
     table->bytes = table->buckets_count * sizeof(struct cached_resource *);
@@ -176,6 +184,7 @@ resource_table_trim(struct resource_table *table)
     for (; dirty != NULL; dirty = dirty->next_dirty) {
         struct cached_resource *copy = add_cached(table, cached_key(dirty), dirty->hash);
         set_cached_record(table, copy, cached_record(dirty), dirty->since);
+        copy->journal_row = dirty->journal_row;
         resource_table_mark_dirty(table, copy);
     }
     pthread_mutex_unlock(&table->lock);
@@ -191,8 +200,8 @@ resource_table_read(struct resource_table *table, struct bytes key, uint64_t ind
     if (resource != NULL && resource->since <= index) {
         buf_append(out, resource->record, resource->record_size);
         place = RESOURCE_IN_TABLE;
-    } else if (resource == NULL && table->merged_index <= index) {
-        /* The table has every resource of the present journal, which includes that of the view. */
+    } else if (resource == NULL && table->evicted_index <= index) {
+        /* No resource of the view's journal has been evicted. */
         place = RESOURCE_IN_ROW;
     }
     pthread_mutex_unlock(&table->lock);

@@ -20,6 +20,7 @@
 struct cached_resource {
     struct cached_resource *next_dirty, *next_changed;
     uint64_t since;               /* The record is valid from this log index on. */
+    uint64_t journal_row;         /* If it is dirty: the number of its newest row in the journal. */
     uint8_t *record;              /* Follows the key, unless it has outgrown that place. */
     struct cached_resource *next; /* In its bucket. */
     uint32_t hash;
@@ -31,15 +32,16 @@ struct cached_resource {
 };
 
 struct resource_table {
-    /* Held for each change of `buckets`, `merged_index` and the records, and by other threads. */
+    /* Held for each change of `buckets`, `evicted_index` and the records, and by other threads. */
     pthread_mutex_t lock;
     struct arena arena;
     struct cached_resource **buckets;
     uint32_t buckets_count, count;           /* A power of two, and the number of records. */
     struct cached_resource *dirty, *changed; /* Lists. */
     uint32_t dirty_count;
-    uint64_t bytes;        /* The memory of all records and buckets. */
-    uint64_t merged_index; /* The log index of the last merge. */
+    uint64_t bytes;         /* The memory of all records and buckets. */
+    uint64_t merged_index;  /* The log index of the last merge. */
+    uint64_t evicted_index; /* The same at the time of the last eviction. */
 };
 
 static inline struct bytes
@@ -64,9 +66,11 @@ struct cached_resource *resource_table_find(const struct resource_table *table, 
 struct cached_resource *resource_table_put(struct resource_table *table, struct bytes key,
                                            struct bytes record, uint64_t since);
 void resource_table_mark_dirty(struct resource_table *table, struct cached_resource *resource);
-/* Records that the write with this log index contains all dirty records. Call it before the write.
- */
-void resource_table_merged(struct resource_table *table, uint64_t index);
+/* Calls `write` for each dirty record whose `journal_row` is below `end`, and makes it clean.
+ * `index` is the log index of the commit that will write them. */
+void resource_table_merge(struct resource_table *table, uint64_t end, uint64_t index,
+                          void (*write)(void *context, const struct cached_resource *resource),
+                          void *context);
 /* If the table exceeds RESOURCE_CACHE_BYTES, evicts all records that are not dirty. */
 void resource_table_trim(struct resource_table *table);
 

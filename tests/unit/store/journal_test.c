@@ -235,10 +235,31 @@ a_commit_writes_one_row_for_all_resources(void **state)
     assert_int_equal(count_journal_rows(), JOURNAL_ROWS_MAX);
     put_number(0, 3, 7);
     commit();
-    assert_int_equal(count_journal_rows(), 1);
+    assert_in_range(count_journal_rows(), JOURNAL_ROWS_MAX * 7 / 8, JOURNAL_ROWS_MAX - 1);
     restart();
     assert_newest(0, 1, JOURNAL_ROWS_MAX + 1);
     assert_newest(0, 3, 7);
+}
+
+static void
+no_commit_merges_much_of_the_journal(void **state)
+{
+    (void)state;
+    enum { COMMITS_OF_TEST = 3 * JOURNAL_ROWS_MAX, PART = JOURNAL_ROWS_MAX / JOURNAL_MERGE_PARTS };
+    for (uint32_t round = 1; round <= COMMITS_OF_TEST; round++) {
+        uint64_t puts = store_counters(test.store).puts;
+        put_number(0, round, round);
+        put_number(1, 1, round);
+        commit();
+        assert_in_range(store_counters(test.store).puts - puts, 2, PART + 5);
+    }
+    const struct key busy = key_resource(1, bytes_text("r0000001"));
+    assert_false(row_get(test.store->rocks, NULL, FAMILY_INDEX, &busy, &test.record));
+    restart();
+    for (uint32_t round = 1; round <= COMMITS_OF_TEST; round++) {
+        assert_newest(0, round, round);
+    }
+    assert_newest(1, 1, COMMITS_OF_TEST);
 }
 
 static void
@@ -346,6 +367,7 @@ main(void)
         WITH_STORE(views_show_their_own_state),
         WITH_STORE(journal_begins_at_level_6),
         WITH_STORE(a_commit_writes_one_row_for_all_resources),
+        WITH_STORE(no_commit_merges_much_of_the_journal),
         WITH_STORE(memory_and_journal_are_bounded),
         WITH_STORE(another_thread_reads_during_commits),
     };

@@ -7,6 +7,7 @@ qo_unit_test(store/deadlines LINKS qo_machine PkgConfig::ROCKSDB Threads::Thread
 qo_unit_test(store/sweep LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/left LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/journal LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
+qo_unit_test(store/late LINKS qo_machine PkgConfig::ROCKSDB)
 qo_unit_test(store/buckets LINKS PkgConfig::ROCKSDB)
 qo_unit_test(store/stalls LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/rocks LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)

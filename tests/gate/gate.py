@@ -98,6 +98,21 @@ class Gate:
             answer = self.ask("PUT", "/machines", (MACHINES / f"{name}.yaml").read_text())
             assert answer.status == 200, answer
 
+    def ask_monitor(self, path):
+        """Sends a request to the address of --metrics-listen."""
+        address = self.options[self.options.index("--metrics-listen") + 1]
+        connection = http.client.HTTPConnection(address, timeout=60)
+        try:
+            connection.request("GET", path)
+            return Answer(connection.getresponse())
+        finally:
+            connection.close()
+
+    def metrics(self):
+        """Returns the values of --metrics-listen, by their names with labels."""
+        lines = self.ask_monitor("/metrics").text.splitlines()
+        return {name: float(value) for name, value in (line.split() for line in lines if line[0] != "#")}
+
     def resident_bytes(self):
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
         return int(status.split("VmRSS:")[1].split()[0]) * 1024
@@ -159,18 +174,23 @@ class Stream:
         self.ending.set()
 
 
+def metrics_options(cluster):
+    return "--metrics-listen", f"127.0.0.1:{cluster.base + 19}"
+
+
 class GateTest(quorder.unittest.TestCase):
     """A cluster and a gateway for all tests of a class."""
 
     make_cluster = quorder.Cluster
     nodes = 3
     options = ()
+    has_metrics = False
     machines = ("order", "bench")
 
     @classmethod
     def setUpClass(cls):
         cls.cluster = cls.make_cluster(cls.__name__.lower(), nodes=cls.nodes, flags=quorder.CALM)
-        cls.gate = Gate(cls.cluster, *cls.options)
+        cls.gate = Gate(cls.cluster, *cls.options, *(metrics_options(cls.cluster) if cls.has_metrics else ()))
         cls.gate.put_machines(*cls.machines)
 
     @classmethod

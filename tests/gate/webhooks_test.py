@@ -115,7 +115,8 @@ class Webhooks(gate.GateTest):
         cls.hooks = gate.Gate(cls.cluster, "--webhook-key", cls.key,
                               "--webhook-allow", cls.receiver.origin,
                               "--webhook-allow", cls.secure.origin,
-                              "--webhook-allow", cls.silent.origin, port=11)
+                              "--webhook-allow", cls.silent.origin,
+                              *gate.metrics_options(cls.cluster), port=11)
         # Prepares test_no_response(). The gateway waits 15 s for a response, and renews its lease on the
         # event meanwhile. To save time, that wait starts now and runs during the other tests.
         cls.silent.answers.put((None, {}))
@@ -169,6 +170,27 @@ class Webhooks(gate.GateTest):
         expected = hmac.new(KEY, f"{self.name}.1".encode(), hashlib.sha256).digest()
         self.assertEqual(secret, "whsec_" + base64.b64encode(expected).decode())
         self.assertNotIn("secret", self.put(200))
+
+    def test_metrics(self):
+        def counted():
+            return {name.removeprefix("quorder_gate_").replace('consumer="metrics"', ""): value
+                    for name, value in self.hooks.metrics().items()
+                    if 'consumer="metrics"' in name and "_bucket" not in name and "_sum" not in name}
+
+        self.put(retry_ms=[1])
+        self.receiver.answers.put((500, {}))
+        self.receiver.may_answer.clear()
+        self.addCleanup(self.receiver.may_answer.set)
+        self.create()
+        self.receiver.next()
+        self.assertEqual(counted()["webhooks_in_progress{}"], 1)
+        self.receiver.may_answer.set()
+        self.receiver.next()
+        wanted = {'webhooks_total{,result="delivered"}': 1, 'webhooks_total{,result="failed"}': 1,
+                  "webhook_duration_seconds_count{}": 2, "webhooks_in_progress{}": 0}
+        quorder.eventually(lambda: counted() == wanted, what=str(wanted))
+        self.hooks.ask("DELETE", "/consumers/metrics")
+        quorder.eventually(lambda: not counted(), what="no metrics of the removed consumer")
 
     def test_examples_for_receivers(self):
         secret = self.put()["secret"]

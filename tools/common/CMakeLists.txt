@@ -1,6 +1,6 @@
 # Code that the tools share. `tools` does not use libquorder; `tools_results` prints its results and
 # finds the cluster that a tool works on; `tools_pictures` draws machines; `tools_records` reads
-# orders from users' files.
+# orders from users' files; `tools_monitor` serves --metrics-listen.
 qo_module(tools
     SOURCES
         base64.c endpoints.c files/csv.c files/input.c files/items.c files/values.c
@@ -28,6 +28,11 @@ add_library(qo_tools_pictures STATIC
 target_sources(qo_tools_pictures PUBLIC
     FILE_SET HEADERS BASE_DIRS include FILES include/tools/picture.h)
 target_link_libraries(qo_tools_pictures PUBLIC qo_machine qo_common PRIVATE qo_flags)
+
+add_library(qo_tools_monitor STATIC monitor.c)
+target_sources(qo_tools_monitor PUBLIC
+    FILE_SET HEADERS BASE_DIRS include FILES include/tools/monitor.h)
+target_link_libraries(qo_tools_monitor PUBLIC qo_tools PRIVATE PkgConfig::MICROHTTPD qo_flags)
 
 qo_module(tools_records
     SOURCES

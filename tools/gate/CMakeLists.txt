@@ -25,8 +25,8 @@ file(CONFIGURE OUTPUT builtin.h CONTENT "@builtin@" @ONLY)
 
 # All sources except main.c form a library, so that unit tests can link them.
 add_library(qo_gate STATIC
-    batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c orders.c resources.c routes.c
-    session.c waiting.c
+    batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c metrics.c orders.c
+    resources.c routes.c session.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
     feed/source.c feed/stream.c feed/streams.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
@@ -40,7 +40,7 @@ target_include_directories(qo_gate
     PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(qo_gate
-    PUBLIC qo_tools_results qo_tools qo_machine qo_wire qo_common
+    PUBLIC qo_tools_monitor qo_tools_results qo_tools qo_machine qo_wire qo_common
            PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL
     PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE Threads::Threads qo_flags)
 

@@ -18,6 +18,7 @@
 #include "common/bytes.h"
 #include "limits.h"
 #include "quorder.h"
+#include "tools/monitor.h"
 
 struct callers;
 struct cluster;
@@ -58,6 +59,7 @@ struct gate {
     _Atomic uint64_t seen_epoch;   /* The epoch to which `seen_seq` belongs. */
 
     const struct route *routes;
+    struct monitor monitor; /* Serves --metrics-listen. */
 
     struct webhooks *webhooks; /* NULL if this gateway delivers no webhooks. */
     struct streams *streams;

@@ -5,7 +5,8 @@
 
 #include "common/bytes.h"
 #include "gate.h"
-#include "http/https.h"
+#include "metrics.h"
+#include "tools/pending.h"
 
 static enum MHD_Result
 answer_line(struct exchange *exchange, unsigned status, const char *line)
@@ -25,52 +26,65 @@ health_answer_live(struct exchange *exchange)
     return answer_line(exchange, MHD_HTTP_OK, "ok");
 }
 
-/* Returns whether this error still shows that the cluster is ready. The readiness check reads an
- * order with a made-up id and without a token, so `not_found` and `unauthorized` are the expected
- * answers. */
-static bool
-is_expected_failure(const struct qo_failure *failure)
+/* The readiness check reads an order with a made-up id and without a token. */
+static const struct qo_request ready_read = {.method = QO_METHOD_GET,
+                                             .id = "readyz",
+                                             .timeout_ms = GATE_READY_MS,
+                                             .deadline_ms = GATE_READY_MS};
+
+/* Returns NULL if the result of `ready_read` shows that the cluster is ready, or else the reason.
+ * `result` is NULL if the call could not start. */
+static const char *
+find_obstacle(const struct qo_result *result)
 {
-    return failure != NULL &&
-           (failure->code == QO_CODE_NOT_FOUND || failure->code == QO_CODE_UNAUTHORIZED);
+    if (result == NULL) {
+        return "this gateway accepts no more requests";
+    }
+    const struct qo_failure *failure = qo_result_failure(result);
+    bool is_expected = failure == NULL || failure->code == QO_CODE_NOT_FOUND ||
+                       failure->code == QO_CODE_UNAUTHORIZED;
+    return is_expected ? NULL : failure->message;
 }
 
 static enum MHD_Result
 answer_ready_read(struct exchange *exchange)
 {
-    const struct qo_failure *failure =
-        exchange->result != NULL ? qo_result_failure(exchange->result) : NULL;
-    if (exchange_succeeded(exchange) || is_expected_failure(failure)) {
-        return answer_line(exchange, MHD_HTTP_OK, "ok");
-    }
-    return answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE,
-                       failure != NULL ? failure->message
-                                       : "this gateway accepts no more requests");
+    const char *obstacle = find_obstacle(exchange->result);
+    return obstacle == NULL ? answer_line(exchange, MHD_HTTP_OK, "ok")
+                            : answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, obstacle);
 }
 
 enum MHD_Result
 health_answer_ready(struct exchange *exchange)
 {
-    struct qo_request request = {
-        .method = QO_METHOD_GET, .id = "readyz", .timeout_ms = GATE_READY_MS};
+    struct qo_request request = ready_read;
     return exchange_try(exchange, &request, answer_ready_read);
 }
 
-#define EXPIRY "quorder_tls_certificate_expiry_seconds"
+bool
+health_is_ready(void *context, char reason[MONITOR_REASON_SIZE])
+{
+    struct gate *gate = context;
+    struct pending pending = {.result = NULL};
+    bool is_sent =
+        !atomic_load(&gate->stopping) &&
+        gate_call(gate, gate->client, &ready_read, pending_complete, &pending) == QO_CODE_OK;
+    struct qo_result *result = is_sent ? pending_wait(&pending) : NULL;
+    const char *obstacle = find_obstacle(result);
+    bool is_ready = obstacle == NULL;
+    (void)snprintf(reason, MONITOR_REASON_SIZE, "%s", is_ready ? "" : obstacle);
+    qo_result_free(result);
+    return is_ready;
+}
 
 enum MHD_Result
 health_answer_metrics(struct exchange *exchange)
 {
-    char text[512] = "";
-    if (exchange->gate->cert_file != NULL) {
-        (void)snprintf(text, sizeof text,
-                       "# HELP " EXPIRY
-                       " Earliest expiry in the gateway's certificate chain, in Unix time.\n"
-                       "# TYPE " EXPIRY " gauge\n" EXPIRY " %lld\n",
-                       (long long)https_expiry_s());
-    }
+    struct buf text = {0};
+    metrics_write_expiry(exchange->gate, &text);
     struct MHD_Response *response =
-        MHD_create_response_from_buffer(strlen(text), text, MHD_RESPMEM_MUST_COPY);
+        MHD_create_response_from_buffer(text.size, text.data, MHD_RESPMEM_MUST_COPY);
+    buf_free(&text);
     (void)MHD_add_response_header(response, "Content-Type", "text/plain; version=0.0.4");
     (void)MHD_add_response_header(response, "Cache-Control", "no-store");
     return exchange_respond(exchange, MHD_HTTP_OK, response);

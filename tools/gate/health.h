@@ -4,6 +4,7 @@
 #define GATE_HEALTH_H
 
 #include "http/exchange.h"
+#include "tools/monitor.h"
 
 /* Always answers 200, which shows that the process is alive. */
 enum MHD_Result health_answer_live(struct exchange *exchange);
@@ -12,8 +13,11 @@ enum MHD_Result health_answer_live(struct exchange *exchange);
  * 503 with the reason. */
 enum MHD_Result health_answer_ready(struct exchange *exchange);
 
-/* Answers with the gateway's metrics, in the text format of Prometheus. It needs no token, because
- * every client sees the certificate anyway. */
+/* Makes the same check for --metrics-listen, and blocks until it ends. `context` is the gate. */
+bool health_is_ready(void *context, char reason_out[MONITOR_REASON_SIZE]);
+
+/* Answers with the certificate's expiry, in the text format of Prometheus. It needs no token,
+ * because every client sees the certificate anyway. */
 enum MHD_Result health_answer_metrics(struct exchange *exchange);
 
 #endif

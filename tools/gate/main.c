@@ -15,12 +15,14 @@
 #include "common/clock.h"
 #include "feed/streams.h"
 #include "gate.h"
+#include "health.h"
 #include "http/https.h"
 #include "http/openapi.h"
 #include "http/origins.h"
 #include "http/rates.h"
 #include "http/server.h"
 #include "machines.h"
+#include "metrics.h"
 #include "oidc/oidc.h"
 #include "page/page.h"
 #include "routes.h"
@@ -35,6 +37,7 @@
 
 enum {
     KEY_LISTEN = 1,
+    KEY_METRICS_LISTEN,
     KEY_ENDPOINTS,
     KEY_CLUSTER,
     KEY_ALLOW_ORIGIN,
@@ -71,6 +74,9 @@ static const char abbreviations[] =
 static const struct option_spec specs[] = {
     {KEY_LISTEN, 'l', "listen", "HOST:PORT",
      "address to serve HTTP on (default " LISTEN_DEFAULT ")"},
+    {KEY_METRICS_LISTEN, 0, "metrics-listen", "HOST:PORT",
+     "serve /metrics, /livez and /readyz there, with the metrics\nof requests, streams and "
+     "webhooks"},
     {KEY_ENDPOINTS, 'e', "endpoints", "HOST:PORT,...",
      "some or all nodes (default: QUORDER_ENDPOINTS,\nelse " ENDPOINTS_DEFAULT ")"},
     OPTION_CLUSTER(KEY_CLUSTER),
@@ -124,6 +130,7 @@ enum { SPECS_COUNT = sizeof specs / sizeof specs[0] };
 /* Command-line options that are not stored in `struct gate`. */
 struct line {
     struct endpoints endpoints;
+    const char *metrics_listen; /* host:port, or NULL. */
     uint32_t threads;
     uint32_t requests_per_s; /* 0: no limit. */
     const char *webhook_key; /* A file, or NULL. */
@@ -146,15 +153,15 @@ print_gate_help(void)
 }
 
 static bool
-set_listen(struct gate *gate, const char *value)
+read_address(const char *option, const char *value, const char **address_out)
 {
     struct endpoints one = {.count = 0};
     endpoints_add(&one, bytes_text(value));
     if (one.count == 0) {
-        fprintf(stderr, "quorder-gate: --listen needs one host:port, not '%s'\n", value);
+        fprintf(stderr, "quorder-gate: %s needs one host:port, not '%s'\n", option, value);
         return false;
     }
-    gate->listen = value;
+    *address_out = value;
     return true;
 }
 
@@ -237,7 +244,10 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
         routes_print(routes);
         return -1;
     case KEY_LISTEN:
-        valid = set_listen(gate, value);
+        valid = read_address("--listen", value, &gate->listen);
+        break;
+    case KEY_METRICS_LISTEN:
+        valid = read_address("--metrics-listen", value, &line->metrics_listen);
         break;
     case KEY_ENDPOINTS:
         valid = endpoints_parse(value, &line->endpoints);
@@ -390,7 +400,9 @@ stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
     waiting_end(gate->waiting);
     callers_end(gate->callers);
     finish_requests(gate, signals, GATE_DRAIN_LAST_MS);
+    monitor_stop(&gate->monitor);
     server_stop(daemon);
+    metrics_stop();
 }
 
 static bool
@@ -451,6 +463,41 @@ open_oidc(struct gate *gate, const struct oidc_settings *settings)
     return true;
 }
 
+/* `address` is NULL without --metrics-listen. */
+static bool
+open_monitor(struct gate *gate, const char *address)
+{
+    char reason[MONITOR_REASON_SIZE];
+    if (address == NULL) {
+        return true;
+    }
+    metrics_start(gate->routes);
+    gate->monitor = (struct monitor){.write_metrics = metrics_write,
+                                     .is_ready = health_is_ready,
+                                     .context = gate,
+                                     .blocks = true};
+    if (!monitor_start(&gate->monitor, address, reason)) {
+        fprintf(stderr, "quorder-gate: %s\n", reason);
+        return false;
+    }
+    return true;
+}
+
+static void
+free_gate(struct gate *gate)
+{
+    webhooks_free(gate->webhooks);
+    cluster_free(gate->cluster);
+    waiting_free(gate->waiting);
+    oidc_free(gate->oidc);
+    streams_free(gate->streams);
+    callers_free(gate->callers);
+    machines_free(gate->machines);
+    rates_free(gate->rates);
+    free(gate->openapi);
+    mem_free(gate->page_policy);
+}
+
 static int
 serve_until_signal(struct gate *gate, const struct line *line)
 {
@@ -474,7 +521,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->page_policy = page_make_policy();
     if (!target_identify("quorder-gate", &line->endpoints) ||
         !open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
-        !open_oidc(gate, &line->oidc)) {
+        !open_oidc(gate, &line->oidc) || !open_monitor(gate, line->metrics_listen)) {
         return EXIT_ERROR;
     }
     struct MHD_Daemon *daemon = server_start(gate, line->threads);
@@ -485,16 +532,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
     (void)fflush(stdout);
     wait_for_signal(gate, &signals);
     stop_gate(gate, daemon, &signals);
-    webhooks_free(gate->webhooks);
-    cluster_free(gate->cluster);
-    waiting_free(gate->waiting);
-    oidc_free(gate->oidc);
-    streams_free(gate->streams);
-    callers_free(gate->callers);
-    machines_free(gate->machines);
-    rates_free(gate->rates);
-    free(gate->openapi);
-    mem_free(gate->page_policy);
+    free_gate(gate);
     return EXIT_OK;
 }
 

@@ -9,7 +9,7 @@ if(NOT RELAY_LIBRARIES_FOUND)
     return()
 endif()
 
-add_executable(quorder-relay address.c health.c machines.c main.c metrics.c relay.c
+add_executable(quorder-relay address.c machines.c main.c metrics.c relay.c
     amqp/connection.c kafka/client.c kafka/settings.c)
 add_subdirectory(archive)
 add_subdirectory(in)
@@ -18,6 +18,6 @@ add_subdirectory(postgres)
 target_include_directories(quorder-relay PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
 target_compile_definitions(quorder-relay PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorder-relay
-    PRIVATE qo_tools_records qo_tls PkgConfig::RELAY_LIBRARIES PkgConfig::MICROHTTPD
+    PRIVATE qo_tools_monitor qo_tools_records qo_tls PkgConfig::RELAY_LIBRARIES
             Threads::Threads qo_flags)
 install(TARGETS quorder-relay COMPONENT relay)

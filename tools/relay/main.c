@@ -10,7 +10,6 @@
 
 #include "archive/archive.h"
 #include "common/clock.h"
-#include "health.h"
 #include "in/source.h"
 #include "metrics.h"
 #include "out/announce.h"
@@ -362,8 +361,11 @@ run_until_signal(struct program *program)
     }
     metrics_start();
     const char *listen = program->metrics_listen;
-    struct MHD_Daemon *health = listen != NULL ? health_start(relay, listen) : NULL;
-    if (listen != NULL && health == NULL) {
+    char reason[MONITOR_REASON_SIZE];
+    struct monitor monitor = {
+        .write_metrics = metrics_write, .is_ready = metrics_is_ready, .context = relay};
+    if (listen != NULL && !monitor_start(&monitor, listen, reason)) {
+        relay_log("%s", reason);
         qo_client_close(relay->client);
         return EXIT_ERROR;
     }
@@ -376,7 +378,7 @@ run_until_signal(struct program *program)
     } else {
         relay_log("cannot start a thread: %s", strerror(error));
     }
-    health_stop(health);
+    monitor_stop(&monitor);
     qo_client_close(relay->client);
     leases_free(relay->leases);
     return error == 0 ? program->status : EXIT_ERROR;

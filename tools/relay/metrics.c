@@ -75,28 +75,24 @@ stalled_us(void)
     return clock_monotonic_us() - (last_us != 0 ? last_us : started_us);
 }
 
-static void
-describe_metric(struct buf *out, const char *name, const char *type, const char *help)
-{
-    text_format(out, "# HELP " PREFIX "%s %s\n# TYPE " PREFIX "%s %s\n", name, help, name, type);
-}
-
 /* The relay's name needs no escapes in a label, because it has only letters, digits and "_.:-". */
 void
-metrics_write(const struct relay *relay, struct buf *out)
+metrics_write(void *context, struct buf *out)
 {
+    const struct relay *relay = context;
     for (size_t i = 0; i < COUNTER_COUNT; i++) {
-        describe_metric(out, counter_texts[i].name, "counter", counter_texts[i].help);
+        monitor_describe(out, PREFIX, counter_texts[i].name, "counter", counter_texts[i].help);
         text_format(out, PREFIX "%s{name=\"%s\"} %" PRIu64 "\n", counter_texts[i].name, relay->name,
                     atomic_load(&counters[i]));
     }
-    describe_metric(out, "stalled_seconds", "gauge",
-                    "Time since the relay last finished work, or found that it has none.");
+    monitor_describe(out, PREFIX, "stalled_seconds", "gauge",
+                     "Time since the relay last finished work, or found that it has none.");
     text_format(out, PREFIX "stalled_seconds{name=\"%s\"} %.3f\n", relay->name,
                 (double)stalled_us() / 1e6);
-    describe_metric(out, "waiting", "gauge",
-                    "1 while the relay waits for the cluster, a stopped consumer, or its broker or "
-                    "database.");
+    monitor_describe(
+        out, PREFIX, "waiting", "gauge",
+        "1 while the relay waits for the cluster, a stopped consumer, or its broker or "
+        "database.");
     for (unsigned i = 0; i < WAITS_COUNT; i++) {
         text_format(out, PREFIX "waiting{name=\"%s\",reason=\"%s\"} %d\n", relay->name,
                     wait_labels[i], is_waiting_for(i));
@@ -104,8 +100,10 @@ metrics_write(const struct relay *relay, struct buf *out)
 }
 
 bool
-metrics_is_ready(char reason[RELAY_LOG_SIZE])
+metrics_is_ready(void *context, char reason[MONITOR_REASON_SIZE])
 {
+    static_assert(RELAY_LOG_SIZE <= MONITOR_REASON_SIZE, "a problem must fit into the reason");
+    (void)context;
     for (unsigned i = 0; i < WAITS_COUNT; i++) {
         if (is_waiting_for(i) && relay_get_problem((enum subject)i, reason) != 0) {
             return false;
@@ -113,7 +111,7 @@ metrics_is_ready(char reason[RELAY_LOG_SIZE])
     }
     bool has_started = atomic_load(&progress_us) != 0;
     int64_t stalled_ms = stalled_us() / 1000;
-    (void)snprintf(reason, RELAY_LOG_SIZE, "%s for %" PRId64 " s",
+    (void)snprintf(reason, MONITOR_REASON_SIZE, "%s for %" PRId64 " s",
                    has_started ? "no progress" : "starting", stalled_ms / 1000);
     return has_started && stalled_ms < RELAY_STALLED_MS;
 }

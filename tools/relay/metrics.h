@@ -11,6 +11,7 @@
 
 #include "common/bytes.h"
 #include "relay.h"
+#include "tools/monitor.h"
 
 enum counter {
     COUNTER_EVENTS,           /* Confirmed by a broker, written to a file, or committed to SQL. */
@@ -34,9 +35,9 @@ void metrics_wait(enum subject subject);
 
 /* Starts the time without progress. Call it before the worker starts. */
 void metrics_start(void);
-/* Appends all metrics in the text format of Prometheus. */
-void metrics_write(const struct relay *relay, struct buf *out);
+/* Appends all metrics in the text format of Prometheus. `context` is the relay. */
+void metrics_write(void *context, struct buf *out);
 /* Returns false, and fills `reason_out`, if the job waits or has made no progress recently. */
-bool metrics_is_ready(char reason_out[RELAY_LOG_SIZE]);
+bool metrics_is_ready(void *context, char reason_out[MONITOR_REASON_SIZE]);
 
 #endif

@@ -40,8 +40,6 @@
 
 /* --metrics-listen. A relay without progress for RELAY_STALLED_MS is not ready. */
 #define RELAY_STALLED_MS 30000
-#define RELAY_HTTP_CONNECTIONS_MAX 64U
-#define RELAY_HTTP_SILENCE_S 10U
 
 #define RELAY_HEARTBEAT_S 15 /* AMQP. A connection is dead after two periods without data. */
 #define RELAY_SETTINGS_BYTES_MAX 1048576 /* --kafka-config and --password-file. */

@@ -55,6 +55,18 @@ streams_tick(struct streams *streams)
     }
 }
 
+uint32_t
+streams_count(struct streams *streams)
+{
+    uint32_t count = 0;
+    pthread_mutex_lock(&streams->mutex);
+    LIST_EACH (struct source, source, &streams->sources, link) {
+        count += source->streams_count;
+    }
+    pthread_mutex_unlock(&streams->mutex);
+    return count;
+}
+
 void
 streams_end(struct streams *streams)
 {

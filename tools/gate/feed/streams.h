@@ -31,6 +31,9 @@ struct streams *streams_new(struct gate *gate, const char *endpoints);
 /* Sends keep-alive messages and retries postponed reads. Called once a second. */
 void streams_tick(struct streams *streams);
 
+/* Returns the number of open streams. Thread: any. */
+uint32_t streams_count(struct streams *streams);
+
 /* Ends all streams. Resumes their suspended libmicrohttpd connections, so that these can close. */
 void streams_end(struct streams *streams);
 void streams_free(struct streams *streams);

@@ -6,8 +6,10 @@
 
 #include "callers.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "gate.h"
 #include "headers.h"
+#include "metrics.h"
 #include "params.h"
 #include "problems.h"
 #include "route.h"
@@ -152,6 +154,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     if (exchange->allow != NULL) {
         (void)MHD_add_response_header(response, "Allow", exchange->allow);
     }
+    metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
     return queued;

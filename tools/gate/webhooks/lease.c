@@ -31,6 +31,7 @@ struct delivery {
     struct lease *lease;
     size_t index;
     struct post *post;
+    int64_t began_us;
 };
 
 static void continue_lease(struct webhooks *webhooks, struct lease *lease);
@@ -190,9 +191,10 @@ start_post(struct webhooks *webhooks, struct lease *lease, size_t index)
         .secret_version = subscriber_number(subscriber, "secret_version"),
         .target = subscriber->target};
     struct delivery *delivery = mem_alloc(sizeof *delivery);
-    *delivery = (struct delivery){.lease = lease, .index = index};
+    *delivery = (struct delivery){.lease = lease, .index = index, .began_us = clock_monotonic_us()};
     delivery->post = post_start(webhooks->multi, &options, &lease->events[index], delivery);
     subscriber->posts++;
+    metrics_begin_webhook(subscriber->counts);
 }
 
 static bool
@@ -280,6 +282,8 @@ lease_finish_post(struct webhooks *webhooks, void *context, CURLcode code)
     struct lease *lease = delivery->lease;
     struct post_result result = post_end(webhooks->multi, delivery->post, code);
     lease->subscriber->posts--;
+    metrics_end_webhook(lease->subscriber->counts, result.done,
+                        clock_monotonic_us() - delivery->began_us);
     /* After 410, the event is neither done nor failed. consumer.stop takes only a name, and the
      * consumer or its URL may have been replaced during the request, so it is confirmed first. */
     lease->gone = lease->gone || result.gone;

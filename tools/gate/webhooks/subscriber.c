@@ -13,6 +13,7 @@ find_subscriber(struct webhooks *webhooks, const char *name)
     if (subscriber == NULL) {
         subscriber = mem_zalloc(sizeof *subscriber);
         (void)snprintf(subscriber->name, sizeof subscriber->name, "%s", name);
+        subscriber->counts = metrics_add_consumer(name);
         subscriber->next = webhooks->subscribers;
         webhooks->subscribers = subscriber;
     }
@@ -46,6 +47,7 @@ subscriber_update(struct webhooks *webhooks, json_t *consumer)
 void
 subscriber_free(struct subscriber *subscriber)
 {
+    metrics_remove_consumer(subscriber->counts);
     json_decref(subscriber->definition);
     mem_free(subscriber);
 }

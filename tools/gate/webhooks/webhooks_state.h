@@ -11,6 +11,7 @@
 #include <pthread.h>
 
 #include "common/bytes.h"
+#include "metrics.h"
 #include "webhooks/post.h"
 
 struct lease;
@@ -30,6 +31,7 @@ struct subscriber {
     int64_t pause_until_us; /* No lease is requested before this time. */
     int64_t busy_until_us;  /* No event is sent before this time, at the receiver's request. */
     uint32_t leases, posts;
+    struct webhook_counts *counts;
     /* The name of a lease that belongs to a consumer with this `url`, or empty if no such lease is
      * known. See is_confirmed(). */
     char confirmed[QO_REQUEST_ID_MAX + 1];

@@ -1,32 +1,34 @@
-/* See health.h, which names the threads. */
-#include "health.h"
+/* See tools/monitor.h, which names the threads. */
+#include "tools/monitor.h"
 
 #include <errno.h>
 #include <microhttpd.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "metrics.h"
+#include "common/host_port.h"
 #include "tools/text.h"
 
 /* Appends the body, and returns the status. */
 static unsigned
-write_health_page(const struct relay *relay, const char *method, const char *path, struct buf *body)
+write_health_page(const struct monitor *monitor, const char *method, const char *path,
+                  struct buf *body)
 {
-    char reason[RELAY_LOG_SIZE];
+    char reason[MONITOR_REASON_SIZE];
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         text_format(body, "only GET and HEAD are allowed\n");
         return MHD_HTTP_METHOD_NOT_ALLOWED;
     }
     if (strcmp(path, "/metrics") == 0) {
-        metrics_write(relay, body);
+        monitor->write_metrics(monitor->context, body);
         return MHD_HTTP_OK;
     }
     if (strcmp(path, "/livez") != 0 && strcmp(path, "/readyz") != 0) {
         text_format(body, "the paths are /metrics, /livez and /readyz\n");
         return MHD_HTTP_NOT_FOUND;
     }
-    bool is_healthy = strcmp(path, "/livez") == 0 || metrics_is_ready(reason);
+    bool is_healthy = strcmp(path, "/livez") == 0 || monitor->is_ready(monitor->context, reason);
     text_show(body, bytes_text(is_healthy ? "ok" : reason));
     buf_put_u8(body, '\n');
     return is_healthy ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
@@ -36,7 +38,7 @@ write_health_page(const struct relay *relay, const char *method, const char *pat
  * library dictates the signature. */
 /* NOLINTBEGIN(readability-function-size,readability-non-const-parameter) */
 static enum MHD_Result
-answer_health_request(void *relay, struct MHD_Connection *connection, const char *path,
+answer_health_request(void *monitor, struct MHD_Connection *connection, const char *path,
                       const char *method, const char *version, const char *data, size_t *size,
                       void **state)
 {
@@ -45,7 +47,7 @@ answer_health_request(void *relay, struct MHD_Connection *connection, const char
     (void)data;
     (void)size;
     (void)state;
-    unsigned status = write_health_page(relay, method, path, &body);
+    unsigned status = write_health_page(monitor, method, path, &body);
     struct MHD_Response *response =
         MHD_create_response_from_buffer(body.size, body.data, MHD_RESPMEM_MUST_COPY);
     buf_free(&body);
@@ -63,32 +65,43 @@ answer_health_request(void *relay, struct MHD_Connection *connection, const char
 }
 /* NOLINTEND(readability-function-size,readability-non-const-parameter) */
 
-struct MHD_Daemon *
-health_start(struct relay *relay, const char *address)
+bool
+monitor_start(struct monitor *monitor, const char *address, char reason[MONITOR_REASON_SIZE])
 {
     struct addrinfo *found = NULL;
     int unresolved = host_port_look_up(address, &found);
     if (unresolved != 0) {
-        relay_log("cannot resolve %s: %s", address, gai_strerror(unresolved));
-        return NULL;
+        (void)snprintf(reason, MONITOR_REASON_SIZE, "cannot resolve %s: %s", address,
+                       gai_strerror(unresolved));
+        return false;
     }
     unsigned flags = MHD_USE_POLL_INTERNAL_THREAD;
     flags |= found->ai_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0;
-    struct MHD_Daemon *server =
-        MHD_start_daemon(flags, 0, NULL, NULL, answer_health_request, relay, MHD_OPTION_SOCK_ADDR,
-                         found->ai_addr, MHD_OPTION_CONNECTION_LIMIT, RELAY_HTTP_CONNECTIONS_MAX,
-                         MHD_OPTION_CONNECTION_TIMEOUT, RELAY_HTTP_SILENCE_S, MHD_OPTION_END);
-    if (server == NULL) {
-        relay_log("cannot listen on %s: %s", address, strerror(errno));
+    flags |= monitor->blocks ? MHD_USE_THREAD_PER_CONNECTION : 0;
+    monitor->daemon =
+        MHD_start_daemon(flags, 0, NULL, NULL, answer_health_request, monitor, MHD_OPTION_SOCK_ADDR,
+                         found->ai_addr, MHD_OPTION_CONNECTION_LIMIT, MONITOR_CONNECTIONS_MAX,
+                         MHD_OPTION_CONNECTION_TIMEOUT, MONITOR_SILENCE_S, MHD_OPTION_END);
+    if (monitor->daemon == NULL) {
+        (void)snprintf(reason, MONITOR_REASON_SIZE, "cannot listen on %s: %s", address,
+                       strerror(errno));
     }
     freeaddrinfo(found);
-    return server;
+    return monitor->daemon != NULL;
 }
 
 void
-health_stop(struct MHD_Daemon *server)
+monitor_stop(struct monitor *monitor)
 {
-    if (server != NULL) {
-        MHD_stop_daemon(server);
+    if (monitor->daemon != NULL) {
+        MHD_stop_daemon(monitor->daemon);
+        monitor->daemon = NULL;
     }
+}
+
+void
+monitor_describe(struct buf *out, const char *prefix, const char *name, const char *type,
+                 const char *help)
+{
+    text_format(out, "# HELP %s%s %s\n# TYPE %s%s %s\n", prefix, name, help, prefix, name, type);
 }

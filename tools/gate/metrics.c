@@ -1,0 +1,230 @@
+/* See metrics.h. Thread: any. */
+#include "metrics.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/assert.h"
+#include "common/histogram.h"
+#include "common/list.h"
+#include "feed/streams.h"
+#include "http/https.h"
+#include "http/route.h"
+#include "tools/monitor.h"
+#include "tools/text.h"
+
+#define PREFIX "quorder_gate_"
+
+enum { STATUS_FIRST = 200, STATUS_END = 600, LABELS_SIZE = 128 };
+
+/* Labels need no escapes: routes are constants, and a consumer's name has only letters, digits and
+ * punctuation other than quotes and backslashes. */
+struct route_counts {
+    char labels[LABELS_SIZE];
+    unsigned success; /* The route's usual status. */
+    uint64_t statuses[STATUS_END - STATUS_FIRST];
+    struct histogram durations;
+};
+
+struct webhook_counts {
+    struct list_link link;
+    char labels[LABELS_SIZE];
+    uint64_t running, delivered, failed;
+    struct histogram durations;
+};
+
+static const struct route *first_route;
+static size_t routes_count;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Protects all counters. */
+static struct route_counts *requests; /* One for each route, and a last one for other requests. */
+static struct list consumers;
+
+/* -- Counting -------------------------------------------------------------------------------- */
+
+void
+metrics_start(const struct route *routes)
+{
+    first_route = routes;
+    while (routes[routes_count].path != NULL) {
+        routes_count++;
+    }
+    requests = mem_zalloc((routes_count + 1) * sizeof *requests);
+    for (size_t i = 0; i <= routes_count; i++) {
+        bool is_route = i < routes_count;
+        (void)snprintf(requests[i].labels, LABELS_SIZE, "method=\"%s\",route=\"%s\"",
+                       is_route ? routes[i].method : "other", is_route ? routes[i].path : "other");
+        requests[i].success = is_route ? route_status(&routes[i]) : MHD_HTTP_NOT_FOUND;
+    }
+}
+
+void
+metrics_stop(void)
+{
+    mem_free(requests);
+    requests = NULL;
+}
+
+void
+metrics_count_request(const struct route *route, unsigned status, int64_t took_us)
+{
+    if (requests == NULL) {
+        return;
+    }
+    size_t index = route != NULL ? (size_t)(route - first_route) : routes_count;
+    QO_PRE(index <= routes_count && status >= STATUS_FIRST && status < STATUS_END);
+    pthread_mutex_lock(&mutex);
+    requests[index].statuses[status - STATUS_FIRST]++;
+    histogram_add(&requests[index].durations, &histogram_us, took_us);
+    pthread_mutex_unlock(&mutex);
+}
+
+struct webhook_counts *
+metrics_add_consumer(const char *name)
+{
+    struct webhook_counts *counts = mem_zalloc(sizeof *counts);
+    (void)snprintf(counts->labels, LABELS_SIZE, "consumer=\"%s\"", name);
+    pthread_mutex_lock(&mutex);
+    list_append(&consumers, &counts->link);
+    pthread_mutex_unlock(&mutex);
+    return counts;
+}
+
+void
+metrics_remove_consumer(struct webhook_counts *counts)
+{
+    pthread_mutex_lock(&mutex);
+    list_remove(&consumers, &counts->link);
+    pthread_mutex_unlock(&mutex);
+    mem_free(counts);
+}
+
+void
+metrics_begin_webhook(struct webhook_counts *counts)
+{
+    pthread_mutex_lock(&mutex);
+    counts->running++;
+    pthread_mutex_unlock(&mutex);
+}
+
+void
+metrics_end_webhook(struct webhook_counts *counts, bool delivered, int64_t took_us)
+{
+    pthread_mutex_lock(&mutex);
+    counts->running--;
+    counts->delivered += delivered;
+    counts->failed += !delivered;
+    histogram_add(&counts->durations, &histogram_us, took_us);
+    pthread_mutex_unlock(&mutex);
+}
+
+/* -- Writing --------------------------------------------------------------------------------- */
+
+/* Writes nothing for an empty histogram, because most routes are never used. */
+static void
+write_durations(struct buf *out, const char *name, const char *labels,
+                const struct histogram *durations)
+{
+    uint64_t count = 0;
+    uint64_t up_to = 0;
+    for (uint32_t i = 0; i <= histogram_us.count; i++) {
+        count += durations->counts[i];
+    }
+    if (count == 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < histogram_us.count; i++) {
+        up_to += durations->counts[i];
+        text_format(out, PREFIX "%s_bucket{%s,le=\"%g\"} %" PRIu64 "\n", name, labels,
+                    (double)histogram_us.bounds[i] / 1e6, up_to);
+    }
+    text_format(out, PREFIX "%s_bucket{%s,le=\"+Inf\"} %" PRIu64 "\n", name, labels, count);
+    text_format(out, PREFIX "%s_sum{%s} %.6f\n", name, labels, (double)durations->sum / 1e6);
+    text_format(out, PREFIX "%s_count{%s} %" PRIu64 "\n", name, labels, count);
+}
+
+/* Prometheus does not see an increase if a counter first appears with the value 1. So the statuses
+ * that alerts use are written even while they are 0. */
+static void
+write_statuses(struct buf *out, const struct route_counts *counts)
+{
+    for (unsigned status = STATUS_FIRST; status < STATUS_END; status++) {
+        uint64_t count = counts->statuses[status - STATUS_FIRST];
+        if (count > 0 || status == counts->success || status == MHD_HTTP_SERVICE_UNAVAILABLE ||
+            status == MHD_HTTP_GATEWAY_TIMEOUT) {
+            text_format(out, PREFIX "requests_total{%s,status=\"%u\"} %" PRIu64 "\n",
+                        counts->labels, status, count);
+        }
+    }
+}
+
+static void
+write_requests(struct buf *out)
+{
+    monitor_describe(out, PREFIX, "requests_total", "counter",
+                     "Responses, by method, route and status.");
+    for (size_t i = 0; i <= routes_count; i++) {
+        write_statuses(out, &requests[i]);
+    }
+    monitor_describe(out, PREFIX, "request_duration_seconds", "histogram",
+                     "Time from the head of a request to the start of its response.");
+    for (size_t i = 0; i <= routes_count; i++) {
+        write_durations(out, "request_duration_seconds", requests[i].labels,
+                        &requests[i].durations);
+    }
+}
+
+static void
+write_webhooks(struct buf *out)
+{
+    monitor_describe(out, PREFIX, "webhooks_total", "counter",
+                     "Attempts to deliver a webhook, by consumer and result.");
+    LIST_EACH (struct webhook_counts, counts, &consumers, link) {
+        text_format(out, PREFIX "webhooks_total{%s,result=\"delivered\"} %" PRIu64 "\n",
+                    counts->labels, counts->delivered);
+        text_format(out, PREFIX "webhooks_total{%s,result=\"failed\"} %" PRIu64 "\n",
+                    counts->labels, counts->failed);
+    }
+    monitor_describe(out, PREFIX, "webhook_duration_seconds", "histogram",
+                     "Duration of an attempt to deliver a webhook.");
+    LIST_EACH (struct webhook_counts, counts, &consumers, link) {
+        write_durations(out, "webhook_duration_seconds", counts->labels, &counts->durations);
+    }
+    monitor_describe(out, PREFIX, "webhooks_in_progress", "gauge",
+                     "Webhooks that wait for the receiver's response.");
+    LIST_EACH (struct webhook_counts, counts, &consumers, link) {
+        text_format(out, PREFIX "webhooks_in_progress{%s} %" PRIu64 "\n", counts->labels,
+                    counts->running);
+    }
+}
+
+static void
+write_gauges(struct gate *gate, struct buf *out)
+{
+    monitor_describe(out, PREFIX, "requests_in_progress", "gauge",
+                     "Requests without a complete response, except streams and long polls.");
+    text_format(out, PREFIX "requests_in_progress %u\n", atomic_load(&gate->requests));
+    monitor_describe(out, PREFIX, "streams", "gauge", "Open streams of server-sent events.");
+    text_format(out, PREFIX "streams{type=\"feed\"} %u\n", streams_count(gate->streams));
+}
+
+void
+metrics_write_expiry(const struct gate *gate, struct buf *out)
+{
+    static const char name[] = "quorder_tls_certificate_expiry_seconds";
+    if (gate->cert_file != NULL) {
+        monitor_describe(out, "", name, "gauge",
+                         "Earliest expiry in the gateway's certificate chain, in Unix time.");
+        text_format(out, "%s %lld\n", name, (long long)https_expiry_s());
+    }
+}
+
+void
+metrics_write(void *gate, struct buf *out)
+{
+    pthread_mutex_lock(&mutex);
+    write_requests(out);
+    write_webhooks(out);
+    pthread_mutex_unlock(&mutex);
+    write_gauges(gate, out);
+    metrics_write_expiry(gate, out);
+}

@@ -23,6 +23,11 @@ static void
 attributes_of(const struct wish *wish, struct buf *out)
 {
     struct attributes_builder builder = attributes_build(out);
+    if (wish->create && model_goods(wish->key) > 0) {
+        const uint8_t goods[] = {0x81, 0xa3, 'm', 'u', 'g', (uint8_t)model_goods(wish->key)};
+        attributes_append(&builder, bytes_text("goods"), VALUE_MAP,
+                          bytes_make(goods, sizeof goods));
+    }
     if (wish->key != 0) {
         char text[16];
         (void)snprintf(text + 1, sizeof text - 1, "key-%u", wish->key);

@@ -288,7 +288,7 @@ run_seed(uint64_t seed, const struct run_options *given)
     members_create(members);
     weather_start(&climate);
     model_start(seed);
-    if (model_needs_level_6(seed)) {
+    if (model_needs_level_7(seed)) {
         clients_upgrade_first();
     }
     if (model_forgets(seed)) {

@@ -32,7 +32,7 @@
     "  finish: {from: PAID, to: DONE}\n"                                                           \
     "  expire: {from: NEW, to: EXPIRED}\n"
 
-static const char source_of_level_6[] =
+static const char source_of_level_7[] =
     "machine: shop\n"
     "version: 1\n"
     "forget: 2s\n"
@@ -42,23 +42,26 @@ static const char source_of_level_6[] =
     "  note: {type: integer, indexed: true, personal: true}\n"
     "  keys: {type: list, indexed: true}\n"
     "  cents: {type: integer}\n"
+    "  goods: {type: counts}\n"
+    "resources: {stock: goods}\n"
     "states:\n"
-    "  NEW: {timeouts: [{after: 4s, event: expire}, {after: 2s, event: touch}]}\n"
-    "  PAID: {}\n"
+    "  NEW: {timeouts: [{after: 4s, event: expire}, {after: 2s, event: touch}], holds: [stock]}\n"
+    "  PAID: {holds: [stock]}\n"
     "  DONE: {final: true}\n"
     "  EXPIRED: {final: true}\n"
     "events:\n"
+    "  create: {supplies: {stock: goods}}\n"
     "  pay: {from: NEW, to: PAID, accepts: [note], set: {keys: keys + key + id}}\n"
     "  touch: {from: [NEW, PAID], accepts: [note], set: {cents: size(keys) * 950 / 3}}\n"
-    "  renew: {from: NEW, restart: true}\n"
-    "  reopen: {from: PAID, to: NEW, set: {keys: keys - key - id}}\n"
-    "  finish: {from: PAID, to: DONE}\n"
-    "  expire: {from: NEW, to: EXPIRED}\n";
+    "  renew: {from: NEW, restart: true, sets: {stock: goods}}\n"
+    "  reopen: {from: PAID, to: NEW, set: {keys: keys - key - id}, removes: {stock: goods}}\n"
+    "  finish: {from: PAID, to: DONE, spends: [stock]}\n"
+    "  expire: {from: NEW, to: EXPIRED, supplies: {stock: goods}}\n";
 enum { REMINDER_US = 2000000, FORGET_US = 2000000 };
-static bool uses_level_6; /* The run has this definition. */
+static bool uses_level_7; /* The run has this definition. */
 
 bool
-model_needs_level_6(uint64_t seed)
+model_needs_level_7(uint64_t seed)
 {
     return seed % 16 == 13;
 }
@@ -66,7 +69,13 @@ model_needs_level_6(uint64_t seed)
 void
 model_start(uint64_t seed)
 {
-    uses_level_6 = model_needs_level_6(seed);
+    uses_level_7 = model_needs_level_7(seed);
+}
+
+uint32_t
+model_goods(uint32_t key)
+{
+    return uses_level_7 ? 1 + key % 3 : 0;
 }
 
 const char *
@@ -78,7 +87,7 @@ model_source(uint64_t seed)
         SOURCE(", indexed: true", "keep: 3s\n"),
         SOURCE("", ""),
     };
-    return model_needs_level_6(seed) ? source_of_level_6 : sources[seed % 4];
+    return model_needs_level_7(seed) ? source_of_level_7 : sources[seed % 4];
 }
 
 bool
@@ -250,6 +259,39 @@ key_holder(uint32_t key)
     return holder;
 }
 
+/* Returns the levels of the article after the next event, whose order has this key. The capacity is
+ * negative if the event removes too much. */
+static struct model_levels
+levels_after(enum model_event_kind event, uint32_t key)
+{
+    const struct model_levels before =
+        events_count == 0 ? (struct model_levels){0} : events[events_count - 1].levels;
+    struct model_levels after = before;
+    int64_t goods = model_goods(key);
+    if (event == EVENT_CREATE || event == EVENT_EXPIRE) {
+        after.capacity += goods;
+        after.held += event == EVENT_CREATE ? goods : -goods;
+    } else if (event == EVENT_FINISH) {
+        after.capacity = before.capacity > goods ? before.capacity - goods : 0;
+        after.held -= goods;
+    } else if (event == EVENT_REOPEN) {
+        after.capacity -= goods;
+    } else if (event == EVENT_RENEW) {
+        after.capacity = goods;
+    }
+    if (after.capacity != before.capacity || after.held != before.held) {
+        after.seq = events_count + 1;
+    }
+    return after;
+}
+
+static bool
+is_stock_short(enum model_event_kind event, uint32_t key)
+{
+    const struct model_levels after = levels_after(event, key);
+    return after.capacity < (event == EVENT_CREATE ? after.held : 0);
+}
+
 /* -- Events ------------------------------------------------------------------------------------ */
 
 static void
@@ -290,7 +332,7 @@ move(uint32_t number, enum model_event_kind event, enum model_state to, uint32_t
         order->entered_seq = order->seq;
     }
     if (enters || event == EVENT_RENEW) {
-        bool reminds = uses_level_6 && to == STATE_NEW;
+        bool reminds = uses_level_7 && to == STATE_NEW;
         order->expires_at = reminds ? now + model_timeout_us : 0;
         order->deadline = reminds           ? now + REMINDER_US
                           : to == STATE_NEW ? now + model_timeout_us
@@ -303,6 +345,7 @@ move(uint32_t number, enum model_event_kind event, enum model_state to, uint32_t
                                    .from = from,
                                    .to = to,
                                    .version = order->version,
+                                   .levels = levels_after(event, order->key),
                                    .at = now});
     return (struct model_outcome){.seq = order->seq,
                                   .version = order->version,
@@ -336,6 +379,9 @@ operate(const struct operation *operation, uint32_t request)
         if (holder < MODEL_ORDERS) {
             return (struct model_outcome){.error = QO_NOT_UNIQUE, .holder = holder};
         }
+        if (is_stock_short(EVENT_CREATE, key)) {
+            return (struct model_outcome){.error = QO_INSUFFICIENT};
+        }
         order->key = key;
         order->note = attribute_number(operation->attributes, "note");
         return move(number, EVENT_CREATE, STATE_NEW, request);
@@ -350,6 +396,9 @@ operate(const struct operation *operation, uint32_t request)
     enum model_state to = leads_to(order->state, event);
     if (to == STATE_NONE) {
         return refuse(QO_INVALID_TRANSITION, order);
+    }
+    if (is_stock_short(event, order->key)) {
+        return (struct model_outcome){.error = QO_INSUFFICIENT};
     }
     uint32_t note = attribute_number(operation->attributes, "note");
     order->note = note != 0 ? note : order->note;
@@ -802,7 +851,7 @@ model_overdue(int64_t time)
     for (uint32_t i = 0; i < MODEL_ORDERS; i++) {
         count += orders[i].exists && orders[i].deadline != 0 && orders[i].deadline <= time;
         count += orders[i].waits && !live(&orders[i]) && level >= LEVEL_5;
-        count += uses_level_6 && awaits_forgetting(&orders[i]) &&
+        count += uses_level_7 && awaits_forgetting(&orders[i]) &&
                  events[orders[i].entered_seq - 1].at + FORGET_US <= time;
     }
     return count;

@@ -41,9 +41,12 @@ enum model_event_kind {
  * orders are removed after three seconds. */
 const char *model_source(uint64_t seed);
 bool model_forgets(uint64_t seed);
-/* Returns true for one in four of the runs that forget. Their definition needs level 6: it has
- * `forget`, a loose index, an indexed list, arithmetic, and a reminder under `timeouts`. */
-bool model_needs_level_6(uint64_t seed);
+/* Returns true for one in four of the runs that forget. Their definition needs level 7: it has
+ * `forget`, a loose index, an indexed list, arithmetic, a reminder under `timeouts`, and an article
+ * that orders hold, spend, supply, remove and set. */
+bool model_needs_level_7(uint64_t seed);
+/* Returns the units of that article in an order with this key, or 0 if the run has no article. */
+uint32_t model_goods(uint32_t key);
 /* Prepares the model for the definition of this run. */
 void model_start(uint64_t seed);
 /* Returns true for one seed in four. In these runs, clients turn access control on and off. They
@@ -67,7 +70,13 @@ struct model_version {
     uint32_t note; /* The value of the order's attribute `note`. */
 };
 
+struct model_levels {
+    int64_t capacity, held;
+    uint64_t seq; /* The last event that has changed them, or 0. */
+};
+
 struct model_event {
+    struct model_levels levels; /* Of the article, after the event. */
     uint32_t order;
     uint32_t request; /* The number in the request id, or 0 if there is none. */
     uint32_t note;    /* The order's note after the event. */

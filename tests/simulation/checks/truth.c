@@ -11,6 +11,7 @@
 #include "machine/machine.h"
 #include "member.h"
 #include "state.h"
+#include "store/movement.h"
 #include "story.h"
 #include "wire/response.h"
 
@@ -317,7 +318,8 @@ same_outcome(enum command_kind kind, const struct outcome *outcome,
     if (expected->error == QO_REQUEST_ID_REUSED) {
         return outcome->seq == expected->seq;
     }
-    if (expected->error == QO_NOT_FOUND || expected->error == QO_UNAUTHORIZED) {
+    if (expected->error == QO_NOT_FOUND || expected->error == QO_UNAUTHORIZED ||
+        expected->error == QO_INSUFFICIENT) {
         return true;
     }
     /* The errors already_exists, version_conflict and invalid_transition include the state of the
@@ -470,6 +472,26 @@ truth_read(const struct truth_answer *answer, const struct truth_read *read)
 
 /* -- The feed ---------------------------------------------------------------------------------- */
 
+/* Reports whether the event has the model's levels, and the link to their previous change. */
+static bool
+same_levels(const struct event_record *event)
+{
+    const struct model_event *previous = model_event_at(event->seq - 1);
+    const struct model_levels before =
+                                  previous == NULL ? (struct model_levels){0} : previous->levels,
+                              after = model_event_at(event->seq)->levels;
+    struct movements movements = movements_begin(event->movements, event->seq);
+    const struct movement *found = &movements.current;
+    if (!movements_next(&movements)) {
+        return after.seq != event->seq;
+    }
+    return after.seq == event->seq && found->capacity == after.capacity &&
+           found->held == after.held &&
+           found->capacity_change == after.capacity - before.capacity &&
+           found->held_change == after.held - before.held && found->before.seq == before.seq &&
+           found->before.put_change == 0;
+}
+
 void
 truth_fed(unsigned id, uint64_t seq, const struct event_record *event,
           const struct definition *definition)
@@ -482,7 +504,7 @@ truth_fed(unsigned id, uint64_t seq, const struct event_record *event,
                     expected->request &&
                 same_event(definition, event->event, expected->event) &&
                 same_state(definition, event->from, expected->from) &&
-                same_state(definition, event->to, expected->to);
+                same_state(definition, event->to, expected->to) && same_levels(event);
     EXPECT(same, "member %u sends a different event than %llu: order %.*s version %llu", id, U(seq),
            BYTES_FORMAT(event->id), U(event->version));
     story->counts.fed++;

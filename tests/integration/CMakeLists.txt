@@ -73,11 +73,11 @@ endfunction()
 qo_integration_tests(orders
     access amend bytes consumers errors feed find forget keep once pipeline race reads replay reserve
     notifications resources takes timers)
-qo_integration_tests(orders language temporary)
+qo_integration_tests(orders language stock_history temporary)
 qo_integration_tests(members
     addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
     rebuild recover repair restart rolling secret tls tls_update update)
-qo_integration_tests(members first_entry guarded_update late_transfer leftovers)
+qo_integration_tests(members first_entry guarded_update late_transfer leftovers stock_update)
 qo_integration_tests(storage birth crash disk flips lost_writes memory)
 qo_integration_classes(storage backup)
 qo_integration_tests(tools

@@ -334,6 +334,27 @@ class Access(quorder.Test):
                 self.assertEqual(self.refused(103, client.call, method, **lease)["needs"], "machine")
             self.assertFalse(root.call("consumer.done", **lease)["replayed"])
 
+    def test_stock_needs_a_role_and_hides_other_machines(self):
+        erp = self.put("erp", may=["read", "write"], roles=["warehouse"], machines=["stock"])
+        till = self.put("till", may=["read", "write"], machines=["ticket", "stock"])
+        viewer = self.put("viewer", may=["read"], machines=["ticket"])
+        mugs = {"kind": "stock", "name": "mug"}
+        booking = {"id": "mugs", "machine": "stock", "reason": "late", "attributes": {"received": {"mug": 2}}}
+        with self.root() as root:
+            root.call("machine.put", source=(quorder.ROOT / "cluster/machines/stock.yaml").read_text())
+            root.call("resource.put", capacity=1, **mugs)
+        self.turn_on()
+        with self.shown(till) as client:
+            self.assertEqual(self.refused(103, client.call, "order.create", **booking)["needs"], "role")
+        with self.shown(erp) as client:
+            client.call("order.create", **booking)
+            change, put = client.call("resource.history", **mugs)["changes"]
+            self.assertEqual((change["id"], change["actor"], change["reason"]), ("mugs", "erp", "late"))
+        with self.shown(viewer) as client:
+            hidden = dict.fromkeys(("id", "machine", "event", "actor", "reason"))
+            self.assertEqual(client.call("resource.history", **mugs)["changes"], [{**change, **hidden}, put])
+            self.assertEqual(client.call("feed.read", from_seq=1, resources=["stock"])["events"], [])
+
     def test_roles_machines_and_actors(self):
         clerk = self.put("clerk", may=["read", "write"], roles=["clerk"], machines=["ticket"])
         guest = self.put("guest", may=["read", "write", "impersonate"])

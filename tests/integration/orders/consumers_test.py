@@ -124,7 +124,8 @@ class Consumers(quorder.Test):
             "skip_dead": False, "url": None, "secret_version": 1, "stopped": None,
             "blocked": False, "lag": 0, "oldest_at": None, "parked": 0, "dead": 0, "leases": [],
             "enters": None, "skip_imported": False, "match": None, "include": None, "concurrency": 1,
-            "headers": None, "workers": None, "paused_until": None, "lost": 0, "waiting": []})
+            "headers": None, "workers": None, "paused_until": None, "lost": 0, "waiting": [],
+            "resources": None})
         self.assertIn("defined", [c["name"] for c in self.call("list")["consumers"]])
         self.assertEqual(self.call("remove", name="defined"), {})
         error = self.refused(200, self.call, "list", name="defined")

@@ -273,7 +273,7 @@ class OneNode(Base):
         self.ctl("put", "--new-secret", status=1)
         self.act("put", url=URL, machines=["parcel"], enters=["NEW"], match={"kilos": 1.5}, include=[],
                  skip_imported=True, concurrency=3, headers={"A": "1"}, workers=["w"], retry_ms=[],
-                 skip_dead=False, lease_ms=2000, max_leases=2, max_failures=3)
+                 skip_dead=False, lease_ms=2000, max_leases=2, max_failures=3, resources=["stock/mug"])
         before = self.listed()
         self.ctl("put", "--new-secret")
         self.assertEqual(self.listed(), dict(before, secret_version=2))

@@ -203,8 +203,8 @@ add_rule(struct author *author, struct parts *parts)
         add(parts, text(author, "set: %s", sets(author)));
     }
     if (chance(author, 20)) {
-        add(parts, text(author, "supplies: {%s: %s}", ONE_OF(author, "stock", "shelf"),
-                        ONE_OF(author, "items", "back")));
+        add(parts, text(author, "%s: {%s: %s}", ONE_OF(author, "supplies", "supplies", "sets"),
+                        ONE_OF(author, "stock", "shelf"), ONE_OF(author, "items", "back")));
     }
     if (chance(author, 30)) {
         const char *first = effect(author);

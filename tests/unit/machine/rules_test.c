@@ -287,6 +287,50 @@ a_kind_of_resources_is_declared_once_and_used_in_one_way(void **state)
     EXPECT_TABLE(bad);
 }
 
+#define COUNTING(entry)                                                                            \
+    TOP "attributes: {items: {type: counts}, found: {type: amounts}, tries: {type: integer}}\n"    \
+        "states: {A: {timeout: {after: 1h, event: go}}, B: {final: true}}\n"                       \
+        "events: {go: {from: A, to: B, " entry "}}\n"
+
+static void
+removes_and_sets_change_capacities_from_level_7_on(void **state)
+{
+    static const struct {
+        const char *source, *does;
+        uint32_t level;
+    } good[] = {
+        {ENTRY("supplies: {stock: back}"), "supplies stock", LEVEL_4},
+        {ENTRY("removes: {stock: back}"), "removes stock", LEVEL_7},
+        {ENTRY("sets: {stock: back}, removes: {shelf: items}, supplies: {bin: items}"),
+         "supplies bin; removes shelf; sets the capacity of stock", LEVEL_7},
+        {COUNTING("sets: {stock: found}"), "sets the capacity of stock", LEVEL_7},
+    };
+    static const struct refusal bad[] = {
+        {"in a timeout", COUNTING("^removes: {stock: items}"), "the timeout of `A` may be refused"},
+        {"amounts are supplied", COUNTING("supplies: {stock: ^found}"),
+         "declare `found` as counts"},
+        {"a string is removed", ENTRY("removes: {stock: ^driver}"), "`removes` needs counts"},
+        {"set to a string", ENTRY("sets: {stock: ^driver}"), "`sets` needs amounts or counts"},
+        {"names are set", ENTRY("sets: {^driver: items}"), "`driver` cannot be set"},
+        {"two keywords", ENTRY("supplies: {stock: items}, sets: {^stock: back}"),
+         "`stock` is under both `supplies` and `sets`"},
+        {"in place of set", ENTRY("sets: {^tries: tries + 1}"), "did you mean `set`?"},
+    };
+    (void)state;
+    EXPECT_TABLE(bad);
+    for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
+        struct machine *machine = open_text(good[i].does, good[i].source);
+        bool is_described = false;
+        for (uint32_t way = 0; way < machine_ways_count(machine); way++) {
+            const struct machine_note note = machine_way_note(machine, way);
+            is_described = is_described || strcmp(note.does, good[i].does) == 0;
+        }
+        assert_true(is_described);
+        assert_int_equal(machine_level(machine_compiled(machine)), good[i].level);
+        machine_close(machine);
+    }
+}
+
 /* -- Effects --------------------------------------------------------------------------------- */
 
 static void
@@ -506,6 +550,7 @@ main(void)
         cmocka_unit_test(create_alone_makes_a_definition_with_rules),
         cmocka_unit_test(attributes_that_an_event_sets_are_present),
         cmocka_unit_test(a_kind_of_resources_is_declared_once_and_used_in_one_way),
+        cmocka_unit_test(removes_and_sets_change_capacities_from_level_7_on),
         cmocka_unit_test(effects_name_an_order_or_create_one),
         cmocka_unit_test(a_timeout_may_expire_at_a_time_in_an_attribute),
         cmocka_unit_test(rejects_timeouts_that_may_be_refused),

@@ -102,6 +102,22 @@ class ClientTest {
   }
 
   @Test
+  void eventsHaveLevels() {
+    client.putMachine(
+        """
+        machine: delivery
+        version: 1
+        initial: BOOKED
+        attributes: {goods: {type: counts}}
+        states: {BOOKED: {final: true}}
+        events: {create: {supplies: {stock: goods}}}
+        """);
+    client.create("d", "delivery", Map.of("goods", Map.of("mug", 3)));
+    Event event = client.history("d").stream().toList().get(0);
+    assertEquals(Map.of("stock", Map.of("mug", new Event.Level(3, 0, 3, 0))), event.levels());
+  }
+
+  @Test
   void recordsHaveAllKeysAndTheirReleasedEquality() {
     client.putConsumer("mail", new ConsumerConfig().enters("NEW").retries(Duration.ofSeconds(2)));
     ConsumerInfo consumer = client.getConsumer("mail");

@@ -305,7 +305,7 @@ resources_decide(struct apply *apply, const struct order_record *record,
         }
     }
     QO_ASSERT(change->resources_count <= room);
-    change->resources_freed = keep_movements(apply, &movements);
+    change->movements = keep_movements(apply, &movements);
     buf_free(&movements);
     return settled;
 }
@@ -315,7 +315,7 @@ claims_decide(struct apply *apply, const struct order_record *record,
               const struct machine_step *step, struct change *change, struct outcome *outcome)
 {
     change->uniques_count = change->resources_count = 0;
-    change->resources_freed = BYTES_NONE;
+    change->movements = BYTES_NONE;
     if (!change->definition->claims && !change->left->claims) {
         return true;
     }

@@ -134,9 +134,8 @@ struct change {
     bool reindexed;
     struct bytes attributes_before, attributes_after;
     int64_t created_at;
-    /* How the available amounts of resources change, encoded as in the event. `data` is NULL if no
-     * amount changes. */
-    struct bytes resources_freed;
+    /* The event's `movements`, or its `resources` below LEVEL_7. May be BYTES_NONE. */
+    struct bytes movements;
     /* The effects on other orders, which are not decided yet. */
     const struct machine_effect *effects;
     uint32_t effects_count;

@@ -182,8 +182,7 @@ change_event(struct apply *apply, const struct order_record *record,
         .cause_id = cause->cause_id,
         .cause_seq = cause->cause_seq,
     };
-    *(apply->applied.level >= LEVEL_7 ? &event.movements : &event.resources) =
-        change->resources_freed;
+    *(apply->applied.level >= LEVEL_7 ? &event.movements : &event.resources) = change->movements;
     struct event_place *place = event_next_place(apply);
     place->at = apply->events.size;
     change->before = record->chain;

@@ -35,6 +35,13 @@ def quoted(names: Iterable[str]) -> str:
     return ", ".join(f"`{name}`" for name in names)
 
 
+def path_inside(kind: Type) -> str:
+    """Returns the path from a key to the records in its value, such as `[]` or `.KIND.NAME`."""
+    if kind.form == "map":
+        return f".{kind.name.upper()}{path_inside(kind.parts[0])}"
+    return "[]" if kind.form == "list" else ""
+
+
 def type_of_param(param: dict[str, Any]) -> str:
     if param["words"]:
         return quoted(param["words"].split())
@@ -107,7 +114,7 @@ class Pages:
                    from_level(key.about, key.level, level))
             for name in key.type.names():
                 if name not in (*BASIC, *SHARED):
-                    inner = f"{prefix}{key.name}{'[]' if key.type.form == 'list' else ''}."
+                    inner = f"{prefix}{key.name}{path_inside(key.type)}."
                     yield from self._rows(self._description.records[name], inner, level)
 
     def _type(self, name: str, _: str) -> str:

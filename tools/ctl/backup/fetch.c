@@ -2,6 +2,7 @@
 #include "backup/fetch.h"
 
 #include <errno.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
@@ -12,6 +13,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/hash.h"
+#include "common/limits.h"
 #include "failures.h"
 #include "tools/results.h"
 #include "wire/reader.h"
@@ -22,6 +24,8 @@ enum {
     NODE_MS_MIN = 1000,
     SILENT_MS = 3000, /* After this long without an answer, the user is notified. */
     ATTEMPTS = 3,
+    AHEAD_MAX = QO_REBUILD_PIECES, /* Pieces that a node reads at a time. */
+    AHEAD_MS = 2000, /* Short, because it delays the report of a node that has stopped. */
 };
 
 /* -- Requests -------------------------------------------------------------------------------- */
@@ -226,6 +230,79 @@ read_cluster(struct backup_fetch *fetch, const char *connected)
     return EXIT_OK;
 }
 
+/* -- Reading ahead --------------------------------------------------------------------------- */
+
+/* Requests for the next pieces of a file, so that the node and the network do not wait while a
+ * piece is written. They are a shortcut: after a failure, the rest of the file is requested piece
+ * by piece, with the usual handling of errors. */
+struct ahead {
+    struct ahead_piece {
+        uint64_t offset;
+        sem_t answered;
+        struct qo_result *result;
+    } pieces[AHEAD_MAX];
+    uint64_t sent, taken; /* Counts of requests. */
+    uint64_t offset;      /* Of the next request. */
+    uint64_t step;        /* The size of the file's first piece. */
+    bool has_failed;
+};
+
+static struct qo_request *
+make_read_request(const struct backup_fetch *fetch, uint32_t file, uint64_t offset)
+{
+    struct qo_request *request = make_backup_request(fetch, "backup.read");
+    (void)qo_request_set_integer(request, "file", file);
+    (void)qo_request_set_integer(request, "offset", (int64_t)offset);
+    return request;
+}
+
+/* Thread: the client's. */
+static void
+piece_answered(struct qo_result *result, void *context)
+{
+    struct ahead_piece *piece = context;
+    piece->result = result;
+    (void)sem_post(&piece->answered);
+}
+
+static void
+request_ahead(struct backup_fetch *fetch, struct ahead *ahead, uint32_t file, uint64_t size)
+{
+    while (!ahead->has_failed && ahead->sent - ahead->taken < AHEAD_MAX && ahead->offset < size) {
+        struct ahead_piece *piece = &ahead->pieces[ahead->sent % AHEAD_MAX];
+        struct qo_request *request = make_read_request(fetch, file, ahead->offset);
+        request->node = fetch->node;
+        request->deadline_ms = AHEAD_MS;
+        piece->offset = ahead->offset;
+        (void)sem_init(&piece->answered, 0, 0);
+        ahead->has_failed =
+            qo_call_async(fetch->ctl->client, request, piece_answered, piece) != QO_CODE_OK;
+        qo_request_free(request);
+        ahead->sent += ahead->has_failed ? 0 : 1;
+        ahead->offset += ahead->step;
+    }
+}
+
+/* Waits for the piece at `offset`. If it was not requested or has failed, waits for all requests
+ * and returns NULL. */
+static struct qo_result *
+take_ahead(struct ahead *ahead, uint64_t offset)
+{
+    while (ahead->taken < ahead->sent) {
+        struct ahead_piece *piece = &ahead->pieces[ahead->taken++ % AHEAD_MAX];
+        while (sem_wait(&piece->answered) != 0) {
+            /* Interrupted by a signal. */
+        }
+        (void)sem_destroy(&piece->answered);
+        if (piece->offset == offset && qo_result_outcome(piece->result) == QO_OUTCOME_OK) {
+            return piece->result;
+        }
+        qo_result_free(piece->result);
+        ahead->has_failed = true;
+    }
+    return NULL;
+}
+
 /* -- The state --------------------------------------------------------------------------------- */
 
 /* Asks the leader for a log index that covers every write acknowledged so far. The backup must
@@ -310,13 +387,15 @@ write_piece(struct archive *archive, const struct qo_result *result, uint64_t *o
 static int
 fetch_file(struct backup_fetch *fetch, struct archive *archive, uint32_t number)
 {
-    int status;
+    int status = EXIT_OK;
     uint64_t offset = 0, size = 0;
+    struct ahead ahead = {0};
     do {
-        struct qo_request *request = make_backup_request(fetch, "backup.read");
-        (void)qo_request_set_integer(request, "file", number);
-        (void)qo_request_set_integer(request, "offset", (int64_t)offset);
-        struct qo_result *result = send_backup_request(fetch, request, fetch->node, &status);
+        struct qo_result *result = take_ahead(&ahead, offset);
+        if (result == NULL) {
+            result = send_backup_request(fetch, make_read_request(fetch, number, offset),
+                                         fetch->node, &status);
+        }
         if (result == NULL) {
             return status;
         }
@@ -324,8 +403,13 @@ fetch_file(struct backup_fetch *fetch, struct archive *archive, uint32_t number)
         qo_result_free(result);
         if (!is_written) {
             fprintf(stderr, "quorderctl: cannot write the backup: %s.\n", strerror(errno));
+            (void)take_ahead(&ahead, UINT64_MAX);
             return EXIT_ERROR;
         }
+        if (ahead.step == 0) {
+            ahead.step = ahead.offset = offset;
+        }
+        request_ahead(fetch, &ahead, number, size);
     } while (offset < size);
     return EXIT_OK;
 }

@@ -266,14 +266,14 @@ bool
 executor_room(const struct executor *executor, size_t size)
 {
     return executor->items_count < executor->options.entries_max &&
-           (executor->bytes == 0 || executor->bytes + size <= QO_APPLY_QUEUE_BYTES_MAX);
+           (executor->bytes == 0 || executor->bytes + size <= executor->options.bytes_max);
 }
 
 bool
 executor_roomy(const struct executor *executor)
 {
     return executor->items_count < executor->options.entries_max / 2 &&
-           executor->bytes < QO_APPLY_QUEUE_BYTES_MAX / 2;
+           executor->bytes < executor->options.bytes_max / 2;
 }
 
 void
@@ -308,6 +308,9 @@ executor_open(const struct executor_options *options)
     executor->options = *options;
     if (options->entries_max == 0) {
         executor->options.entries_max = QO_APPLY_QUEUE_ENTRIES_MAX;
+    }
+    if (options->bytes_max == 0) {
+        executor->options.bytes_max = QO_APPLY_QUEUE_BYTES_MAX;
     }
     QO_PRE(executor->options.entries_max <= QO_APPLY_QUEUE_ENTRIES_MAX);
     executor->apply = apply_open(options->store, &apply_options);

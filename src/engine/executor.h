@@ -13,7 +13,7 @@
  * it again. If no request waits, the loop lets several entries accumulate, and wakes the state
  * thread once for all of them.
  *
- * Limits: QO_APPLY_QUEUE_ENTRIES_MAX entries and QO_APPLY_QUEUE_BYTES_MAX bytes. The log calls
+ * Limits: the queue has `entries_max` and `bytes_max` (executor_options). The log calls
  * executor_room() before it delivers an entry, and waits if the queue is full. Up to
  * QO_APPLY_POOL_ITEMS queue items are kept for reuse, with buffers of at most
  * QO_APPLY_POOL_BUFFER_BYTES.
@@ -50,6 +50,7 @@ struct executor_options {
     struct store *store;
     uint64_t cache_bytes;
     uint32_t entries_max; /* 0: QO_APPLY_QUEUE_ENTRIES_MAX. */
+    uint64_t bytes_max;   /* 0: QO_APPLY_QUEUE_BYTES_MAX. */
     /* Called in log order for each entry that was executed, or skipped because the store had it
      * already. Not called for Raft's own entries. */
     void (*executed)(void *context, const struct executed *executed);

@@ -17,6 +17,7 @@
 #include "common/arena.h"
 #include "common/bytes.h"
 #include "common/hash.h"
+#include "common/limits.h"
 #include "common/list.h"
 #include "consensus/consensus.h"
 #include "engine/engine.h"
@@ -104,6 +105,13 @@ struct node {
     struct wire_decoder decoder;
     struct buf scratch;
 };
+
+/* Returns the limit for the messages and filters of reads in progress (QO_READS_BYTES_MAX). */
+static inline uint64_t
+node_reads_bytes_max(const struct node *node)
+{
+    return node->options.queue_bytes != 0 ? 2 * node->options.queue_bytes : QO_READS_BYTES_MAX;
+}
 
 /* Returns the loop's cached monotonic time in microseconds. The time is updated at the start of
  * each loop iteration, and whenever a message is passed to libraft. */

@@ -8,10 +8,14 @@ import select
 import shutil
 import signal
 import subprocess
+import sys
 import time
 import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests" / "integration"))
+from quorder import eventually  # noqa: E402
+
 BUILD = pathlib.Path(os.environ.get("QUORDER_BUILD", ROOT / "build" / "release")).resolve()
 SERVER = BUILD / "src" / "server" / "quorderd"
 CTL = BUILD / "tools" / "ctl" / "quorderctl"
@@ -21,7 +25,13 @@ MIB = 1 << 20
 EVENTS_PER_ORDER = 4
 LOAD_SECONDS_MAX = 60
 START_SECONDS_MAX = 120
-PROBE = "{machine: probe, version: 1, initial: A, states: {A: {}, B: {final: true}}, events: {end: {from: A, to: B}}}"
+PROBE = """
+machine: probe
+version: 1
+initial: A
+states: {A: {}, B: {final: true}}
+events: {end: {from: A, to: B}}
+"""
 
 
 def metric(address, name):
@@ -82,7 +92,8 @@ class Cluster:
         self.loads += 1
         return (BENCH, "--workload", "shop", "--prefix", f"s{self.loads}", "--quiet",
                 "--batch", 50, "--connections", 16, "--outstanding", 4,
-                "--data", self.data, "--output", "json", "--timeout", "60s", "--warmup", 0, "--seconds", seconds)
+                "--data", self.data, "--output", "json", "--timeout", "60s",
+                "--warmup", 0, "--seconds", seconds)
 
     def grow(self, events):
         """Runs a full load until the cluster has executed `events`, or up to a second longer. Returns
@@ -100,7 +111,8 @@ class Cluster:
             added = self.events - first
             if self.events >= events:
                 return added / elapsed, cpu_us / added, written / added
-            seconds = min(LOAD_SECONDS_MAX, 4 * elapsed, 1 + (events - self.events) * elapsed // max(added, 1))
+            remaining = (events - self.events) * elapsed // max(added, 1)
+            seconds = min(LOAD_SECONDS_MAX, 4 * elapsed, 1 + remaining)
 
     def end(self, ending):
         """Ends all nodes at once with a signal, and waits for them."""
@@ -123,10 +135,8 @@ class Cluster:
         name = f"probe-{time.time_ns()}"
         create = [CTL, "--timeout", "200ms", "order", "create", name, "probe", "--request-id", name]
         # quorderctl pauses for up to a second between attempts, which would count as downtime.
-        while subprocess.run(create, env=self.environment, capture_output=True, check=False).returncode != 0:
-            if starting.poll() or time.monotonic() - began > START_SECONDS_MAX:
-                raise SystemExit("the nodes did not start")
-            time.sleep(0.02)
+        eventually(lambda: subprocess.run(create, env=self.environment, capture_output=True).returncode == 0,
+                   START_SECONDS_MAX, what="a write")
         seconds = time.monotonic() - began
         starting.communicate()
         return seconds

@@ -355,7 +355,7 @@ start_subscribe(struct node *node, struct request *request, const struct wire_re
     }
     struct feeds *feeds = node->feeds;
     size_t bytes = filter_bytes(wire);
-    if (feeds->subscriptions_bytes + bytes > QO_READS_BYTES_MAX) {
+    if (feeds->subscriptions_bytes + bytes > node_reads_bytes_max(node)) {
         request_refuse_for_now(node, request, QO_OVERLOADED);
         return;
     }

@@ -9,8 +9,8 @@
  * new event ever appears before this position. Each node answers for itself; these requests are not
  * forwarded.
  *
- * Limits: QO_SUBSCRIPTIONS_MAX subscriptions per session, QO_READS_BYTES_MAX bytes for the filters
- * of all subscriptions. Waiting reads count as pending requests.
+ * Limits: QO_SUBSCRIPTIONS_MAX subscriptions per session, node_reads_bytes_max() bytes for the
+ * filters of all subscriptions. Waiting reads count as pending requests.
  *
  * Thread: loop.
  */

@@ -271,7 +271,7 @@ prepare_take(struct node *node, struct request *request, const struct wire_reque
     if (wire->wait_ms == 0 || request->peer) {
         return true;
     }
-    if (node->takes->bytes + wire->encoded.size > QO_READS_BYTES_MAX) {
+    if (node->takes->bytes + wire->encoded.size > node_reads_bytes_max(node)) {
         request_refuse_for_now(node, request, QO_OVERLOADED);
         return false;
     }

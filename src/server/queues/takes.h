@@ -17,7 +17,8 @@
  * requests again. If a condition in the machine's definition depends on the current time, the node
  * sends them even without such a change.
  *
- * Limit: the messages of the requests that may wait have at most QO_READS_BYTES_MAX bytes together.
+ * Limit: the messages of the requests that may wait have at most node_reads_bytes_max() bytes
+ * together.
  *
  * Thread: loop.
  */

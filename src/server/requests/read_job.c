@@ -56,7 +56,7 @@ take_job(struct node *node, struct request *request, size_t bytes)
 {
     struct read_jobs *jobs = node->read_jobs;
     QO_PRE(thread_is(THREAD_LOOP) && jobs->count <= QO_READS_QUEUED_MAX);
-    if (jobs->count == QO_READS_QUEUED_MAX || jobs->bytes + bytes > QO_READS_BYTES_MAX) {
+    if (jobs->count == QO_READS_QUEUED_MAX || jobs->bytes + bytes > node_reads_bytes_max(node)) {
         if (request != NULL) {
             request_refuse_for_now(node, request, QO_OVERLOADED);
         }
@@ -167,7 +167,7 @@ park_job(struct node *node, struct read_job *job)
     struct read_jobs *jobs = node->read_jobs;
     struct wait_queue *queue = wait_queue_of(node, &watermark, BYTES_NONE);
     if (queue->requests.count == QO_READS_QUEUED_MAX / 2 ||
-        jobs->waiting_bytes + job->bytes > QO_READS_BYTES_MAX / 2) {
+        jobs->waiting_bytes + job->bytes > node_reads_bytes_max(node) / 2) {
         request_fail_for_now(node, job->request, QO_OVERLOADED);
         read_job_drop(node, job);
         return;

@@ -3,9 +3,9 @@
  * that the loop calls afterwards. Before that, it may wait for a read point (engine/engine.h), and
  * for the watermark to reach an event.
  *
- * Limits: QO_READS_QUEUED_MAX jobs, QO_READS_BYTES_MAX bytes of requests. Jobs that wait for the
- * watermark can use half of each, so that other reads have the other half. Above a limit, a request
- * fails with `overloaded`.
+ * Limits: QO_READS_QUEUED_MAX jobs, node_reads_bytes_max() bytes of requests. Jobs that wait for
+ * the watermark can use half of each, so that other reads have the other half. Above a limit, a
+ * request fails with `overloaded`.
  *
  * Thread: loop, except `run`.
  */

@@ -18,7 +18,7 @@
 #include "support/seed.h"
 #include "unit/apply/support.h"
 
-enum { STORED_ORDERS = 3 * QO_READ_AHEAD_ENTRIES_MIN };
+enum { STORED_ORDERS = 3 * QO_READ_AHEAD_ENTRIES_MIN, QUEUE_BYTES = QO_APPLY_QUEUE_BYTES_MAX / 2 };
 
 struct scene {
     struct scene *next; /* Lets the leak checker reach all executors, which are never freed. */
@@ -151,6 +151,7 @@ start(void **state)
     const struct executor_options options = {
         .worker = {.context = scene, .wake = wake, .wake_loop = wake_loop},
         .store = scene->world.store,
+        .bytes_max = QUEUE_BYTES,
         .executed = entry_executed,
         .context = scene,
     };
@@ -495,6 +496,19 @@ the_orders_of_a_long_backlog_are_read_at_once(void **state)
     assert_int_equal(execute_backlog(scene, FEW + MANY, MANY), 2);
 }
 
+static void
+the_queue_has_a_limit_of_bytes(void **state)
+{
+    struct scene *scene = *state;
+    push_heavy(scene);
+    assert_true(executor_room(scene->executor, QUEUE_BYTES - scene->world.entry.size));
+    assert_false(executor_room(scene->executor, QUEUE_BYTES));
+    executor_hurry(scene->executor);
+    run_thread(scene);
+    executor_take_back(scene->executor);
+    assert_true(executor_room(scene->executor, QUEUE_BYTES));
+}
+
 int
 main(void)
 {
@@ -516,6 +530,7 @@ main(void)
         cmocka_unit_test_setup_teardown(buffers_of_a_large_entry_are_freed, start, stop),
         cmocka_unit_test_setup_teardown(the_orders_of_a_long_backlog_are_read_at_once, start, stop),
         cmocka_unit_test_setup_teardown(after_a_burst_only_the_pool_is_kept, start, stop),
+        cmocka_unit_test_setup_teardown(the_queue_has_a_limit_of_bytes, start, stop),
     };
     return cmocka_run_group_tests_name("engine/executor", tests, NULL, NULL);
 }

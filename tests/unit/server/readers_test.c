@@ -88,6 +88,9 @@ limits_the_number_and_the_bytes_of_jobs(void **state)
 {
     static struct read_job *jobs[QO_READS_QUEUED_MAX];
     (void)state;
+    test.node.options.queue_bytes = QO_MIB(4ull);
+    assert_null(read_job_new(&test.node, NULL, QO_MIB(8u) + 1));
+    test.node.options.queue_bytes = 0;
     struct read_job *large = read_job_new(&test.node, NULL, QO_READS_BYTES_MAX);
     assert_non_null(large);
     assert_null(read_job_new(&test.node, NULL, 1));

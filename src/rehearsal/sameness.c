@@ -84,7 +84,7 @@ put_attributes(const struct key *key, const struct probe_weights *weights)
         uint16_t index = (uint16_t)machine_attribute_find(machine, attribute.name);
         enum probe_weight weight = is_huge(&attribute) ? PROBE_VALUE : weights->of[index];
         if (weight != PROBE_NOTHING) {
-            buf_put_le16(key->out, (uint16_t)(index << 8 | weight));
+            buf_put_le16(key->out, (uint16_t)((unsigned)index << 8 | weight));
         }
         if (weight == PROBE_VALUE && machine_attribute_type(machine, index) == MACHINE_TIMESTAMP) {
             put_time(key, value_integer(attribute.value));

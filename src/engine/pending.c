@@ -5,19 +5,43 @@
 #include "common/limits.h"
 
 enum {
-    /* A part of the queue holds the commands of one request, or commands that the engine adds
-     * itself with writes_add_own(). The engine adds five kinds: a change of the level, a change of
-     * a member, a no-op, timers, and erasures for order.forget. At most one part of each kind waits
-     * at a time. */
-    OWN_PARTS_MAX = 5,
-    PARTS_MAX = QO_REQUESTS_MAX + OWN_PARTS_MAX,
+    OWN_QUEUE = QO_CONNECTION_QUEUES,
+    /* Between the queues of two members. It exceeds the number of a member's connections. */
+    MEMBER_DISTANCE = 4201,
+    KEPT_BYTES_MAX = 2048, /* An empty queue frees a larger buffer. */
 };
+
+struct pending_queue {
+    /* For each part, its struct pending_part and then its commands. The first `taken` bytes belong
+     * to removed parts. */
+    struct buf parts;
+    size_t taken;
+    uint32_t credit; /* Operations that the queue may propose before its turn ends. */
+    struct list_link link;
+};
+
+uint32_t
+engine_queue_of(const struct engine_request *request)
+{
+    return (request->origin.member * MEMBER_DISTANCE + request->connection) % QO_CONNECTION_QUEUES;
+}
 
 void
 pending_open(struct pending *pending)
 {
-    *pending = (struct pending){.parts = mem_zalloc(sizeof *pending->parts * PARTS_MAX)};
+    *pending = (struct pending){.queues = mem_zalloc(sizeof *pending->queues * (OWN_QUEUE + 1))};
 }
+
+void
+pending_close(struct pending *pending)
+{
+    for (uint32_t i = 0; i <= OWN_QUEUE; i++) {
+        buf_free(&pending->queues[i].parts);
+    }
+    mem_free(pending->queues);
+}
+
+/* -- Adding ------------------------------------------------------------------------------------ */
 
 static bool
 changes_a_hold(const struct command *command)
@@ -40,70 +64,124 @@ operations_of(const struct command *command)
 }
 
 bool
+pending_is_light(const struct pending *pending, const struct engine_request *request,
+                 uint32_t operations)
+{
+    return operations <= QO_LIGHT_OPERATIONS_MAX &&
+           pending->queues[engine_queue_of(request)].parts.size == 0;
+}
+
+/* Gives a turn to a queue that was empty. */
+static void
+activate_queue(struct pending *pending, struct pending_queue *queue)
+{
+    if (queue == &pending->queues[OWN_QUEUE]) {
+        /* The command that sets the level of a new cluster must precede all requests. */
+        queue->credit = UINT32_MAX;
+        list_prepend(&pending->turns[PENDING_LIGHT], &queue->link);
+    } else {
+        queue->credit = QO_LIGHT_OPERATIONS_MAX;
+        list_append(&pending->turns[PENDING_LIGHT], &queue->link);
+    }
+}
+
+bool
 pending_add(struct pending *pending, struct proposer proposer, const struct command *commands,
             uint32_t count)
 {
     QO_PRE(count >= 1 && count <= QO_ENTRY_COMMANDS_MAX);
-    QO_ASSERT(pending->count < PARTS_MAX);
-    size_t before = pending->encoded.size;
-    uint32_t operations = 0;
-    uint8_t level = 1;
+    struct pending_queue *queue =
+        &pending->queues[proposer.request != NULL ? engine_queue_of(proposer.request) : OWN_QUEUE];
+    struct pending_part part = {.proposer = proposer, .commands = count, .level = 1};
+    size_t before = queue->parts.size;
+    buf_append(&queue->parts, &part, sizeof part);
     for (uint32_t i = 0; i < count; i++) {
-        operations += operations_of(&commands[i]);
-        level = commands[i].kind == COMMAND_LEVEL ? commands[i].level : level;
-        entry_add(&pending->encoded, &commands[i]);
-        if (pending->encoded.size - before > QO_REQUEST_ENTRY_BYTES_MAX) {
-            pending->encoded.size = before;
+        part.operations += operations_of(&commands[i]);
+        part.level = commands[i].kind == COMMAND_LEVEL ? commands[i].level : part.level;
+        entry_add(&queue->parts, &commands[i]);
+        part.size = queue->parts.size - before - sizeof part;
+        if (part.size > QO_REQUEST_ENTRY_BYTES_MAX) {
+            queue->parts.size = before;
+            if (before == 0) {
+                buf_free(&queue->parts);
+            }
             return false;
         }
     }
-    pending->parts[(pending->first + pending->count) % PARTS_MAX] =
-        (struct pending_part){proposer, pending->encoded.size - before, count, operations, level};
+    memcpy(queue->parts.data + before, &part, sizeof part);
+    if (before == 0) {
+        activate_queue(pending, queue);
+    }
     pending->count++;
-    pending->operations += operations;
+    pending->operations += part.operations;
+    pending->bytes += part.size;
     return true;
 }
 
-uint64_t
-pending_bytes(const struct pending *pending)
+/* -- Taking turns ------------------------------------------------------------------------------ */
+
+static struct pending_queue *
+first_queue(const struct pending *pending, enum pending_class kind)
 {
-    return pending->encoded.size - pending->taken;
+    return LIST_ITEM(pending->turns[kind].first, struct pending_queue, link);
 }
 
-const struct pending_part *
-pending_first(const struct pending *pending)
+static struct pending_part
+first_part(const struct pending_queue *queue)
 {
-    QO_PRE(pending->count > 0);
-    return &pending->parts[pending->first];
-}
-
-struct pending_part
-pending_take(struct pending *pending, struct bytes *commands_out)
-{
-    struct pending_part part = *pending_first(pending);
-    QO_ASSERT(pending->operations >= part.operations && pending_bytes(pending) >= part.size);
-    pending->first = (pending->first + 1) % PARTS_MAX;
-    pending->count--;
-    pending->operations -= part.operations;
-    *commands_out = bytes_make(pending->encoded.data + pending->taken, part.size);
-    pending->taken += part.size;
+    struct pending_part part;
+    memcpy(&part, queue->parts.data + queue->taken, sizeof part); /* It may be unaligned. */
     return part;
 }
 
-void
-pending_taken(struct pending *pending)
+bool
+pending_next(struct pending *pending, enum pending_class kind, struct pending_part *part_out)
 {
-    if (pending->taken == pending->encoded.size) {
-        QO_ASSERT(pending->count == 0 && pending->operations == 0);
-        buf_clear(&pending->encoded);
-        pending->taken = 0;
-        if (pending->encoded.capacity > 2 * QO_ENTRY_BYTES_MAX) { /* After a rare burst. */
-            buf_free(&pending->encoded);
+    struct pending_queue *queue;
+    while ((queue = first_queue(pending, kind)) != NULL) {
+        *part_out = first_part(queue);
+        if (part_out->operations <= queue->credit) {
+            return true;
         }
-    } else if (pending->taken > pending->encoded.size / 2) {
-        pending->encoded.size -= pending->taken;
-        memmove(pending->encoded.data, pending->encoded.data + pending->taken,
-                pending->encoded.size);
-        pending->taken = 0;
+        queue->credit += QO_BULK_TURN_OPERATIONS;
+        list_remove(&pending->turns[kind], &queue->link);
+        list_append(&pending->turns[PENDING_BULK], &queue->link);
+    }
+    return false;
+}
+
+static void
+deactivate_queue(struct pending *pending, enum pending_class kind, struct pending_queue *queue)
+{
+    list_remove(&pending->turns[kind], &queue->link);
+    pending->light_served += kind == PENDING_LIGHT && queue != &pending->queues[OWN_QUEUE];
+    queue->taken = 0;
+    buf_clear(&queue->parts);
+    if (queue->parts.capacity > KEPT_BYTES_MAX) {
+        buf_free(&queue->parts);
+    }
+}
+
+void
+pending_take(struct pending *pending, enum pending_class kind, struct buf *out)
+{
+    struct pending_queue *queue = first_queue(pending, kind);
+    QO_PRE(queue != NULL);
+    struct pending_part part = first_part(queue);
+    QO_PRE(part.operations <= queue->credit);
+    if (out != NULL) {
+        buf_append(out, queue->parts.data + queue->taken + sizeof part, part.size);
+    }
+    queue->credit -= part.operations;
+    queue->taken += sizeof part + part.size;
+    pending->count--;
+    pending->operations -= part.operations;
+    pending->bytes -= part.size;
+    if (queue->taken == queue->parts.size) {
+        deactivate_queue(pending, kind, queue);
+    } else if (queue->taken > queue->parts.size / 2) {
+        queue->parts.size -= queue->taken;
+        memmove(queue->parts.data, queue->parts.data + queue->taken, queue->parts.size);
+        queue->taken = 0;
     }
 }

@@ -1,11 +1,18 @@
 /*
- * pending: a queue of encoded commands that wait to be proposed.
+ * pending: encoded commands that wait to be proposed, and the order in which they are proposed.
  *
- * The queue consists of *parts*. A part has the commands of one request, or a group of commands
- * that the engine itself has added, such as those for time-outs.
+ * A *part* has the commands of one request, or a group of commands that the engine itself has
+ * added, such as those for time-outs. Each connection has a queue of parts, so its writes keep
+ * their order. The queues are served by deficit round robin with a priority for sparse flows, as in
+ * the packet scheduler FQ-CoDel (RFC 8290):
  *
- * Limits: QO_REQUESTS_MAX parts of requests, and 5 parts of the engine. writes.h limits the number
- * of bytes. Thread: loop.
+ *   light   A queue that was empty starts here, and may propose QO_LIGHT_OPERATIONS_MAX operations.
+ *           The engine's own queue is always the first light one.
+ *   bulk    A queue with more work moves here until it is empty. Bulk queues take turns, and each
+ *           turn adds QO_BULK_TURN_OPERATIONS to the queue's credit.
+ *
+ * writes.h decides how much of each class an entry gets, and limits the number of bytes.
+ * Thread: loop.
  */
 #ifndef ENGINE_PENDING_H
 #define ENGINE_PENDING_H
@@ -39,29 +46,32 @@ struct pending_part {
     uint8_t level;
 };
 
+enum pending_class { PENDING_LIGHT, PENDING_BULK, PENDING_CLASSES };
+
 struct pending {
-    struct pending_part *parts; /* A ring buffer. */
-    uint32_t first, count;
-    uint32_t operations; /* The total over all parts. */
-    /* The encoded commands of all parts. The first `taken` bytes belong to parts that
-     * pending_take() has removed. */
-    struct buf encoded;
-    size_t taken;
+    struct pending_queue *queues;       /* QO_CONNECTION_QUEUES, then the engine's own. */
+    struct list turns[PENDING_CLASSES]; /* The queues that are not empty. */
+    /* Totals over all parts. */
+    uint32_t count, operations;
+    uint64_t bytes;
+    /* Counts the queues of connections that were emptied without becoming bulk. */
+    uint64_t light_served;
 };
 
 void pending_open(struct pending *pending);
+void pending_close(struct pending *pending);
 
+/* Returns whether a request with this number of operations would be proposed as a light one. */
+bool pending_is_light(const struct pending *pending, const struct engine_request *request,
+                      uint32_t operations);
 /* Returns false, and adds nothing, if the commands are too large for one entry. */
 bool pending_add(struct pending *pending, struct proposer proposer, const struct command *commands,
                  uint32_t count);
 
-uint64_t pending_bytes(const struct pending *pending);
-/* Returns the first part. The queue must not be empty. */
-const struct pending_part *pending_first(const struct pending *pending);
-/* Removes the first part. `commands_out` gets its encoded commands, which are valid until
- * pending_taken(). */
-struct pending_part pending_take(struct pending *pending, struct bytes *commands_out);
-/* Releases the memory of removed parts. */
-void pending_taken(struct pending *pending);
+/* Finds the part of a class whose turn it is. Returns false if the class has none. */
+bool pending_next(struct pending *pending, enum pending_class kind, struct pending_part *part_out);
+/* Removes the part that pending_next() has just found. Appends its encoded commands to `out`,
+ * unless that is NULL. */
+void pending_take(struct pending *pending, enum pending_class kind, struct buf *out);
 
 #endif

@@ -19,6 +19,7 @@ struct slot {
 struct batch {
     uint64_t counter; /* The last part of the entry's unique name (struct entry_name). */
     size_t bytes;
+    uint32_t operations, bulk_operations; /* The second is a part of the first. */
     /* Whether the outcome is open: this node stopped leading at `open_us`, and the next leader may
      * or may not commit the entry. */
     bool open;
@@ -34,6 +35,9 @@ struct writes {
     struct batch *pool;
     uint32_t in_flight; /* Batches that are not `open`. */
     uint64_t in_flight_bytes;
+    uint32_t in_flight_bulk;       /* The sum of `bulk_operations` of these batches. */
+    int64_t bulk_limited_until_us; /* Light writes have arrived recently. */
+    bool bulk_goes_first;          /* Light writes have left no room in the last entry. */
     uint64_t counter;
     struct leader_clock clock;
     bool time_known; /* A majority of members have reported their clocks to this leader. */
@@ -55,16 +59,19 @@ writes_open(struct engine *engine)
 /* -- Admission -------------------------------------------------------------------------------- */
 
 bool
-engine_admit(const struct engine *engine, bool create, uint32_t operations,
-             struct engine_failure *failure_out)
+engine_admit(const struct engine *engine, const struct engine_request *request, bool create,
+             uint32_t operations, struct engine_failure *failure_out)
 {
     const struct writes *writes = engine->writes;
-    uint64_t bytes = pending_bytes(&writes->pending) + writes->in_flight_bytes;
+    uint64_t bytes = writes->pending.bytes + writes->in_flight_bytes;
     uint64_t bytes_max = QO_PENDING_BYTES_MAX;
-    bool many = operations > 1 && writes->pending.operations + operations > QO_PENDING_BATCHED_MAX;
+    bool is_light = pending_is_light(&writes->pending, request, operations);
+    bool many = !is_light && operations > 1 &&
+                writes->pending.operations + operations > QO_PENDING_BATCHED_MAX;
     if (create) {
         bytes_max = bytes_max / 100 * QO_PENDING_CREATE_PERCENT;
     }
+    bytes_max += is_light ? QO_PENDING_LIGHT_BYTES : 0;
     if (engine->disk_low) {
         /* If another member can lead, this node is about to transfer the leadership to it, so a
          * retry soon succeeds. Otherwise writes are refused until an operator frees space. */
@@ -167,7 +174,7 @@ new_batch(struct writes *writes)
         writes->pool = batch->next;
     }
     struct slot *slots = batch->slots;
-    *batch = (struct batch){.slots = slots, .counter = ++writes->counter};
+    *batch = (struct batch){.slots = slots, .counter = writes->counter + 1};
     return batch;
 }
 
@@ -197,14 +204,66 @@ may_propose(struct engine *engine, struct engine_request *request, int64_t now_u
  * QO_KEEP_ORDERS_MAX orders, which takes as long as that many operations. So it counts as that many
  * towards the entry's limit of operations. */
 static void
-add_removal(struct engine *engine, struct batch *batch, uint32_t *commands, uint32_t *operations)
+add_removal(struct engine *engine, struct batch *batch, struct entry_header *header)
 {
     const struct command removal = keeping_next_removal(engine);
     const struct proposer proposer = {.done = keeping_removal_executed};
     entry_add(&engine->writes->entry, &removal);
     batch->slots[batch->slots_count++] = (struct slot){proposer, 0, 1};
-    *commands = 1;
-    *operations = QO_KEEP_ORDERS_MAX;
+    header->count = 1;
+    batch->operations = QO_KEEP_ORDERS_MAX;
+}
+
+static bool
+has_room(const struct writes *writes, const struct batch *batch, const struct pending_part *part)
+{
+    return batch->slots_count == 0 ||
+           (writes->entry.size < QO_ENTRY_BYTES_TARGET &&
+            batch->operations + part->operations <= QO_ENTRY_OPERATIONS_MAX &&
+            writes->entry.size + part->size <= QO_REQUEST_ENTRY_BYTES_MAX);
+}
+
+/* A light write cannot overtake entries that are in flight, so these must not take long. */
+static bool
+bulk_must_wait(const struct writes *writes, const struct batch *batch, int64_t now_us)
+{
+    return now_us < writes->bulk_limited_until_us &&
+           (batch->bulk_operations >= QO_BULK_ENTRY_OPERATIONS ||
+            writes->in_flight_bulk + batch->bulk_operations > QO_BULK_IN_FLIGHT_OPERATIONS);
+}
+
+/* Moves waiting commands of one class into writes->entry. Returns false if the entry is full. */
+static bool
+collect_class(struct engine *engine, enum pending_class kind, struct batch *batch,
+              struct entry_header *header, int64_t now_us)
+{
+    struct writes *writes = engine->writes;
+    struct pending_part part;
+    while (!(kind == PENDING_BULK && bulk_must_wait(writes, batch, now_us)) &&
+           pending_next(&writes->pending, kind, &part)) {
+        struct engine_request *request = part.proposer.request;
+        if (!has_room(writes, batch, &part)) {
+            return false;
+        }
+        size_t before = writes->entry.size;
+        pending_take(&writes->pending, kind, &writes->entry);
+        if (request != NULL && !may_propose(engine, request, now_us)) {
+            writes->entry.size = before;
+            engine->client.done(engine->client.context, request);
+            continue;
+        }
+        QO_ASSERT(header->count + part.commands <= QO_ENTRY_COMMANDS_MAX);
+        batch->slots[batch->slots_count++] =
+            (struct slot){part.proposer, header->count, part.commands};
+        header->count += part.commands;
+        header->level = part.level > header->level ? part.level : header->level;
+        batch->operations += part.operations;
+        batch->bulk_operations += kind == PENDING_BULK ? part.operations : 0;
+        if (request != NULL) {
+            request->proposed = true;
+        }
+    }
+    return true;
 }
 
 /* Moves waiting commands into writes->entry, and fills the slots of `batch`. Also sets `count` and
@@ -213,40 +272,23 @@ static void
 collect_commands(struct engine *engine, struct batch *batch, struct entry_header *header)
 {
     struct writes *writes = engine->writes;
-    struct pending *pending = &writes->pending;
     int64_t now_us = engine->host->monotonic_us(engine->host->context);
-    uint32_t commands = 0, operations = 0, of_clients = 0;
+    uint64_t light_served = writes->pending.light_served;
     header->level = engine->view.level;
     if (keeping_removal_due(engine)) {
-        add_removal(engine, batch, &commands, &operations);
+        add_removal(engine, batch, header);
     }
-    while (pending->count > 0 && writes->entry.size < QO_ENTRY_BYTES_TARGET) {
-        const struct pending_part *next = pending_first(pending);
-        if (commands > 0 && (operations + next->operations > QO_ENTRY_OPERATIONS_MAX ||
-                             writes->entry.size + next->size > QO_REQUEST_ENTRY_BYTES_MAX)) {
-            break;
-        }
-        struct bytes encoded;
-        struct pending_part part = pending_take(pending, &encoded);
-        struct engine_request *request = part.proposer.request;
-        if (request != NULL && !may_propose(engine, request, now_us)) {
-            engine->client.done(engine->client.context, request);
-            continue;
-        }
-        QO_ASSERT(commands + part.commands <= QO_ENTRY_COMMANDS_MAX);
-        batch->slots[batch->slots_count++] = (struct slot){part.proposer, commands, part.commands};
-        commands += part.commands;
-        operations += part.operations;
-        of_clients += part.operations;
-        header->level = part.level > header->level ? part.level : header->level;
-        buf_append(&writes->entry, encoded.data, encoded.size);
-        if (request != NULL) {
-            request->proposed = true;
-        }
+    uint32_t of_removal = batch->operations;
+    if (writes->bulk_goes_first) {
+        (void)collect_class(engine, PENDING_BULK, batch, header, now_us);
     }
-    pending_taken(pending);
-    keeping_operations_proposed(engine, of_clients);
-    header->count = commands;
+    (void)collect_class(engine, PENDING_LIGHT, batch, header, now_us);
+    if (writes->pending.light_served != light_served) {
+        writes->bulk_limited_until_us = now_us + QO_BULK_LIMITED_MS * INT64_C(1000);
+    }
+    bool is_full = !collect_class(engine, PENDING_BULK, batch, header, now_us);
+    writes->bulk_goes_first = is_full && batch->bulk_operations == 0;
+    keeping_operations_proposed(engine, batch->operations - of_removal);
 }
 
 static void
@@ -268,7 +310,8 @@ fail_batch(struct engine *engine, const struct batch *batch, enum qo_error error
     }
 }
 
-/* Proposes an entry with waiting commands. Returns false if the log accepts no entry now. */
+/* Proposes an entry with waiting commands. Returns false if no command may be proposed now, or if
+ * the log accepts no entry. */
 static bool
 propose_entry(struct engine *engine)
 {
@@ -283,8 +326,9 @@ propose_entry(struct engine *engine)
     collect_commands(engine, batch, &header);
     if (header.count == 0) {
         recycle_batch(writes, batch);
-        return true;
+        return false;
     }
+    writes->counter = batch->counter;
     header.time = writes_time(engine);
     entry_end(&writes->entry, &header);
     if (consensus_propose(engine->consensus, buf_bytes(&writes->entry)) != QO_OK) {
@@ -296,6 +340,7 @@ propose_entry(struct engine *engine)
     batch->bytes = writes->entry.size;
     writes->in_flight++;
     writes->in_flight_bytes += batch->bytes;
+    writes->in_flight_bulk += batch->bulk_operations;
     batch->next = NULL;
     *writes->batches_end = batch;
     writes->batches_end = &batch->next;
@@ -361,6 +406,7 @@ remove_batch(struct writes *writes, struct batch **at)
         QO_ASSERT(writes->in_flight > 0 && writes->in_flight_bytes >= batch->bytes);
         writes->in_flight--;
         writes->in_flight_bytes -= batch->bytes;
+        writes->in_flight_bulk -= batch->bulk_operations;
     }
     return batch;
 }
@@ -429,12 +475,15 @@ static void
 refuse_pending(struct engine *engine)
 {
     struct pending *pending = &engine->writes->pending;
+    struct pending_part part;
     while (pending->count > 0) {
-        struct bytes encoded;
-        struct pending_part part = pending_take(pending, &encoded);
-        fail_proposer(engine, &part.proposer, QO_UNAVAILABLE);
+        for (enum pending_class kind = 0; kind < PENDING_CLASSES; kind++) {
+            if (pending_next(pending, kind, &part)) {
+                pending_take(pending, kind, NULL);
+                fail_proposer(engine, &part.proposer, QO_UNAVAILABLE);
+            }
+        }
     }
-    pending_taken(pending);
 }
 
 /* Marks the outcome of all proposed entries as open: the next leader may or may not commit them. */
@@ -453,6 +502,7 @@ mark_batches_open(struct engine *engine)
     QO_ASSERT(count == writes->in_flight);
     writes->in_flight = 0;
     writes->in_flight_bytes = 0;
+    writes->in_flight_bulk = 0;
     if (count > 0) {
         log_line(LOG_WARN, "batch_open", "entries=%u", count);
     }

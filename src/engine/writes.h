@@ -5,11 +5,15 @@
  *             the commands that are waiting or in flight have reached QO_PENDING_BYTES_MAX. Writes
  *             that create orders are already refused at QO_PENDING_CREATE_PERCENT of this limit. A
  *             request with several operations is also refused if more than QO_PENDING_BATCHED_MAX
- *             operations would then wait.
+ *             operations would then wait. A light write (pending.h) is exempt from this, and has
+ *             QO_PENDING_LIGHT_BYTES more room, so that bulk work does not get it refused.
  * Entries     At the end of each turn of the event loop, all waiting commands are packed into one
  *             entry, or into several if they do not fit. While QO_ENTRIES_IN_FLIGHT entries are in
  *             flight, the commands continue to wait. So higher load makes larger entries, and no
  *             request waits for a timer.
+ * Fairness    An entry takes light writes first, then bulk work. If that leaves no room for bulk
+ *             work, the next entry takes it first, so neither class starves. While there are light
+ *             writes, only about QO_BULK_IN_FLIGHT_OPERATIONS bulk operations are in flight.
  * Results     Entries are recognised by the name that this node gave them (node, incarnation,
  *             counter), and never by their log index, because another leader's entry may end up at
  *             that index. When this node stops leading, the outcome of its entries is open: the

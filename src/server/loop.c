@@ -43,6 +43,7 @@
 #include "retention/cleans.h"
 #include "sessions/certificate.h"
 #include "sessions/session.h"
+#include "status/connections.h"
 #include "status/health.h"
 #include "store/index.h"
 #include "store/keep.h"
@@ -108,6 +109,9 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
         break;
     case PARCEL_WAITING:
         waiting_parcel(&node, from, body);
+        break;
+    case PARCEL_CONNECTIONS:
+        connection_reports_parcel(&node, from, body);
         break;
     case PARCEL_CLEAN:
         cleans_parcel(&node, from, body);
@@ -251,6 +255,7 @@ on_tick(uv_timer_t *timer)
     joins_tick(&node, now_us);
     reports_tick(&node, now_us);
     waiting_tick(&node, now_us);
+    connection_reports_tick(&node, now_us);
     backups_tick(node.backups);
     if (!clock_advances) { /* An advance would otherwise rewrite the files for each day. */
         takes_tick(&node);
@@ -461,6 +466,7 @@ loop_run(const struct node_options *options)
     node.resource_sums = resource_sums_new();
     node.consumer_gauges = consumer_gauges_new();
     node.waiting_workers = waiting_open();
+    node.connection_reports = connection_reports_open();
     node.requests = requests_open();
     node.certificate = certificate_open(&node);
     if (options->is_temporary) {

@@ -83,6 +83,7 @@ struct node {
     struct resource_sums *resource_sums;
     struct consumer_gauges *consumer_gauges;
     struct waiting_workers *waiting_workers;
+    struct connection_reports *connection_reports;
     struct testing *testing; /* NULL unless the node is temporary. */
 
     /* `polled_last_us` is the time at which the loop began its last wait for input, and `polled_us`

@@ -448,6 +448,41 @@ wire_put_parked(struct buf *buf, const struct wire_parked *parked)
 
 /* -- Members -- */
 
+static void
+put_connection(struct buf *buf, const struct wire_connection *connection)
+{
+    wire_put_map(buf, 12);
+    put_natural(buf, "node_id", connection->node_id);
+    put_text(buf, "address", connection->address);
+    put_text(buf, "name", connection->name);
+    put_text(buf, "principal", connection->principal);
+    put_natural(buf, "age_ms", connection->age_ms);
+    put_natural(buf, "idle_ms", connection->idle_ms);
+    put_natural(buf, "requests", connection->requests);
+    put_natural(buf, "operations", connection->operations);
+    put_natural(buf, "time_ms", connection->time_ms);
+    put_natural(buf, "answer_bytes", connection->answer_bytes);
+    put_natural(buf, "in_flight", connection->in_flight);
+    put_natural(buf, "unread_bytes", connection->unread_bytes);
+}
+
+void
+wire_put_connections(struct buf *buf, const struct wire_connection *connections, uint32_t count,
+                     const uint32_t *missing, uint32_t missing_count)
+{
+    wire_put_map(buf, 2);
+    wire_put_key(buf, "connections");
+    wire_put_array(buf, count);
+    for (uint32_t i = 0; i < count; i++) {
+        put_connection(buf, &connections[i]);
+    }
+    wire_put_key(buf, "missing");
+    wire_put_array(buf, missing_count);
+    for (uint32_t i = 0; i < missing_count; i++) {
+        wire_put_natural(buf, missing[i]);
+    }
+}
+
 void
 wire_put_upgrade(struct buf *buf, uint32_t level, bool changed)
 {

@@ -393,6 +393,12 @@ const struct command commands[] = {
      "  quorderctl cluster status\n"
      "  quorderctl cluster status --node 127.0.0.1:7402 -o json\n",
      run_cluster_status},
+    {"cluster", "connections", "", 0, 0, OWN(KEY_LIMIT),
+     "List the busiest connections of all members.",
+     "  quorderctl cluster connections --limit 10\n\n"
+     "The busiest connection of the last seconds comes first. Its numbers are totals\n"
+     "since it was opened.\n",
+     run_cluster_connections},
     {"cluster", "upgrade", "", 0, 0, 0,
      "Enable the features of a new release. This cannot be undone.",
      "  quorderctl cluster upgrade\n\n"

@@ -88,6 +88,7 @@ int run_audit_list(struct ctl *ctl);
 int run_feed_tail(struct ctl *ctl);
 int run_keep_clean(struct ctl *ctl);
 int run_cluster_status(struct ctl *ctl);
+int run_cluster_connections(struct ctl *ctl);
 int run_cluster_upgrade(struct ctl *ctl);
 int run_member_list(struct ctl *ctl);
 int run_member_remove(struct ctl *ctl);

@@ -148,10 +148,16 @@ answer_now(struct node *node, struct request *request, const struct wire_request
         request_refuse(node, request, &failure);
         return;
     }
+    const struct identity *identity = session_identity(node, request->session);
+    bool is_checked = node->view->level >= LEVEL_5 && store_access_on(node->store);
+    session_set_client_name(node, request->session, wire->client);
+    if (!session_admit(node, request->session, identity != NULL || !is_checked)) {
+        request_release(node, request);
+        return;
+    }
     struct consensus_status status;
     struct bytes members[QO_MEMBERS_MAX];
     char server[64];
-    const struct identity *identity = session_identity(node, request->session);
     const struct principal *principal = guard_find_principal(node, identity);
     const struct wire_grants grants = principal == NULL
                                           ? (struct wire_grants){0}
@@ -162,9 +168,7 @@ answer_now(struct node *node, struct request *request, const struct wire_request
                                                 .roles = principal->roles,
                                                 .machines = principal->machines,
                                             };
-    bool is_checked = node->view->level >= LEVEL_5 && store_access_on(node->store);
     consensus_status(node->consensus, &status);
-    session_set_client_name(node, request->session, wire->client);
     (void)snprintf(server, sizeof server, "quorderd %s", build_version());
     const struct wire_hello hello = {
         .protocol = PROTOCOL_VERSION,

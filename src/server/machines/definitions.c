@@ -195,7 +195,8 @@ propose_definition(struct node *node, struct read_job *job)
         reject_for_level(node, request);
     } else if (!request->core.answered && !node->view->ready) {
         request_fail_for_now(node, request, QO_UNAVAILABLE);
-    } else if (!request->core.answered && !engine_admit(node->engine, false, 1, &failure)) {
+    } else if (!request->core.answered &&
+               !engine_admit(node->engine, &request->core, false, 1, &failure)) {
         request_fail_engine(node, request, &failure);
     }
     if (request->core.answered) {

@@ -15,6 +15,10 @@
 #include "wire/response.h"
 #include "wire/writer.h"
 
+/* From level 7 on, a forwarded message may begin with this byte and the number of the client's
+ * connection (le32). The byte is `false` in MessagePack, with which no client's message begins. */
+enum { CONNECTION_MARK = 0xc2, CONNECTION_PREFIX_BYTES = 1 + 4 };
+
 static void
 start_request(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -54,7 +58,8 @@ answer_as_leader(struct node *node, struct request *request, const struct wire_r
         return;
     }
     if (request->core.write && !request->handler->needs_no_room &&
-        !engine_admit(node->engine, creates_orders(wire), wire->operations_count, &failure)) {
+        !engine_admit(node->engine, &request->core, creates_orders(wire), wire->operations_count,
+                      &failure)) {
         request_fail_engine(node, request, &failure);
         request_release(node, request);
     } else {
@@ -62,15 +67,16 @@ answer_as_leader(struct node *node, struct request *request, const struct wire_r
     }
 }
 
-/* Forwards a request to the leader. If the client has authenticated, adds its identity. */
+/* Forwards a request to the leader. Adds the number of the client's connection, and its identity if
+ * it has authenticated. */
 static void
 forward_to_leader(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    if (request->handler->forward == NULL && request->identity == NULL) {
-        engine_forward(node->engine, &request->core, wire->encoded);
-        return;
-    }
     struct buf more = {0};
+    if (request->names_connection) {
+        buf_put_u8(&more, CONNECTION_MARK);
+        buf_put_le32(&more, request->core.connection);
+    }
     if (request->identity != NULL) {
         identity_put(&more, request->identity);
     }
@@ -183,10 +189,17 @@ dispatch_request(struct node *node, const struct arrival *arrival, const struct 
         const struct wire_failure failure = {.error = QO_OVERLOADED,
                                              .has_retry_after_ms = true,
                                              .retry_after_ms = QO_RETRY_AFTER_MS};
+        session_count_answer(node, arrival->session,
+                             &(struct usage){.requests = 1, .overloaded = 1});
         dispatch_refuse(node, arrival, wire->msgid, &failure);
         return;
     }
     request->identity = identity_of_arrival(node, arrival);
+    request->core.connection = arrival->session.slot + 1;
+    request->names_connection = arrival->names_connection;
+    request->operations = wire->operations_count > 0 ? wire->operations_count : 1;
+    request->may_wait = wire->wait_ms > 0;
+    session_count_request(node, arrival->session, request->operations);
     request->core.deadline_us =
         arrival->started_us + ((int64_t)wire->timeout_ms + wire->wait_ms) * 1000;
     if (arrival->is_above_level && wire->class == WIRE_CLASS_LOCAL) {
@@ -203,6 +216,20 @@ dispatch_request(struct node *node, const struct arrival *arrival, const struct 
     }
 }
 
+/* Removes the number of the client's connection from a forwarded message. Returns 0 if it has none.
+ */
+static uint32_t
+take_connection(struct bytes *message)
+{
+    if (message->size < CONNECTION_PREFIX_BYTES || message->data[0] != CONNECTION_MARK) {
+        return 0;
+    }
+    uint32_t connection = get_le32(message->data + 1);
+    *message = bytes_make(message->data + CONNECTION_PREFIX_BYTES,
+                          message->size - CONNECTION_PREFIX_BYTES);
+    return connection;
+}
+
 /* Handles a request that another member has forwarded because only a leader answers it. Takes
  * ownership of `request`. The request expires at `deadline_us`, but at most QO_TIMEOUT_MS_MAX from
  * now. */
@@ -217,6 +244,7 @@ dispatch_forwarded(struct node *node, struct request *request, int64_t deadline_
     if (records_accept(node, request, message)) {
         return;
     }
+    request->core.connection = take_connection(&message);
     request->identity = identity_take(&message);
     node->decoder.level = node->view->level;
     bool decoded = wire_decode_request(&node->decoder, message, &node->arena, &wire, &refusal);

@@ -34,7 +34,11 @@ struct read_job {
     /* This is a local read, and the node is still catching up after a restart. So data that is not
      * found may exist nevertheless. */
     bool may_lack_entries;
-    bool is_bulk;     /* One of many jobs in a row without a request, so other jobs go first. */
+    bool is_bulk; /* One of many jobs in a row without a request, so other jobs go first. */
+    /* Set by readers.c: where the job runs, and whether it was a long scan. */
+    uint8_t pool;
+    bool took_long;
+    uint32_t connection_queue;
     uint64_t min_seq; /* The job waits until the store has this event. */
     int64_t until_us; /* At this time it runs without that event. */
 

@@ -11,35 +11,45 @@
 #include "common/thread.h"
 #include "requests/reading.h"
 
-/* There are separate queues for sessions with few pending requests, for sessions with many, and for
- * requests that other nodes have forwarded. So one busy client does not delay the others. */
-enum queue_kind { QUEUE_FEW, QUEUE_MANY, QUEUE_FORWARDED, QUEUES };
+enum pool_kind { POOL_LOOKUPS, POOL_SHORT_SCANS, POOL_LONG_SCANS, POOLS };
+enum queue_kind { QUEUE_FEW, QUEUE_MANY, QUEUES };
+
+struct pool {
+    struct readers *readers;
+    enum pool_kind kind;
+    pthread_t threads[QO_READERS];
+    /* Protected by the lock of `readers`: */
+    pthread_cond_t work;
+    struct list queues[QUEUES];
+    enum queue_kind last_served; /* The queue from which the last chunk was taken. */
+};
+
+struct connection_reads {
+    uint16_t jobs[POOLS]; /* Submitted and not finished. */
+    bool scans_long;      /* The last scan was a long one. */
+};
+static_assert(QO_READS_QUEUED_MAX <= UINT16_MAX, "a connection may have all jobs");
 
 struct readers {
     struct node *node;
     struct store *store;
     uv_async_t wake_loop;
-    pthread_t threads[QO_READERS];
+    struct pool pools[POOLS];
 
-    pthread_mutex_t lock; /* Protects the fields from here to `finished_bytes`. */
-    pthread_cond_t work;
-    struct list queues[QUEUES];
-    enum queue_kind last_served; /* The queue from which the last chunk was taken. */
+    pthread_mutex_t lock; /* Protects the queues, `finished` and `finished_bytes`. */
     struct list finished;
     uint64_t finished_bytes; /* Size of the answers in `finished`. */
 
     /* Used by the loop only: */
     struct list submitted; /* Jobs that were submitted in this loop iteration. */
+    /* Indexed by engine_queue_of(). The last one is for jobs without a request. */
+    struct connection_reads connections[QO_CONNECTION_QUEUES + 1];
 };
 
 static uint32_t
 queues_count(const struct list queues[QUEUES])
 {
-    uint32_t count = 0;
-    for (int queue_kind = 0; queue_kind < QUEUES; queue_kind++) {
-        count += queues[queue_kind].count;
-    }
-    return count;
+    return queues[QUEUE_FEW].count + queues[QUEUE_MANY].count;
 }
 
 /* -- A reader ---------------------------------------------------------------------------------- */
@@ -54,18 +64,19 @@ loop_is_behind(const struct readers *readers)
 /* Waits for jobs, then moves some from the next queue to `chunk`. It takes only its share of the
  * queue, so that the other readers have work too. Returns the kind of the queue. */
 static enum queue_kind
-wait_for_chunk(struct readers *readers, struct list *chunk)
+wait_for_chunk(struct pool *pool, struct list *chunk)
 {
+    struct readers *readers = pool->readers;
     pthread_mutex_lock(&readers->lock);
-    while (queues_count(readers->queues) == 0 || loop_is_behind(readers)) {
-        pthread_cond_wait(&readers->work, &readers->lock);
+    while (queues_count(pool->queues) == 0 || loop_is_behind(readers)) {
+        pthread_cond_wait(&pool->work, &readers->lock);
     }
-    enum queue_kind queue_kind = readers->last_served;
+    enum queue_kind queue_kind = pool->last_served;
     do {
         queue_kind = (queue_kind + 1) % QUEUES;
-    } while (readers->queues[queue_kind].count == 0);
-    readers->last_served = queue_kind;
-    struct list *queue = &readers->queues[queue_kind];
+    } while (pool->queues[queue_kind].count == 0);
+    pool->last_served = queue_kind;
+    struct list *queue = &pool->queues[queue_kind];
     uint32_t share = queue->count / QO_READERS + 1;
     struct list_link *link;
     while (chunk->count < share && chunk->count < QO_READ_CHUNK_MAX &&
@@ -79,14 +90,14 @@ wait_for_chunk(struct readers *readers, struct list *chunk)
 
 /* Puts the unfinished jobs of a chunk back at the front of their queue. */
 static void
-return_unfinished(struct readers *readers, enum queue_kind queue_kind, struct list *rest)
+return_unfinished(struct pool *pool, enum queue_kind queue_kind, struct list *rest)
 {
     QO_PRE(rest->count > 0 && rest->count < QO_READ_CHUNK_MAX); /* At least one job has run. */
-    pthread_mutex_lock(&readers->lock);
-    list_move(rest, &readers->queues[queue_kind]);
-    list_move(&readers->queues[queue_kind], rest);
-    pthread_cond_broadcast(&readers->work);
-    pthread_mutex_unlock(&readers->lock);
+    pthread_mutex_lock(&pool->readers->lock);
+    list_move(rest, &pool->queues[queue_kind]);
+    list_move(&pool->queues[queue_kind], rest);
+    pthread_cond_broadcast(&pool->work);
+    pthread_mutex_unlock(&pool->readers->lock);
 }
 
 /* Passes finished jobs to the loop. Returns false if the reader should pause. */
@@ -109,15 +120,23 @@ pass_to_loop(struct readers *readers, struct list *done, size_t bytes)
  * they add up to QO_MESSAGE_MAX bytes. Stops early if the chunk takes too long or the loop cannot
  * keep up. */
 static void
-run_chunk(struct readers *readers, struct list *chunk)
+run_chunk(const struct pool *pool, struct list *chunk)
 {
+    struct readers *readers = pool->readers;
     struct list done = {0};
     size_t bytes = 0;
-    int64_t begun_us = clock_monotonic_us();
+    bool scans = pool->kind != POOL_LOOKUPS;
+    int64_t begun_us = clock_monotonic_us(), now_us = begun_us;
     struct store_view *view = store_view_begin(readers->store);
     struct read_job *job;
     while ((job = read_job_pop(chunk)) != NULL) {
         reading_run(job, readers->store, view);
+        /* Reading the clock takes a noticeable time compared with a lookup. */
+        if (scans || chunk->count % 8 == 0) {
+            int64_t before_us = now_us;
+            now_us = clock_monotonic_us();
+            job->took_long = now_us - before_us > QO_SCAN_SHORT_US;
+        }
         list_append(&done, &job->link);
         bytes += job->out.size;
         if (bytes >= QO_MESSAGE_MAX) {
@@ -127,10 +146,7 @@ run_chunk(struct readers *readers, struct list *chunk)
                 break;
             }
         }
-        /* The clock is checked only after every eighth job, because that takes a noticeable time
-         * compared with a fast job. */
-        if (chunk->count % 8 == 0 &&
-            clock_monotonic_us() - begun_us > (int64_t)QO_READ_CHUNK_MS * 1000) {
+        if (now_us - begun_us > (int64_t)QO_READ_CHUNK_MS * 1000) {
             break;
         }
     }
@@ -141,14 +157,14 @@ run_chunk(struct readers *readers, struct list *chunk)
 static void *
 reader_main(void *argument)
 {
-    struct readers *readers = argument;
+    struct pool *pool = argument;
     thread_declare(THREAD_READER, "qo-reader");
     for (;;) {
         struct list chunk = {0};
-        enum queue_kind queue_kind = wait_for_chunk(readers, &chunk);
-        run_chunk(readers, &chunk);
+        enum queue_kind queue_kind = wait_for_chunk(pool, &chunk);
+        run_chunk(pool, &chunk);
         if (chunk.count > 0) {
-            return_unfinished(readers, queue_kind, &chunk);
+            return_unfinished(pool, queue_kind, &chunk);
         }
     }
     return NULL;
@@ -165,13 +181,31 @@ handle_finished_jobs(uv_async_t *async)
     QO_PRE(thread_is(THREAD_LOOP));
     pthread_mutex_lock(&readers->lock);
     list_move(&done, &readers->finished);
-    if (loop_is_behind(readers)) {
-        pthread_cond_broadcast(&readers->work);
+    for (int kind = 0; kind < POOLS && loop_is_behind(readers); kind++) {
+        pthread_cond_broadcast(&readers->pools[kind].work);
     }
     readers->finished_bytes = 0;
     pthread_mutex_unlock(&readers->lock);
     while ((job = read_job_pop(&done)) != NULL) {
+        struct connection_reads *connection = &readers->connections[job->connection_queue];
+        connection->jobs[job->pool]--;
+        if (job->pool != POOL_LOOKUPS) {
+            connection->scans_long = job->took_long;
+        }
         job->done(readers->node, job);
+    }
+}
+
+static void
+start_pool(struct readers *readers, enum pool_kind kind)
+{
+    struct pool *pool = &readers->pools[kind];
+    pool->readers = readers;
+    pool->kind = kind;
+    pthread_cond_init(&pool->work, NULL);
+    for (uint32_t i = 0; i < QO_READERS; i++) {
+        int failed = pthread_create(&pool->threads[i], NULL, reader_main, pool);
+        QO_ASSERT(failed == 0);
     }
 }
 
@@ -182,64 +216,80 @@ readers_start(struct node *node)
     readers->node = node;
     readers->store = node->store;
     pthread_mutex_init(&readers->lock, NULL);
-    pthread_cond_init(&readers->work, NULL);
     int failed = uv_async_init(&node->loop, &readers->wake_loop, handle_finished_jobs);
     QO_ASSERT(failed == 0);
     readers->wake_loop.data = readers;
-    for (uint32_t i = 0; i < QO_READERS; i++) {
-        failed = pthread_create(&readers->threads[i], NULL, reader_main, readers);
-        QO_ASSERT(failed == 0);
+    for (enum pool_kind kind = 0; kind < POOLS; kind++) {
+        start_pool(readers, kind);
     }
     return readers;
+}
+
+static bool
+is_lookup(const struct request *request)
+{
+    return request == NULL || request->method == WIRE_ORDER_GET ||
+           request->method == WIRE_RESOURCE_GET || request->method == WIRE_MACHINE_GET ||
+           request->method == WIRE_CONSUMER_TAKE || request->method == WIRE_CLUSTER_STATUS;
 }
 
 void
 readers_submit(struct node *node, struct read_job *job)
 {
     QO_PRE(thread_is(THREAD_LOOP) && job->done != NULL);
+    job->connection_queue =
+        job->request == NULL ? QO_CONNECTION_QUEUES : engine_queue_of(&job->request->core);
+    struct connection_reads *connection = &node->readers->connections[job->connection_queue];
+    bool is_long = connection->scans_long || connection->jobs[POOL_SHORT_SCANS] > 0;
+    job->pool = is_lookup(job->request) ? POOL_LOOKUPS
+                : is_long               ? POOL_LONG_SCANS
+                                        : POOL_SHORT_SCANS;
+    connection->jobs[job->pool]++;
     list_append(&node->readers->submitted, &job->link);
 }
 
 static enum queue_kind
-queue_of_job(struct node *node, const struct read_job *job)
+queue_of_job(const struct readers *readers, const struct read_job *job)
 {
-    const struct request *request = job->request;
-    if (request == NULL) {
+    if (job->request == NULL) {
         return job->is_bulk ? QUEUE_MANY : QUEUE_FEW;
     }
-    if (request->peer) {
-        return QUEUE_FORWARDED;
+    uint32_t few = job->pool == POOL_LOOKUPS ? QO_READS_FEW : 1;
+    return readers->connections[job->connection_queue].jobs[job->pool] <= few ? QUEUE_FEW
+                                                                              : QUEUE_MANY;
+}
+
+static void
+pass_to_pool(struct pool *pool, struct list queues[QUEUES])
+{
+    uint32_t count = queues_count(queues);
+    for (int queue_kind = 0; queue_kind < QUEUES; queue_kind++) {
+        list_move(&pool->queues[queue_kind], &queues[queue_kind]);
     }
-    /* A closed session reports no pending requests, however many it had. So its jobs go to
-     * QUEUE_MANY. */
-    bool few = request_awaited(node, job->request) &&
-               session_outstanding(node, request->session) <= QO_READS_FEW;
-    return few ? QUEUE_FEW : QUEUE_MANY;
+    if (count == 1) {
+        pthread_cond_signal(&pool->work);
+    } else if (count > 1) {
+        pthread_cond_broadcast(&pool->work);
+    }
 }
 
 void
 readers_flush(struct node *node)
 {
     struct readers *readers = node->readers;
-    struct list queues[QUEUES] = {0};
     struct read_job *job;
-    uint32_t count = readers->submitted.count;
-    if (count == 0) {
+    if (readers->submitted.count == 0) {
         return;
     }
     /* The queues are chosen only now, after all input of this loop iteration was read. Otherwise,
      * if a client sent a thousand requests at once, the first ones would go to QUEUE_FEW. */
+    struct list queues[POOLS][QUEUES] = {0};
     while ((job = read_job_pop(&readers->submitted)) != NULL) {
-        list_append(&queues[queue_of_job(node, job)], &job->link);
+        list_append(&queues[job->pool][queue_of_job(readers, job)], &job->link);
     }
     pthread_mutex_lock(&readers->lock);
-    for (int queue_kind = 0; queue_kind < QUEUES; queue_kind++) {
-        list_move(&readers->queues[queue_kind], &queues[queue_kind]);
-    }
-    if (count == 1) {
-        pthread_cond_signal(&readers->work);
-    } else {
-        pthread_cond_broadcast(&readers->work);
+    for (int kind = 0; kind < POOLS; kind++) {
+        pass_to_pool(&readers->pools[kind], queues[kind]);
     }
     pthread_mutex_unlock(&readers->lock);
 }
@@ -247,7 +297,7 @@ readers_flush(struct node *node)
 /* Removes the jobs whose client no longer waits. Skips a queue that is no longer than a chunk,
  * because the readers will soon have emptied it. */
 static void
-drop_unwanted_jobs(struct node *node, struct list *queue)
+drop_unwanted_jobs(struct node *node, struct pool *pool, struct list *queue)
 {
     struct readers *readers = node->readers;
     struct list all = {0}, wanted = {0}, unwanted = {0};
@@ -264,10 +314,11 @@ drop_unwanted_jobs(struct node *node, struct list *queue)
     if (wanted.count > 0) {
         pthread_mutex_lock(&readers->lock);
         list_move(queue, &wanted);
-        pthread_cond_broadcast(&readers->work);
+        pthread_cond_broadcast(&pool->work);
         pthread_mutex_unlock(&readers->lock);
     }
     while ((job = read_job_pop(&unwanted)) != NULL) {
+        readers->connections[job->connection_queue].jobs[job->pool]--;
         read_job_drop(node, job);
     }
 }
@@ -275,7 +326,9 @@ drop_unwanted_jobs(struct node *node, struct list *queue)
 void
 readers_expire(struct node *node)
 {
-    for (int queue_kind = 0; queue_kind < QUEUES; queue_kind++) {
-        drop_unwanted_jobs(node, &node->readers->queues[queue_kind]);
+    for (int kind = 0; kind < POOLS; kind++) {
+        struct pool *pool = &node->readers->pools[kind];
+        drop_unwanted_jobs(node, pool, &pool->queues[QUEUE_FEW]);
+        drop_unwanted_jobs(node, pool, &pool->queues[QUEUE_MANY]);
     }
 }

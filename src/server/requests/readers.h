@@ -1,15 +1,22 @@
 /*
- * readers: a small pool of threads that answer reads on snapshots while the state thread executes
+ * readers: threads that answer reads on snapshots while the state thread executes
  * entries.
  *
  * A reader takes up to QO_READ_CHUNK_MAX jobs (read_job.h) at a time, and runs them all on one view
  * (a snapshot) of the store. It creates the view after these jobs were submitted, so each job sees
  * all entries that were applied before its submission.
  *
- * Jobs wait in one of three queues. The first is for sessions (client connections) with up to
- * QO_READS_FEW pending requests, and the second for sessions with more. The third is for requests
- * that other nodes forwarded, because this node does not know their clients. Readers serve the
- * queues in turn, so a client with thousands of slow reads does not delay the others.
+ * A read cannot be interrupted, so reads of different lengths have separate pools of QO_READERS
+ * threads:
+ *
+ *   lookups       Reads by key, and the node's own jobs.
+ *   short scans   All other reads, such as lists and counts.
+ *   long scans    The scans of a connection whose last one took more than QO_SCAN_SHORT_US, or
+ *                 that has a scan in the second pool already.
+ *
+ * Each pool has two queues, which it serves in turn: one for connections with few jobs in the pool,
+ * and one for connections with many. So a client with thousands of reads does not delay the others.
+ * A forwarded request counts for the connection of its client (engine_queue_of()).
  *
  * The queues and the list of finished jobs are under one lock, which is held for a few
  * instructions.

@@ -83,6 +83,7 @@ request_renew(struct node *node, struct request *request)
     *again = *request;
     again->core = core;
     again->core.origin = request->core.origin;
+    again->core.connection = request->core.connection;
     again->core.write = request->core.write;
     again->core.deadline_us = request->core.deadline_us;
     request->state = NULL;
@@ -198,8 +199,8 @@ request_answer_end(struct node *node, struct request *request)
     if (!requests->has_listener) {
         return;
     }
-    metrics_answered(node->metrics, request->method, request->error,
-                     (int64_t)(uv_hrtime() / 1000) - request->started_us);
+    int64_t took_us = (int64_t)(uv_hrtime() / 1000) - request->started_us;
+    metrics_answered(node->metrics, request->method, request->error, took_us);
     if (audit_wants(request)) {
         audit_answered(node, request,
                        bytes_make(requests->out->data + requests->answer_at,
@@ -208,6 +209,12 @@ request_answer_end(struct node *node, struct request *request)
     if (request->core.origin.member != 0) {
         reply_to_member(node, request);
     } else {
+        const struct usage usage = {.requests = 1,
+                                    .operations = request->operations,
+                                    .time_us = request->may_wait ? 0 : (uint64_t)took_us,
+                                    .answer_bytes = requests->out->size - requests->answer_at,
+                                    .overloaded = request->error == QO_OVERLOADED};
+        session_count_answer(node, request->session, &usage);
         session_request_answered(node, request->session, request->msgid);
     }
 }

@@ -1,5 +1,7 @@
 /* Listens on the node's port and accepts connections, up to their limit. See session.h.
  * Thread: loop. */
+#include <netdb.h>
+#include <stdio.h>
 #include <sys/resource.h>
 
 #include "common/assert.h"
@@ -61,7 +63,23 @@ accept_and_close(struct sessions *sessions, uv_stream_t *listener)
     uv_tcp_init(&sessions->node->loop, socket);
     (void)uv_accept(listener, (uv_stream_t *)socket);
     uv_close((uv_handle_t *)socket, on_refused_closed);
-    log_limited(&sessions->refused_log, LOG_WARN, "connections_full", "limit=%u", sessions->max);
+    sessions_log_full(sessions);
+}
+
+static void
+store_address(struct session *session)
+{
+    struct sockaddr_storage other;
+    int size = sizeof other;
+    char host[64], port[8];
+    if (uv_tcp_getpeername(&session->socket, (struct sockaddr *)&other, &size) != 0 ||
+        getnameinfo((const struct sockaddr *)&other, (socklen_t)size, host, sizeof host, port,
+                    sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
+        (void)snprintf(session->address, sizeof session->address, "unknown"); /* After a reset. */
+    } else {
+        (void)snprintf(session->address, sizeof session->address,
+                       other.ss_family == AF_INET6 ? "[%s]:%s" : "%s:%s", host, port);
+    }
 }
 
 static void
@@ -73,7 +91,7 @@ on_connection(uv_stream_t *listener, int status)
                     uv_strerror(status));
         return;
     }
-    bool spare = sessions->count - sessions->spare_count >= sessions->max;
+    bool spare = sessions_are_full(sessions);
     if (spare && sessions->spare_count == QO_CONNECTIONS_SPARE) {
         close_oldest_spare(sessions);
     }
@@ -98,12 +116,14 @@ on_connection(uv_stream_t *listener, int status)
                                 .next_to_flush = next_to_flush};
     sessions->count++;
     sessions->spare_count += spare ? 1 : 0;
+    session_update_account(session);
     uv_tcp_init(&sessions->node->loop, &session->socket);
     session->socket.data = session;
     if (uv_accept(listener, (uv_stream_t *)&session->socket) != 0) {
         session_close_now(session);
         return;
     }
+    store_address(session);
     uv_tcp_nodelay(&session->socket, 1);
     uv_tcp_keepalive(&session->socket, 1, 60);
     session_resume_reading(session);

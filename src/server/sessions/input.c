@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 
+#include "buffers.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/limits.h"
@@ -30,7 +31,7 @@ may_read(const struct session *session)
 {
     return session->held.size == 0 && !session->paused &&
            session->msgids.count < QO_OUTSTANDING_MAX &&
-           session_unsent_bytes(session) < QO_CONNECTION_WRITE_BYTES_MAX;
+           !buffers_exceed(session, QO_CONNECTION_WRITE_BYTES_MAX);
 }
 
 /* Returns the client's token if this node has not checked it, because the level that the node has
@@ -87,6 +88,15 @@ handle_message(struct session *session, struct bytes message)
             return true;
         }
     }
+    session_identify_late(session);
+    /* The handler of `hello` admits the client, once it knows the principal and the name. */
+    if (session->spare && wire.method != WIRE_HELLO &&
+        !session_admit(node, ref_of_session(session), session->identity != NULL)) {
+        return false;
+    }
+    if (session->msgids.count == 0) { /* Otherwise a write could overtake a pending one. */
+        session->names_connection = node->view->level >= LEVEL_7;
+    }
     if (!wire.notification && !msgids_add(&session->msgids, wire.msgid)) {
         const struct wire_failure failure = {
             .error = QO_BAD_REQUEST,
@@ -97,11 +107,11 @@ handle_message(struct session *session, struct bytes message)
         session_queue_flush(session);
         return true;
     }
-    session_identify_late(session);
     const struct arrival arrival = {.session = ref_of_session(session),
                                     .started_us = session->started_us,
                                     .identity = session->identity,
                                     .is_above_level = !valid,
+                                    .names_connection = session->names_connection,
                                     .unchecked_token = unchecked_token(session)};
     node->sessions->handler->handle(node, &arrival, &wire);
     return session->state == SESSION_OPEN;
@@ -147,6 +157,7 @@ handle_input(struct session *session)
     if (taken > 0 && session->in.size > 0) {
         memmove(session->in.data, session->in.data + taken, session->in.size);
     }
+    buffers_count(session);
     if (session->in.size == 0) {
         session->started_us = 0;
         /* The session must not keep the memory of a large message. */
@@ -182,25 +193,6 @@ pass_link_to_consensus(struct session *session)
     session_close_now(session);
 }
 
-/* Admits a client. If its session is spare (accepted above the limit), it becomes a regular one.
- * But if `max` regular sessions are already open, closes the spare session and returns false. */
-static bool
-admit_client(struct session *session)
-{
-    struct sessions *sessions = session->node->sessions;
-    QO_PRE(!session->identified);
-    QO_ASSERT(sessions->spare_count <= sessions->count);
-    if (session->spare && sessions->count - sessions->spare_count >= sessions->max) {
-        log_limited(&sessions->refused_log, LOG_WARN, "connections_full", "limit=%u",
-                    sessions->max);
-        session_close_now(session);
-        return false;
-    }
-    session_stop_being_spare(session);
-    session->identified = true;
-    return true;
-}
-
 /* Returns false if the connection uses HTTP, or if more bytes are needed to know that. Answers HTTP
  * requests even on spare sessions, so that health checks work on a node at its limit. */
 static bool
@@ -217,7 +209,7 @@ uses_messagepack(struct session *session)
 }
 
 /* Decides by the first bytes whether the connection uses TLS, HTTP or MessagePack-RPC, or is a link
- * between members. Returns true only for a MessagePack-RPC client that has been admitted. */
+ * between members. Returns true only for a MessagePack-RPC client. */
 static bool
 identify_connection(struct session *session)
 {
@@ -234,7 +226,8 @@ identify_connection(struct session *session)
     case CONSENSUS_OPENING_NO:
         break;
     }
-    return uses_messagepack(session) && admit_client(session);
+    session->identified = uses_messagepack(session);
+    return session->identified;
 }
 
 /* -- The socket -------------------------------------------------------------------------------- */
@@ -319,11 +312,12 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *room)
     }
     if (session->tls != NULL) {
         encrypted_receive(session, bytes_make(room->base, (size_t)size));
-        return;
+    } else {
+        QO_ASSERT((size_t)size <= session->in.capacity - session->in.size);
+        session->in.size += (size_t)size;
+        session_take_input(session);
     }
-    QO_ASSERT((size_t)size <= session->in.capacity - session->in.size);
-    session->in.size += (size_t)size;
-    session_take_input(session);
+    buffers_enforce(session->node->sessions);
 }
 
 void

@@ -15,6 +15,7 @@ session_identify(struct node *node, struct session_ref ref, struct identity *ide
     }
     identity_release(session->identity);
     session->identity = identity;
+    session_update_account(session);
 }
 
 void
@@ -34,6 +35,9 @@ session_identify_late(struct session *session)
         const char *name = by_certificate ? tls_peer_name(session->tls) : "";
         session->identity =
             session->node->sessions->handler->identify(session->node, name, &session->offered);
+        if (session->identity != NULL) {
+            session_update_account(session);
+        }
     }
 }
 

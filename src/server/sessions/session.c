@@ -1,11 +1,11 @@
 /* See session.h. Thread: loop. */
 #include "session.h"
 
-#include <netdb.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "buffers.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/limits.h"
@@ -50,17 +50,7 @@ struct client_label
 session_label(const struct session *session)
 {
     struct client_label label;
-    struct sockaddr_storage other;
-    int size = sizeof other;
-    char host[64], port[8];
-    if (uv_tcp_getpeername(&session->socket, (struct sockaddr *)&other, &size) != 0 ||
-        getnameinfo((const struct sockaddr *)&other, (socklen_t)size, host, sizeof host, port,
-                    sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-        (void)snprintf(label.text, sizeof label.text, "client=unknown"); /* After a TCP reset. */
-    } else {
-        (void)snprintf(label.text, sizeof label.text,
-                       other.ss_family == AF_INET6 ? "client=[%s]:%s" : "client=%s:%s", host, port);
-    }
+    (void)snprintf(label.text, sizeof label.text, "client=%s", session->address);
     if (session->client_name[0] != '\0') {
         static const char key[] = " name=";
         size_t used = strlen(label.text);
@@ -86,6 +76,7 @@ session_set_client_name(struct node *node, struct session_ref ref, struct bytes 
     if (session != NULL) {
         (void)snprintf(session->client_name, sizeof session->client_name, "%.*s",
                        BYTES_FORMAT(kept));
+        session_update_account(session);
     }
 }
 
@@ -115,6 +106,7 @@ on_closed(uv_handle_t *handle)
     session->generation++;
     session->state = SESSION_FREE;
     session->node->sessions->count--;
+    session->node->sessions->closing_count--;
 }
 
 void
@@ -138,6 +130,10 @@ session_close_now(struct session *session)
     end_subscriptions(session);
     session->state = SESSION_CLOSING;
     session->reading = false;
+    session->node->sessions->closing_count++;
+    session->account->connections--;
+    session->account = NULL;
+    buffers_count(session);
     uv_close((uv_handle_t *)&session->socket, on_closed);
 }
 
@@ -227,6 +223,7 @@ on_written(uv_write_t *uv, int status)
     session->unsent -= write->buf.size;
     buf_free(&write->buf);
     mem_free(write);
+    buffers_count(session);
     if (status != 0) {
         session_close_now(session);
         return;
@@ -260,6 +257,7 @@ write_output(struct session *session, bool last)
         return;
     }
     size_t sent = 0;
+    session->written += out->size;
     if (session->unsent == 0) {
         uv_buf_t piece = uv_buf_init((char *)out->data, (unsigned)out->size);
         int result = uv_try_write((uv_stream_t *)&session->socket, &piece, 1);
@@ -325,8 +323,12 @@ sessions_flush(struct node *node)
         QO_ASSERT(session->flush_queued);
         session->flush_queued = false;
         flush_session(session);
+        if (session->state != SESSION_FREE) {
+            buffers_count(session);
+        }
         session_resume_reading(session);
     }
+    buffers_enforce(sessions);
 }
 
 /* -- Functions for other parts of the node ----------------------------------------------------- */
@@ -358,7 +360,7 @@ bool
 session_is_backlogged(struct node *node, struct session_ref ref)
 {
     struct session *session = session_find(node, ref);
-    return session == NULL || session_unsent_bytes(session) >= QO_CONNECTION_WRITE_BYTES_MAX / 2;
+    return session == NULL || buffers_exceed(session, QO_CONNECTION_WRITE_BYTES_MAX / 2);
 }
 
 bool
@@ -368,18 +370,11 @@ session_is_open(struct node *node, struct session_ref ref)
     return session != NULL && session->state == SESSION_OPEN;
 }
 
-uint32_t
-session_outstanding(struct node *node, struct session_ref ref)
-{
-    struct session *session = session_find(node, ref);
-    return session == NULL ? 0 : session->msgids.count;
-}
-
 bool
 session_is_stalled(struct node *node, struct session_ref ref)
 {
     struct session *session = session_find(node, ref);
-    return session != NULL && session_unsent_bytes(session) >= QO_CONNECTION_ANSWER_BYTES_MAX;
+    return session != NULL && buffers_exceed(session, QO_CONNECTION_ANSWER_BYTES_MAX);
 }
 
 void
@@ -391,6 +386,7 @@ session_request_answered(struct node *node, struct session_ref ref, uint32_t msg
         if (session->loses_answer && session->lost_msgid == msgid) {
             session->has_lost_answer = true;
         }
+        buffers_count(session);
         session_queue_flush(session);
     }
 }
@@ -420,6 +416,7 @@ sessions_expire(struct node *node, int64_t now_us)
 {
     struct sessions *sessions = node->sessions;
     encrypted_close_untrusted(sessions);
+    buffers_tick(sessions, now_us);
     for (uint32_t i = 0; i < sessions->slots_used; i++) {
         struct session *session = sessions->slots[i];
         if ((session->state == SESSION_DRAINING && now_us >= session->close_us) ||

@@ -9,7 +9,7 @@
  * passed to the consensus module and the session ends. Members must be able to connect even if
  * clients have reached the limit of connections. Therefore the node accepts up to
  * QO_CONNECTIONS_SPARE further connections, which are called spare. A spare connection is closed
- *   - if it turns out to come from a client, and the number of connections is still at the limit,
+ *   - if it turns out to come from a client that session_admit() rejects,
  *   - if its first bytes have not shown what it is after QO_CONNECTION_SPARE_MS,
  *   - earlier, if a newer connection needs its slot.
  *
@@ -23,6 +23,7 @@
  *                                   can still grow. At twice the limit the session is closed,
  *                                   because a client that reads nothing must not exhaust the node's
  *                                   memory.
+ *   connection_bytes                Unsent and unhandled bytes of all sessions (buffers.h).
  *   QO_HALF_MESSAGE_IDLE_MS         Time without a byte in the middle of a message.
  *   QO_HALF_MESSAGE_TOTAL_MS        Time to receive a whole message.
  *
@@ -48,6 +49,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "sessions/accounts.h"
 #include "wire/request.h"
 
 struct identity;
@@ -68,6 +70,8 @@ struct arrival {
     int64_t started_us;        /* When the message's first byte was read. */
     struct identity *identity; /* The authenticated client (sessions/identity.h), or NULL. */
     bool is_above_level;       /* Valid only at a higher level than this node has seen. */
+    /* The leader may learn the number of the connection, and give it a queue of its own. */
+    bool names_connection;
     /* The client's token if this node has seen no level with access control, or NULL. */
     const struct offered_token *unchecked_token;
 };
@@ -97,6 +101,12 @@ void sessions_listen(struct node *node, const char *address, void (*done)(const 
 
 /* The number of connections that are not closed yet. */
 uint32_t sessions_count(const struct node *node);
+
+/* Gives a spare session a regular place. If none is free and `may_displace` is set, closes the
+ * longest idle connection of the account with the most connections (accounts.h). That account must
+ * have more than twice as many as the new client, and more than 1/QO_CONNECTIONS_DISPLACED_SHARE of
+ * all. If there is still no place, closes the session. Returns whether the session exists. */
+bool session_admit(struct node *node, struct session_ref ref, bool may_displace);
 
 /* Describes a client as key=value pairs for a log line: its address and the name that it gave
  * itself. */
@@ -156,8 +166,29 @@ struct buf *session_output(struct node *node, struct session_ref ref);
 bool session_is_backlogged(struct node *node, struct session_ref ref);
 /* Returns whether the client has left so much output unread that large answers must be rejected. */
 bool session_is_stalled(struct node *node, struct session_ref ref);
-/* The number of pending requests; 0 if the session is gone. */
-uint32_t session_outstanding(struct node *node, struct session_ref ref);
+
+/* Counts the operations of a new request as in flight, until session_count_answer() has them. */
+void session_count_request(struct node *node, struct session_ref ref, uint32_t operations);
+void session_count_answer(struct node *node, struct session_ref ref, const struct usage *usage);
+const struct accounts *sessions_accounts(const struct node *node);
+/* The number of `overloaded` answers to the clients of this node. */
+uint64_t sessions_overloaded(const struct node *node);
+/* The bytes that count towards `connection_bytes`. */
+uint64_t sessions_buffered_bytes(const struct node *node);
+
+enum { SESSION_ADDRESS_SIZE = 80 };
+struct session_activity {
+    char name[QO_NAME_MAX + 1], principal[QO_NAME_MAX + 1]; /* Empty if there is none. */
+    char address[SESSION_ADDRESS_SIZE];
+    uint64_t age_us, idle_us;
+    struct usage usage;
+    uint64_t in_flight; /* Operations. */
+    uint64_t unread_bytes;
+    uint64_t load_us; /* The time that its operations have spent here in the last seconds. */
+};
+/* Describes the sessions with the highest load, highest first. Returns their number. */
+uint32_t sessions_busiest(struct node *node,
+                          struct session_activity out[QO_CONNECTIONS_LISTED_MAX]);
 
 /* Frees the message id of a request that was answered. */
 void session_request_answered(struct node *node, struct session_ref ref, uint32_t msgid);

@@ -1,6 +1,6 @@
 /*
  * session_state: the data of all sessions, shared by session.c (writing and closing), input.c
- * (reading), accept.c (listening and accepting), encrypted.c (TLS) and principal.c. Thread: loop.
+ * (reading), accept.c (listening and accepting), and the other files of this folder. Thread: loop.
  */
 #ifndef SERVER_SESSIONS_SESSION_STATE_H
 #define SERVER_SESSIONS_SESSION_STATE_H
@@ -31,8 +31,7 @@ struct session {
     enum session_state state;
     bool identified; /* The first bytes have shown that this is a MessagePack-RPC client. */
     /* The connection was accepted above the limit `sessions->max`, because it may come from another
-     * member. If its first bytes show that it comes from a client, it is closed, unless the number
-     * of regular (not spare) sessions has fallen below the limit by then. */
+     * member. If its first bytes show that it comes from a client, session_admit() decides. */
     bool spare;
     bool reading;      /* libuv reads the socket. */
     bool input_ended;  /* The client has ended its stream. */
@@ -57,11 +56,26 @@ struct session {
     uint64_t unsent;      /* Bytes queued in libuv that the socket has not accepted yet. */
     struct buf last_word; /* The error that ends the session, sent after the last answer. */
 
+    /* See buffers.h. */
+    uint64_t buffered;   /* This session's part of `sessions->buffered`. */
+    uint64_t written;    /* All bytes that were passed to libuv. */
+    uint64_t accepted;   /* The part of them that the socket had accepted at the last tick. */
+    int64_t progress_us; /* When `accepted` last rose, or the buffers were last empty. */
+
+    /* See activity.c. */
+    struct account *account; /* NULL once the session is closing. */
+    struct usage usage;
+    uint64_t pending_operations;
+    uint64_t load_us;
+    int64_t load_period; /* The second to which `load_us` applies. */
+
     /* See encrypted.h. */
     struct tls_stream *tls; /* NULL if the connection is not encrypted. */
     struct buf sealed;      /* Encrypted output. */
     struct buf held;        /* Bytes of a postponed handshake. Meanwhile, the socket is not read. */
 
+    char address[SESSION_ADDRESS_SIZE];            /* The client's host:port, or "unknown". */
+    bool names_connection;                         /* See struct arrival. */
     char client_name[SESSION_CLIENT_NAME_MAX + 1]; /* Empty if the client gave none. */
     struct msgids msgids;                          /* The ids of the pending requests. */
     struct subscription *subscriptions;
@@ -103,9 +117,13 @@ struct sessions {
     uint32_t slots_used;
     uint32_t count;       /* Slots that are not free. */
     uint32_t spare_count; /* Spare sessions, including those that are ending. */
+    uint32_t closing_count;
+    uint64_t buffered;   /* See buffers.h. */
+    uint64_t overloaded; /* See sessions_overloaded(). */
+    struct accounts accounts;
     struct session *to_flush;
     struct handshakes handshakes;
-    struct log_limit refused_log, defect_log;
+    struct log_limit refused_log, defect_log, displaced_log, buffers_log;
 };
 
 /* Room for one read(2). Large, so that many pipelined requests need few calls. */
@@ -146,6 +164,17 @@ void session_start_reading(struct session *session);
 void session_stop_reading(struct session *session);
 /* Handles the session's input. Called after bytes were appended to `in`. */
 void session_take_input(struct session *session);
+
+/* -- admission.c ------------------------------------------------------------------------------- */
+
+/* Returns whether all regular places are taken. */
+bool sessions_are_full(const struct sessions *sessions);
+void sessions_log_full(struct sessions *sessions);
+
+/* -- activity.c -------------------------------------------------------------------------------- */
+
+/* Moves the session to the account of its current principal or name. */
+void session_update_account(struct session *session);
 
 /* -- principal.c ------------------------------------------------------------------------------- */
 

@@ -240,6 +240,48 @@ sample_consumers(const struct metrics_sources *r, enum consumer_gauge_kind kind)
     }
 }
 
+/* Copies a label's value with the escapes of the text format. */
+static void
+escape_label(const char *value, char out[2 * QO_NAME_MAX + 1])
+{
+    for (; *value != '\0'; value++) {
+        if (*value == '"' || *value == '\\' || *value == '\n') {
+            *out++ = '\\';
+        }
+        *out++ = (char)(*value == '\n' ? 'n' : *value);
+    }
+    *out = '\0';
+}
+
+enum client_value {
+    CLIENT_CONNECTIONS,
+    CLIENT_REQUESTS,
+    CLIENT_OPERATIONS,
+    CLIENT_SECONDS,
+    CLIENT_ANSWER_BYTES,
+};
+
+static void
+sample_clients(const struct metrics_sources *r, enum client_value value)
+{
+    const struct accounts *accounts = sessions_accounts(r->node);
+    for (uint32_t i = 0; i < accounts->count; i++) {
+        const struct account *account = &accounts->items[i];
+        const double values[] = {
+            [CLIENT_CONNECTIONS] = account->connections,
+            [CLIENT_REQUESTS] = (double)account->usage.requests,
+            [CLIENT_OPERATIONS] = (double)account->usage.operations,
+            [CLIENT_SECONDS] = (double)account->usage.time_us / 1e6,
+            [CLIENT_ANSWER_BYTES] = (double)account->usage.answer_bytes,
+        };
+        char principal[2 * QO_NAME_MAX + 1], name[2 * QO_NAME_MAX + 1];
+        escape_label(account->principal, principal);
+        escape_label(account->name, name);
+        append_line(r->out, "quorder_%s{principal=\"%s\",name=\"%s\"} %.*f\n", r->name, principal,
+                    name, value == CLIENT_SECONDS ? 6 : 0, values[value]);
+    }
+}
+
 static void
 sample_overdue(const struct metrics_sources *r)
 {
@@ -375,6 +417,23 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Earliest expiry in the node's certificate chain, in Unix time. Only with tls_cert_file.",   \
       sample_certificate_expiry(r))                                                                \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \
+    X("connection_buffer_bytes", "gauge",                                                          \
+      "Unread answers and incomplete requests of all connections.",                                \
+      sample_integer(r, sessions_buffered_bytes(n)))                                               \
+    X("client_connections", "gauge",                                                               \
+      "Connections by principal, or by the client's name if it has no principal.",                 \
+      sample_clients(r, CLIENT_CONNECTIONS))                                                       \
+    X("client_requests_total", "counter",                                                          \
+      "Answered requests of the clients that are connected to this node, by principal or name.",   \
+      sample_clients(r, CLIENT_REQUESTS))                                                          \
+    X("client_operations_total", "counter",                                                        \
+      "Like client_requests_total, but each operation of a batch counts.",                         \
+      sample_clients(r, CLIENT_OPERATIONS))                                                        \
+    X("client_request_seconds_total", "counter",                                                   \
+      "Total duration of these requests, except those with `wait_ms`.",                            \
+      sample_clients(r, CLIENT_SECONDS))                                                           \
+    X("client_answer_bytes_total", "counter", "Total size of the answers to these requests.",      \
+      sample_clients(r, CLIENT_ANSWER_BYTES))                                                      \
     X("disk_free_bytes", "gauge", "Free space on the disk with the data directory.",               \
       sample_integer(r, n->disk_free))                                                             \
     X("disk_size_bytes", "gauge", "Size of the disk with the data directory.",                     \

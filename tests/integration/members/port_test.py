@@ -172,6 +172,25 @@ class Port(quorder.Test):
             self.assertIn("clock", connection.call("ping"))
         self.assertIn("connections_full", self.cluster.log(1).read_text(errors="replace"))
 
+    def test_idle_connections_make_room_for_other_clients(self):
+        """A client with far more connections than a new one loses the one that is idle for longest."""
+        self.bystander.call("hello", client="bystander")
+        _, waiting, longest_idle, *others = self.fill()
+        pending = waiting.send("feed.read", {"from_seq": 1 << 40, "wait_ms": 60000})
+        for connection in (waiting, longest_idle, *others):
+            connection.call("ping")
+        operator = self.connect()
+        operator.call("hello", client="operator")
+        self.assertTrue(longest_idle.read_to_end()[1])
+        with self.assertRaises(Gone):  # It would be another connection of the largest client.
+            self.connect().call("hello")
+        for connection in (operator, waiting, *others):
+            self.assertIn("clock", connection.call("ping"))
+        self.assertNotIn(pending, waiting.answers)
+        waiting.reset()
+        self.assertRegex(self.cluster.log(1).read_text(errors="replace"),
+                         rf'connection_displaced .*principal="" connections={PLACES - 1}\b')
+
     def test_answered_health_checks_make_room(self):
         """A connection above the limit stays open for a moment after its HTTP response. The node must be
         able to close it for a newer one."""

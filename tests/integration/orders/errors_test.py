@@ -626,6 +626,12 @@ class Overload(quorder.Test):
             sent.append((connection, connection.send("order.create", {
                 "id": f"full-{i}", "machine": "toggle", "attributes": {"note": note},
                 "timeout_ms": 3000})))
+        for connection in connections:
+            connection.call("ping")  # The node has read all requests.
+        with self.cluster.connect(leader, 30.0) as light:
+            _, error, _ = light.wait_any([light.send("order.create", {
+                "id": "light", "machine": "toggle", "timeout_ms": 1})])
+            self.assertNotEqual(error[0], 400, "a connection without waiting writes has room of its own")
         for connection, msgid in sent:
             try:
                 connection.wait(msgid)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/level.h"
 #include "common/limits.h"
 #include "feed/feeds.h"
 #include "member.h"
@@ -96,7 +97,8 @@ handle_request(struct connection *connection, struct bytes message)
     }
     const struct arrival arrival = {.session = {connection->slot, 1},
                                     .started_us = node_now_us(node),
-                                    .is_above_level = !valid};
+                                    .is_above_level = !valid,
+                                    .names_connection = node->view->level >= LEVEL_7};
     if (!wire.notification) {
         QO_ASSERT(!connection->pending);
         connection->pending = true;
@@ -279,6 +281,23 @@ bool
 session_is_stalled(struct node *node, struct session_ref ref)
 {
     return session_exists(node, ref) && session_is_backlogged(node, ref);
+}
+
+/* The simulation does not check the statistics of connections. */
+void
+session_count_request(struct node *node, struct session_ref ref, uint32_t operations)
+{
+    (void)node;
+    (void)ref;
+    (void)operations;
+}
+
+void
+session_count_answer(struct node *node, struct session_ref ref, const struct usage *usage)
+{
+    (void)node;
+    (void)ref;
+    (void)usage;
 }
 
 void

@@ -1,7 +1,7 @@
 /*
  * Goal: the queue of commands that wait for a log entry (pending.h) knows how many orders they may
  * change. With this number, the engine limits the time to execute an entry, which can be long even
- * for few bytes. The queue has room for all requests and for the engine's own commands.
+ * for few bytes. Connections take turns, and each keeps the order of its requests.
  *
  * Method: a queue without a log.
  */
@@ -18,10 +18,8 @@ operations_of(const struct command *command)
     struct pending pending;
     pending_open(&pending);
     assert_true(pending_add(&pending, (struct proposer){.request = &request}, command, 1));
-    uint32_t operations = pending_first(&pending)->operations;
-    assert_int_equal(pending.operations, operations);
-    mem_free(pending.parts);
-    buf_free(&pending.encoded);
+    uint32_t operations = pending.operations;
+    pending_close(&pending);
     return operations;
 }
 
@@ -67,25 +65,84 @@ a_consumer_command_counts_its_operations(void **state)
     buf_free(&encoded);
 }
 
+/* Adds a request that counts as `operations`. */
 static void
-has_room_for_all_requests_and_own_commands(void **state)
+add_request(struct pending *pending, struct engine_request *request, uint32_t operations)
 {
+    static struct command commands[QO_OPERATIONS_MAX];
+    for (uint32_t i = 0; i < operations; i++) {
+        commands[i] = (struct command){.kind = COMMAND_LEVEL, .level = 1};
+    }
+    assert_true(pending_add(pending, (struct proposer){.request = request}, commands, operations));
+}
+
+static struct engine_request *
+take_request(struct pending *pending, enum pending_class kind)
+{
+    struct pending_part part;
+    assert_true(pending_next(pending, kind, &part));
+    pending_take(pending, kind, NULL);
+    return part.proposer.request;
+}
+
+static void
+light_requests_overtake_only_other_connections(void **state)
+{
+    struct engine_request bulk = {.connection = 1}, behind = bulk, light = {.connection = 2},
+                          forwarded = {.origin.member = 2, .connection = 1};
     const struct command level = {.kind = COMMAND_LEVEL, .level = 1};
-    const uint32_t own = 5; /* OWN_PARTS_MAX in pending.c. */
-    struct engine_request request;
     struct pending pending;
-    struct bytes commands;
+    struct pending_part part;
     (void)state;
     pending_open(&pending);
-    for (uint32_t i = 0; i < QO_REQUESTS_MAX + own; i++) {
-        assert_true(pending_add(&pending, (struct proposer){.request = &request}, &level, 1));
+    add_request(&pending, &bulk, QO_LIGHT_OPERATIONS_MAX + 1);
+    assert_false(pending_is_light(&pending, &behind, 1));
+    assert_false(pending_is_light(&pending, &light, QO_LIGHT_OPERATIONS_MAX + 1));
+    assert_true(pending_is_light(&pending, &light, QO_LIGHT_OPERATIONS_MAX));
+    add_request(&pending, &behind, 1);
+    add_request(&pending, &light, QO_LIGHT_OPERATIONS_MAX);
+    add_request(&pending, &forwarded, 1);
+    assert_true(pending_add(&pending, (struct proposer){0}, &level, 1));
+    assert_null(take_request(&pending, PENDING_LIGHT)); /* The engine's own command. */
+    assert_ptr_equal(take_request(&pending, PENDING_LIGHT), &light);
+    assert_ptr_equal(take_request(&pending, PENDING_LIGHT), &forwarded);
+    assert_false(pending_next(&pending, PENDING_LIGHT, &part));
+    assert_ptr_equal(take_request(&pending, PENDING_BULK), &bulk);
+    assert_ptr_equal(take_request(&pending, PENDING_BULK), &behind);
+    assert_int_equal(pending.light_served, 2);
+    assert_int_equal(pending.count + pending.operations + pending.bytes, 0);
+    pending_close(&pending);
+}
+
+static void
+bulk_connections_get_equal_numbers_of_operations(void **state)
+{
+    enum { BATCHES = 10, SINGLES = BATCHES * QO_OPERATIONS_MAX };
+    static struct engine_request batch = {.connection = 1}, singles[SINGLES];
+    struct pending pending;
+    uint32_t batched = 0, single = 0;
+    (void)state;
+    pending_open(&pending);
+    for (uint32_t i = 0; i < BATCHES; i++) {
+        add_request(&pending, &batch, QO_OPERATIONS_MAX);
     }
-    for (uint32_t i = 0; i < QO_REQUESTS_MAX + own; i++) {
-        assert_ptr_equal(pending_take(&pending, &commands).proposer.request, &request);
+    for (uint32_t i = 0; i < SINGLES; i++) {
+        singles[i].connection = 2;
+        add_request(&pending, &singles[i], 1);
     }
-    assert_int_equal(pending.count, 0);
-    mem_free(pending.parts);
-    buf_free(&pending.encoded);
+    while (pending.count > 0) {
+        struct pending_part part;
+        bool has_light = pending_next(&pending, PENDING_LIGHT, &part);
+        struct engine_request *next =
+            take_request(&pending, has_light ? PENDING_LIGHT : PENDING_BULK);
+        if (next == &batch) {
+            batched += QO_OPERATIONS_MAX;
+            assert_in_range(single, batched - 2 * QO_BULK_TURN_OPERATIONS, batched);
+        } else {
+            assert_ptr_equal(next, &singles[single++]);
+        }
+    }
+    pending_close(&pending);
 }
 
 int
@@ -95,7 +152,8 @@ main(void)
         cmocka_unit_test(a_take_counts_the_orders_that_it_may_take),
         cmocka_unit_test(a_hold_leaves_little_room_in_its_entry),
         cmocka_unit_test(a_consumer_command_counts_its_operations),
-        cmocka_unit_test(has_room_for_all_requests_and_own_commands),
+        cmocka_unit_test(light_requests_overtake_only_other_connections),
+        cmocka_unit_test(bulk_connections_get_equal_numbers_of_operations),
     };
     return cmocka_run_group_tests_name("engine/pending", tests, NULL, NULL);
 }

@@ -113,6 +113,7 @@ start_node(void **state)
     node.options.tls = (struct tls_files){.cert = cert_path, .key = key_path};
     assert_int_equal(uv_loop_init(&node.loop), 0);
     node.certificate = certificate_open(&node);
+    node.options.connection_bytes = QO_MIB(16);
     node.sessions = sessions_open(&node, &handler);
     port = ports_first();
     (void)snprintf(address, sizeof address, "127.0.0.1:%u", port);

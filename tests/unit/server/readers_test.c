@@ -1,12 +1,17 @@
 /*
  * Goal: each read job runs once, on a view with everything that was committed to the store before
- * the job was submitted. The memory of jobs is limited. A view is a snapshot of the store.
- * Method: the real threads on a store that grows between the jobs.
+ * the job was submitted. Long reads do not delay short ones. The memory of jobs is limited. A view
+ * is a snapshot of the store. Method: the real threads on a store that grows between the jobs.
  */
 #include "support/test.h"
 
+#include <sched.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+
 #include "unit/store/world.h"
 
+#include "common/clock.h"
 #include "node.h"
 #include "requests/readers.h"
 #include "requests/reading.h"
@@ -83,6 +88,90 @@ runs_each_job_once_on_a_recent_view(void **state)
     uv_timer_stop(&test.overdue);
 }
 
+/* -- Pools ------------------------------------------------------------------------------------- */
+
+static _Atomic(uint32_t) slow_begun;
+static sem_t may_end; /* Posted once for each job of read_slowly(). */
+
+static void
+read_slowly(struct reading *reading)
+{
+    (void)reading;
+    slow_begun++;
+    while (sem_wait(&may_end) != 0) {
+        /* Interrupted by a signal. */
+    }
+    for (int64_t begun_us = clock_monotonic_us();
+         clock_monotonic_us() - begun_us <= QO_SCAN_SHORT_US;) {
+        /* The job must count as a long one. */
+    }
+}
+
+static void
+count_job(struct node *node, struct read_job *job)
+{
+    test.done++;
+    read_job_free(node, job);
+}
+
+static void
+submit_for(struct request *request, void (*run)(struct reading *reading))
+{
+    struct read_job *job = read_job_new(&test.node, request, 0);
+    job->run = run;
+    job->done = count_job;
+    readers_submit(&test.node, job);
+    readers_flush(&test.node);
+}
+
+/* Lets `slow` jobs of read_slowly() end, and waits until `count` jobs are done. */
+static void
+await_jobs(uint32_t slow, uint32_t count)
+{
+    for (uint32_t i = 0; i < slow; i++) {
+        sem_post(&may_end);
+    }
+    uv_timer_start(&test.overdue, fail_overdue, OVERDUE_MS, 0);
+    for (test.done = 0; test.done < count;) {
+        (void)uv_run(&test.node.loop, UV_RUN_ONCE);
+    }
+    uv_timer_stop(&test.overdue);
+}
+
+static void
+long_scans_delay_neither_lookups_nor_short_scans(void **state)
+{
+    enum { COUNTS = 8 };
+    static struct request counts[COUNTS],
+        get = {.method = WIRE_ORDER_GET, .core.connection = 100},
+        list = {.method = WIRE_ORDER_LIST, .core.connection = 101};
+    (void)state;
+    assert_int_equal(sem_init(&may_end, 0, 0), 0);
+    for (uint32_t i = 0; i < COUNTS; i++) {
+        counts[i] = (struct request){.method = WIRE_ORDER_COUNT, .core = {{.member = 2}, i}};
+        submit_for(&counts[i], read_slowly);
+    }
+    submit_for(&get, NULL);
+    await_jobs(0, 1);
+    await_jobs(COUNTS, COUNTS);
+
+    /* These connections are now known for long scans. A new one may start one scan as a short one.
+     */
+    static struct request newcomer = {.method = WIRE_ORDER_COUNT, .core.connection = 102};
+    for (uint32_t i = 0; i < COUNTS; i++) {
+        submit_for(&counts[i], read_slowly);
+        submit_for(&newcomer, read_slowly);
+    }
+    /* A reader must not have taken the list together with the newcomer's first count. */
+    while (atomic_load(&slow_begun) < COUNTS + QO_READERS + 1) {
+        sched_yield();
+    }
+    submit_for(&list, NULL);
+    submit_for(&get, NULL);
+    await_jobs(0, 2);
+    await_jobs(2 * COUNTS, 2 * COUNTS);
+}
+
 static void
 limits_the_number_and_the_bytes_of_jobs(void **state)
 {
@@ -136,6 +225,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(runs_each_job_once_on_a_recent_view),
+        cmocka_unit_test(long_scans_delay_neither_lookups_nor_short_scans),
         cmocka_unit_test(limits_the_number_and_the_bytes_of_jobs),
     };
     return cmocka_run_group_tests_name("server/readers", tests, start_readers, close_store);

@@ -21,7 +21,7 @@
 #include "wire/response.h"
 #include "wire/writer.h"
 
-enum { OVERDUE_MS = 60000, RECEIVED_MAX = QO_OUTSTANDING_MAX + 8 };
+enum { OVERDUE_MS = 60000, RECEIVED_MAX = QO_OUTSTANDING_MAX + 8, CONNECTION_BYTES = QO_MIB(256) };
 
 static struct {
     struct node node;
@@ -142,6 +142,7 @@ listen_on_port(void **state)
     test.port = ports_first();
     test.view.level = LEVEL_NEWEST;
     test.node.view = &test.view;
+    test.node.options.connection_bytes = CONNECTION_BYTES;
     assert_int_equal(uv_loop_init(&test.node.loop), 0);
     assert_int_equal(uv_timer_init(&test.node.loop, &test.overdue), 0);
     assert_int_equal(uv_timer_init(&test.node.loop, &test.tick), 0);
@@ -242,6 +243,8 @@ close_sessions(void **state)
     run_until(sessions_count(&test.node) == 0);
     assert_int_equal(test.node.sessions->spare_count, 0);
     test.node.sessions->max = QO_CONNECTIONS_MAX;
+    assert_int_equal(sessions_buffered_bytes(&test.node), 0);
+    test.node.options.connection_bytes = CONNECTION_BYTES;
     test.received_count = 0;
     return 0;
 }
@@ -267,12 +270,12 @@ cuts_the_stream_into_requests(void **state)
     for (uint32_t n = 0; n < 3; n++) {
         assert_int_equal(test.received[n].msgid, n + 1);
     }
-    assert_int_equal(session_outstanding(&test.node, test.received[0].session), 3);
+    assert_int_equal(session_find(&test.node, test.received[0].session)->msgids.count, 3);
     answer(1);
     answer(0);
     assert_answered(fd, 2, QO_OK);
     assert_answered(fd, 1, QO_OK);
-    assert_int_equal(session_outstanding(&test.node, test.received[0].session), 1);
+    assert_int_equal(session_find(&test.node, test.received[0].session)->msgids.count, 1);
     (void)close(fd);
     buf_free(&buf);
 }
@@ -534,6 +537,138 @@ closes_a_client_that_does_not_read(void **state)
     (void)close(fd);
 }
 
+/* Connects a client whose ping has been answered, and returns its session. */
+static struct session *
+connect_idle(int *fd_out)
+{
+    uint32_t n = test.received_count;
+    *fd_out = connect_client();
+    send_pings(*fd_out, 1, 1);
+    run_until(test.received_count == n + 1);
+    answer(n);
+    assert_answered(*fd_out, 1, QO_OK);
+    return session_find(&test.node, test.received[n].session);
+}
+
+static struct session_ref
+ref_of(const struct session *session)
+{
+    return (struct session_ref){session->slot, session->generation};
+}
+
+/* Adds output until the socket is full and the session has `bytes` unsent. */
+static void
+leave_unread(struct session *session, uint64_t bytes)
+{
+    static const uint8_t data[QO_KIB(256)];
+    struct session_ref ref = ref_of(session);
+    while (session_exists(&test.node, ref) && session->unsent < bytes) {
+        buf_append(session_output(&test.node, ref), data, sizeof data);
+        run_iteration(UV_RUN_NOWAIT);
+    }
+}
+
+static void
+closes_stuck_clients_when_another_one_needs_room(void **state)
+{
+    const int64_t stuck_us = QO_CONNECTION_STUCK_MS * INT64_C(1000);
+    int stuck_fd, reading_fd;
+    (void)state;
+    test.node.options.connection_bytes = QO_MIB(16);
+    struct session *stuck = connect_idle(&stuck_fd), *reading = connect_idle(&reading_fd);
+    struct session_ref stuck_ref = ref_of(stuck), reading_ref = ref_of(reading);
+    leave_unread(stuck, QO_MIB(13));
+    assert_true(session_is_stalled(&test.node, stuck_ref));
+    assert_false(session_is_stalled(&test.node, reading_ref));
+    assert_false(session_is_backlogged(&test.node, reading_ref));
+
+    sessions_expire(&test.node, node_now_us(&test.node));
+    sessions_expire(&test.node, node_now_us(&test.node) + stuck_us);
+    assert_true(session_exists(&test.node, stuck_ref)); /* It harms no other client yet. */
+
+    leave_unread(reading, QO_MIB(1));
+    assert_true(session_is_stalled(&test.node, reading_ref));
+    stuck->accepted = stuck->written - stuck->socket.write_queue_size;
+    sessions_expire(&test.node, node_now_us(&test.node) + stuck_us);
+    assert_false(session_exists(&test.node, stuck_ref));
+    assert_true(session_exists(&test.node, reading_ref));
+    assert_false(session_is_stalled(&test.node, reading_ref));
+    (void)close(stuck_fd);
+    (void)close(reading_fd);
+}
+
+static void
+keeps_all_buffers_within_the_limit(void **state)
+{
+    enum { CLIENTS = 6, LIMIT = QO_MIB(2) };
+    /* The start of a request whose method has 900 KiB. */
+    static const uint8_t incomplete[QO_KIB(64)] = {0x94, 0, 7, 0xdb, 0, 0x0e, 0x10, 0};
+    int fds[CLIENTS], light_fd;
+    (void)state;
+    test.node.options.connection_bytes = LIMIT;
+    struct session_ref light = ref_of(connect_idle(&light_fd)), refs[CLIENTS];
+    for (int i = 0; i < CLIENTS; i++) {
+        struct session *session = connect_idle(&fds[i]);
+        refs[i] = ref_of(session);
+        for (size_t pieces = 1; i % 2 == 0 && pieces <= 12; pieces++) {
+            send_bytes(fds[i], incomplete, sizeof incomplete);
+            run_until(session->in.size == pieces * sizeof incomplete);
+        }
+        leave_unread(session, i % 2 == 0 ? 0 : QO_KIB(512));
+        assert_in_range(sessions_buffered_bytes(&test.node), QO_KIB(512), LIMIT);
+    }
+    assert_false(session_exists(&test.node, refs[0]));
+    assert_false(session_exists(&test.node, refs[1]));
+    assert_true(session_exists(&test.node, refs[CLIENTS - 1]));
+    assert_true(session_exists(&test.node, light));
+    for (int i = 0; i < CLIENTS; i++) {
+        (void)close(fds[i]);
+    }
+    (void)close(light_fd);
+}
+
+/* -- Accounts ---------------------------------------------------------------------------------- */
+
+static void
+limits_the_number_of_accounts(void **state)
+{
+    static struct accounts accounts;
+    struct account *joined[QO_ACCOUNTS_MAX + 1];
+    (void)state;
+    for (uint32_t i = 0; i <= QO_ACCOUNTS_MAX; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "client-%u", i);
+        joined[i] = accounts_join(&accounts, "", name);
+        assert_int_equal(account_is_shared(joined[i]), i >= QO_ACCOUNTS_MAX - 1);
+    }
+    assert_int_equal(accounts.count, QO_ACCOUNTS_MAX);
+    assert_ptr_equal(accounts_largest(&accounts), joined[QO_ACCOUNTS_MAX]);
+    joined[7]->usage.requests = 1;
+    joined[9]->connections = joined[7]->connections = 0;
+    assert_ptr_equal(accounts_join(&accounts, "shop", "first"), joined[7]);
+    assert_ptr_equal(accounts_join(&accounts, "shop", "second"), joined[7]);
+    assert_int_equal(joined[7]->usage.requests, 0);
+}
+
+static void
+lists_only_the_busiest_sessions(void **state)
+{
+    enum { CLIENTS = QO_CONNECTIONS_LISTED_MAX + 2 };
+    static struct session_activity busiest[QO_CONNECTIONS_LISTED_MAX];
+    int fds[CLIENTS];
+    (void)state;
+    for (uint32_t i = 0; i < CLIENTS; i++) {
+        session_count_request(&test.node, ref_of(connect_idle(&fds[i])), i * 7 % CLIENTS);
+    }
+    assert_int_equal(sessions_busiest(&test.node, busiest), QO_CONNECTIONS_LISTED_MAX);
+    for (uint32_t i = 0; i < QO_CONNECTIONS_LISTED_MAX; i++) {
+        assert_int_equal(busiest[i].in_flight, CLIENTS - 1 - i);
+    }
+    for (uint32_t i = 0; i < CLIENTS; i++) {
+        (void)close(fds[i]);
+    }
+}
+
 int
 main(void)
 {
@@ -551,6 +686,10 @@ main(void)
         cmocka_unit_test_teardown(admits_a_client_only_below_the_limit_of_sessions, close_sessions),
         cmocka_unit_test_teardown(replaces_the_oldest_spare_connection, close_sessions),
         cmocka_unit_test_teardown(closes_a_client_that_does_not_read, close_sessions),
+        cmocka_unit_test_teardown(closes_stuck_clients_when_another_one_needs_room, close_sessions),
+        cmocka_unit_test_teardown(keeps_all_buffers_within_the_limit, close_sessions),
+        cmocka_unit_test(limits_the_number_of_accounts),
+        cmocka_unit_test_teardown(lists_only_the_busiest_sessions, close_sessions),
     };
     return cmocka_run_group_tests_name("server/sessions", tests, listen_on_port, NULL);
 }

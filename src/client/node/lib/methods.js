@@ -55,6 +55,7 @@ const METHODS = new Map([
   ['consumer.start', ['write', 'none']],
   ['consumer.remove', ['write', 'none']],
   ['cluster.status', ['local', 'none']],
+  ['cluster.connections', ['local', 'none']],
   ['cluster.upgrade', ['write', 'none']],
   ['member.change', ['write', 'none']],
   ['member.join', ['write', 'none']],

@@ -52,6 +52,7 @@ METHODS = {
     "consumer.start": ("write", "none"),
     "consumer.remove": ("write", "none"),
     "cluster.status": ("local", "none"),
+    "cluster.connections": ("local", "none"),
     "cluster.upgrade": ("write", "none"),
     "member.change": ("write", "none"),
     "member.join": ("write", "none"),

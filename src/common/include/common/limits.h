@@ -152,16 +152,29 @@
  * keep all writes of an entry in memory until it is executed. */
 #define QO_ENTRY_OPERATIONS_MAX 1024u
 #define QO_ENTRIES_IN_FLIGHT 4u
+/* Queues in which the requests of connections wait for their turn (src/engine/pending.h). Derived:
+ * one for each connection of three members. Further connections share a queue. */
+#define QO_CONNECTION_QUEUES (1u << 14)
+/* Operations of a connection that are proposed ahead of bulk work. Guessed: a checkout has fewer.
+ */
+#define QO_LIGHT_OPERATIONS_MAX 16u
+#define QO_BULK_TURN_OPERATIONS 64u /* The share of a bulk connection in each round. */
+/* For QO_BULK_LIMITED_MS after a light write, no more bulk work is added to an entry that has
+ * QO_BULK_ENTRY_OPERATIONS of it, or while more than QO_BULK_IN_FLIGHT_OPERATIONS are in flight.
+ * Derived: one batch of the largest size is replicated while another one is executed. */
+#define QO_BULK_LIMITED_MS 10000u
+#define QO_BULK_ENTRY_OPERATIONS 384u
+#define QO_BULK_IN_FLIGHT_OPERATIONS QO_OPERATIONS_MAX
 
 /* Bytes that were proposed but not executed yet, on the leader. At the limit, writes fail with the
  * error `overloaded`. Requests that create orders fail earlier, at QO_PENDING_CREATE_PERCENT of the
  * limit. */
 #define QO_PENDING_BYTES_MAX QO_MIB(64u)
 #define QO_PENDING_CREATE_PERCENT 70u
+#define QO_PENDING_LIGHT_BYTES QO_MIB(8u) /* Further room, which only light writes may use. */
 /* Operations that wait on the leader. At the limit, requests with several operations are
  * `overloaded`. QO_PENDING_BYTES_MAX does not limit them enough, because an operation can be small
- * and still take long to execute. Guessed: this many operations take about a second, during which
- * all other clients wait. */
+ * and still take long to execute. Guessed: this many operations take about a second. */
 #define QO_PENDING_BATCHED_MAX (1u << 16)
 /* Bytes and entries that wait for the state thread. At the limit, committed entries wait in the
  * log. */
@@ -276,11 +289,12 @@
 /* A request that one member forwards to another: a client's message plus a few fields. */
 #define QO_PEER_MESSAGE_MAX (QO_MESSAGE_MAX + 1024u)
 #define QO_REQUESTS_MAX (1u << 16) /* In progress on a node; more are `overloaded`. */
-#define QO_READERS 2u              /* Threads that read on snapshots. Guessed: one per core. */
+#define QO_READERS 2u              /* Threads in each pool of readers. Guessed: one per core. */
+#define QO_SCAN_SHORT_US 2000u     /* A scan that takes longer is a long one. Guessed. */
 #define QO_READ_CHUNK_MAX 64u      /* Reads that a reader answers on one snapshot. */
 /* If reads are slow, the reader takes a new snapshot after this time. Guessed. */
 #define QO_READ_CHUNK_MS 10u
-/* If a client has more pending requests than this, its reads go to a separate queue. Guessed. */
+/* If a client has more reads than this in a pool, they go to a separate queue. Guessed. */
 #define QO_READS_FEW 16u
 /* Reads in progress; more are `overloaded`. Half of them may be long polls, which wait for an
  * event. */
@@ -390,6 +404,15 @@
  * closed. Guessed: a client that reads its answers stays far below the limit. */
 #define QO_CONNECTION_ANSWER_BYTES_MAX QO_MIB(32u)
 #define QO_SMALL_ANSWER_MAX QO_KIB(4u)
+/* Replaces both limits of unsent bytes while the buffers of all connections are nearly full
+ * (src/server/sessions/buffers.h). */
+#define QO_CONNECTION_TIGHT_BYTES_MAX QO_KIB(256u)
+/* A client that has neither read its answers nor continued its request for this time is stuck. */
+#define QO_CONNECTION_STUCK_MS 2000u
+/* A client may lose idle connections if it has more than this fraction of a full node's. */
+#define QO_CONNECTIONS_DISPLACED_SHARE 16u
+#define QO_ACCOUNTS_MAX 256u           /* Principals and client names with metrics of their own. */
+#define QO_CONNECTIONS_LISTED_MAX 100u /* Of each member, in cluster.connections. */
 
 /* -- The client library ------------------------------------------------------------------------ */
 #define QO_ADDRESS_MAX 280u /* "host:port"; a DNS name has at most 253 bytes. */

@@ -18,6 +18,7 @@ enum parcel_kind {
     PARCEL_PLACES = 8,           /* consensus/members/news.c */
     PARCEL_CLEAN = 9,            /* server/retention/cleans.h */
     PARCEL_WAITING = 10,         /* server/consumers/waiting.h */
+    PARCEL_CONNECTIONS = 11,     /* server/status/connections.h */
 };
 
 #endif

@@ -44,6 +44,9 @@ struct engine_origin {
 /* A request. The client embeds it in its own request struct. */
 struct engine_request {
     struct engine_origin origin;
+    /* The number of the user's connection on the member that has received the request, or 0 if it
+     * is unknown. Writes of one connection keep their order. */
+    uint32_t connection;
     bool write;
     bool proposed;  /* Its commands are in an entry that the log may contain. */
     bool forwarded; /* Sent to the leader. */
@@ -51,6 +54,9 @@ struct engine_request {
     int64_t deadline_us; /* On the clock of engine_now_us(). */
     struct list_link link;
 };
+
+/* Returns the number of the queue in which the request waits, below QO_CONNECTION_QUEUES. */
+uint32_t engine_queue_of(const struct engine_request *request);
 
 /* A read. The client embeds it in its own read struct. */
 struct engine_read {
@@ -235,8 +241,8 @@ bool engine_has_proposed(const struct engine *engine);
 
 /* Returns whether there is room for a write with this number of operations. If not, fills
  * `failure_out`. `create` is true if the write creates orders. */
-bool engine_admit(const struct engine *engine, bool create, uint32_t operations,
-                  struct engine_failure *failure_out);
+bool engine_admit(const struct engine *engine, const struct engine_request *request, bool create,
+                  uint32_t operations, struct engine_failure *failure_out);
 /* Queues a request and its commands (1 to QO_ENTRY_COMMANDS_MAX), which stay together in one entry.
  * Returns false, and queues nothing, if the encoded commands are larger than
  * QO_REQUEST_ENTRY_BYTES_MAX. */

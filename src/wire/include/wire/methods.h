@@ -170,6 +170,8 @@ enum wire_repeat {
     X(WIRE_CONSUMER_REMOVE, "consumer.remove", WRITE, NONE, 5, OPERATE, RECORDED_6,                \
       PARAMS({CONSUMER, REQUIRED}))                                                                \
     X(WIRE_CLUSTER_STATUS, "cluster.status", LOCAL, NONE, 1, NONE, SILENT, NO_PARAMS)              \
+    X(WIRE_CLUSTER_CONNECTIONS, "cluster.connections", LOCAL, NONE, 7, OPERATE, SILENT,            \
+      PARAMS({LIMIT}))                                                                             \
     X(WIRE_CLUSTER_UPGRADE, "cluster.upgrade", WRITE, NONE, 1, OPERATE, RECORDED, NO_PARAMS)       \
     X(WIRE_MEMBER_CHANGE, "member.change", WRITE, NONE, 1, OPERATE, RECORDED,                      \
       PARAMS({ACTION, REQUIRED}, {MEMBER_ID, REQUIRED}, {MEMBER_ADDRESS}, {FORCE},                 \

@@ -56,6 +56,8 @@ void wire_put_backup(struct buf *buf, const struct wire_backup *backup);
 /* The result of backup.read without the content of the file, which the caller appends. */
 void wire_put_piece_head(struct buf *buf, const struct wire_piece *piece);
 void wire_put_log(struct buf *buf, const struct wire_log *log);
+void wire_put_connections(struct buf *buf, const struct wire_connection *connections,
+                          uint32_t count, const uint32_t *missing, uint32_t missing_count);
 void wire_put_upgrade(struct buf *buf, uint32_t level, bool changed);
 /* The result of order.forget. */
 struct wire_waiting {

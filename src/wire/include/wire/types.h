@@ -339,6 +339,12 @@ struct wire_store_size {
     uint64_t bytes;
 };
 
+struct wire_connection {
+    uint32_t node_id;
+    struct bytes address, name, principal; /* The last two may be BYTES_NONE. */
+    uint64_t age_ms, idle_ms, requests, operations, time_ms, answer_bytes, in_flight, unread_bytes;
+};
+
 struct wire_status {
     struct bytes cluster_id;
     uint64_t node_id;

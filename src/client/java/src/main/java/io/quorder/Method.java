@@ -71,6 +71,7 @@ record Method(Kind kind, Repeat repeat) {
     add("consumer.start", Kind.WRITE, Repeat.NONE);
     add("consumer.remove", Kind.WRITE, Repeat.NONE);
     add("cluster.status", Kind.LOCAL, Repeat.NONE);
+    add("cluster.connections", Kind.LOCAL, Repeat.NONE);
     add("cluster.upgrade", Kind.WRITE, Repeat.NONE);
     add("member.change", Kind.WRITE, Repeat.NONE);
     add("member.join", Kind.WRITE, Repeat.NONE);

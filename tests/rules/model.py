@@ -412,11 +412,11 @@ class World:
         after = self.entered(order, machine, entry, operation, result)
         owed = Owed(any(targets(effect, after) for effect in entry.then))
         self.claim_unique(order, after, owed)
-        resources = self.resources()
+        resources = self.resources() if machine.resources or entry.supplies else None
         free = self.exchange(order, after, entry, owed)
         self.orders[operation.id] = after
         done = self.record(order, entry, operation, after, scope, brought, free)
-        if levels := self.levels_since(resources):
+        if resources is not None and (levels := self.levels_since(resources)):
             done.event["levels"] = levels
         done.owed = owed
         return done

@@ -75,7 +75,7 @@ test('levels keep the names of resources, and select events', async () => {
   await q.putResource('seat', 'row_one', 3);
   await q.create('t-5', 'trip');
   const { seq } = await q.send('t-5', 'offer', { driver_id: 'd-5', seats: { row_one: 2 } });
-  const { events } = await q.readFeed({ fromSeq: 1, resources: ['seat/row_one'] });
+  const { events } = await q.readFeed({ fromSeq: 1, resources: ['seat/row_one'], waitMs: 30000 });
   assert.deepEqual(events.map((event) => [event.seq, event.levels]), [
     [seq, { seat: { row_one: { capacity: 3, held: 2, capacityChange: 0, heldChange: 2 } } }],
   ]);

@@ -162,7 +162,7 @@ spec:
         - name: quorder-gate
           image: quorder:0.3.0
           command: [quorder-gate]
-          args: [--listen, "0.0.0.0:7480"]
+          args: [--listen, "0.0.0.0:7480", --metrics-listen, "0.0.0.0:7481"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}
             - name: QUORDER_ENDPOINTS
@@ -176,6 +176,7 @@ spec:
             capabilities: {drop: [ALL]}
           ports:
             - {name: http, containerPort: 7480}
+            - {name: metrics, containerPort: 7481}
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10

@@ -46,6 +46,47 @@ groups:
         annotations:
           summary: "{{ $value | printf \"%.1f\" }} requests a second fail because of a missing leader, a timeout or overload"
 
+      # Names the client whose requests take the most time. A full disk also causes `overloaded`.
+      - alert: QuorderClientOverloads
+        expr: >-
+          topk by (job) (1, sum by (job, principal, name) (rate(quorder_client_request_seconds_total[5m])))
+          and on (job) rate(quorder_requests_total{code="overloaded"}[90s]) > 0
+          unless on (job) quorder_leader * on (job, instance) quorder_disk_low > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Requests are rejected as overloaded, and the busiest client is {{ $labels.principal }}{{ $labels.name }}"
+          description: "`quorderctl cluster connections` lists the busiest connections. Let this client keep fewer requests in flight."
+
+      # A node accepts 4,096 connections.
+      - alert: QuorderClientConnections
+        expr: quorder_client_connections > 2048
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The client {{ $labels.principal }}{{ $labels.name }} has {{ $value }} connections to {{ $labels.instance }}"
+          description: "It probably leaks them. When the node is full, it closes idle connections of this client to admit others."
+
+      - alert: QuorderGatewayDown
+        expr: up{job="quorder-gate"} == 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} does not answer"
+          description: "Other gateways take over its webhooks. If it has stopped by itself, the last line of its log has the reason."
+
+      # Like QuorderWritesFail, this rule leaves an outage of the cluster to QuorderNoLeader.
+      - alert: QuorderGatewayFails
+        expr: >-
+          sum by (job, instance) (rate(quorder_gate_requests_total{status=~"5..", route!~"/livez|/readyz"}[90s]))
+          > 0.01 * sum by (job, instance) (rate(quorder_gate_requests_total{route!~"/livez|/readyz"}[90s]))
+          and on () sum(quorder_leader) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | printf \"%.1f\" }} requests a second fail at the gateway {{ $labels.instance }}"
+          description: "Its /readyz has the reason if it cannot reach the cluster. Otherwise group quorder_gate_requests_total by route and status."
+
       - alert: QuorderSlow
         expr: >
           histogram_quantile(0.99, sum by (job, le) (rate(
@@ -190,6 +231,19 @@ groups:
         annotations:
           summary: "The event {{ $labels.event }} of the machine {{ $labels.machine }} has happened without one of its effects ({{ $labels.result }})"
           description: "The cluster does not repeat the effect. `quorderctl order refusals --machine {{ $labels.machine }}` lists the orders and the reasons. Correct the definitions, then send the missing commands."
+
+      # Adapt this rule to your machines. The first line sets the limit of one state; copy it for others.
+      # The last line covers all states; exclude those in which orders may stay, as with {machine!="seller"}.
+      # min() ignores a member that is behind, and still has an order that has moved on.
+      - alert: QuorderOrderStuck
+        expr: >-
+          min by (job, machine, state) (quorder_oldest_order_seconds{machine="order", state="PAID"}) > 3 * 86400
+          or min by (job, machine, state) (quorder_oldest_order_seconds) > 30 * 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "An order of the machine {{ $labels.machine }} has been in {{ $labels.state }} for {{ $value | humanizeDuration }}"
+          description: "`quorderctl order list {{ $labels.machine }} --state {{ $labels.state }}` shows the orders, oldest first. Send the missing event, or give the state a timeout."
 
       - alert: QuorderFeedBehind
         expr: quorder_feed_lag_events > 100000

@@ -5,12 +5,11 @@ scrape_configs:
     static_configs:
       - targets: [10.0.0.1:7401, 10.0.0.2:7401, 10.0.0.3:7401]
 
-  # Gateways that serve HTTPS report when their certificate expires. Without such gateways, delete this job.
+  # The addresses of --metrics-listen. Without gateways, delete this job.
   - job_name: quorder-gate
-    scheme: https
-    # tls_config: {ca_file: /etc/quorder/ca.pem}
+    scrape_interval: 5s
     static_configs:
-      - targets: [10.0.0.9:7480]
+      - targets: [10.0.0.9:7481]
 
   # The addresses of --metrics-listen. Without relays, delete this job.
   - job_name: quorder-relay

@@ -26,6 +26,7 @@
 #include "members/members.h"
 #include "members/own_address.h"
 #include "members/reports.h"
+#include "orders/ages.h"
 #include "process/budget.h"
 #include "process/build_version.h"
 #include "process/memory.h"
@@ -302,8 +303,8 @@ check_disk(uv_timer_t *timer)
 
 /* Does the periodic background work on the store. It checks the room for compactions, deletes stale
  * rows from the lists of the orders in each state, fills new indexes, computes the metrics of
- * resources and consumers, and deletes removed events from the store's files. Runs on a thread of
- * libuv's pool. */
+ * resources, consumers and states, and deletes removed events from the store's files. Runs on a
+ * thread of libuv's pool. */
 static void
 sweep_store(uv_work_t *work)
 {
@@ -313,6 +314,7 @@ sweep_store(uv_work_t *work)
     (void)store_fill_indexes(node.store, QO_INDEX_EVENTS_MAX);
     resource_sums_count(node.resource_sums, node.store);
     consumer_gauges_count(node.consumer_gauges, node.store);
+    state_ages_search(node.state_ages, node.store);
     (void)store_clean_events(node.store, false); /* cleans.h removes all other erased data. */
 }
 
@@ -323,6 +325,7 @@ on_swept(uv_work_t *work, int status)
     (void)status;
     resource_sums_publish(node.resource_sums);
     consumer_gauges_publish(node.consumer_gauges);
+    state_ages_publish(node.state_ages);
     uv_timer_again(&sweep_timer);
 }
 
@@ -465,6 +468,7 @@ loop_run(const struct node_options *options)
     node.metrics = metrics_open();
     node.resource_sums = resource_sums_new();
     node.consumer_gauges = consumer_gauges_new();
+    node.state_ages = state_ages_new();
     node.waiting_workers = waiting_open();
     node.connection_reports = connection_reports_open();
     node.requests = requests_open();

@@ -82,6 +82,7 @@ struct node {
     struct metrics *metrics;
     struct resource_sums *resource_sums;
     struct consumer_gauges *consumer_gauges;
+    struct state_ages *state_ages;
     struct waiting_workers *waiting_workers;
     struct connection_reports *connection_reports;
     struct testing *testing; /* NULL unless the node is temporary. */

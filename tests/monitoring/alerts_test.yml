@@ -324,6 +324,57 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorderEffectsLost"}', value: 1}
 
+  - name: orders stay in states with their own limit and with the general one, and a member is behind
+    interval: 1m
+    input_series:
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="order", state="PAID"}', values: '259000+60x15 60x15'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="b", machine="order", state="PAID"}', values: '259000+60x30'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="order", state="SHIPPED"}', values: '900000+60x30'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="refund", state="DUE"}', values: '2600000x15 0x15'}
+    promql_expr_test:
+      - expr: 'count by (machine, state) (ALERTS{alertname="QuorderOrderStuck", alertstate="firing"})'
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{machine="order", state="PAID"}', value: 1}
+          - {labels: '{machine="refund", state="DUE"}', value: 1}
+      - {expr: 'count(ALERTS{alertname="QuorderOrderStuck"})', eval_time: 20m}
+
+  - name: a job overloads the cluster until the disk is the reason, and another client leaks connections
+    interval: 30s
+    input_series:
+      - {series: 'quorder_leader{job="quorder", instance="a"}', values: '1x60'}
+      - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '0x40 1x20'}
+      - {series: 'quorder_requests_total{job="quorder", instance="a", code="overloaded"}', values: '0x20 0+30x40'}
+      - {series: 'quorder_client_request_seconds_total{job="quorder", instance="a", principal="bulk"}', values: '0+900x60'}
+      - {series: 'quorder_client_request_seconds_total{job="quorder", instance="a", principal="shop"}', values: '0+3x60'}
+      - {series: 'quorder_client_connections{job="quorder", instance="a", principal="bulk"}', values: '200x60'}
+      - {series: 'quorder_client_connections{job="quorder", instance="a", principal="shop"}', values: '20x10 3000x25 20x25'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname=~"QuorderClient.*", alertstate="firing"})', eval_time: 9m}
+      - expr: 'count by (alertname, principal) (ALERTS{alertname=~"QuorderClient.*", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="QuorderClientOverloads", principal="bulk"}', value: 1}
+          - {labels: '{alertname="QuorderClientConnections", principal="shop"}', value: 1}
+      - {expr: 'count(ALERTS{alertname=~"QuorderClient.*"})', eval_time: 25m}
+
+  - name: gateways that work, fail and are down; later the cluster has no leader
+    interval: 30s
+    input_series:
+      - {series: 'quorder_leader{job="quorder", instance="a"}', values: '1x30 0x30'}
+      - {series: 'up{job="quorder-gate", instance="down"}', values: '0x30 1x30'}
+      - {series: 'quorder_gate_requests_total{job="quorder-gate", instance="good", route="/orders", status="201"}', values: '0+3000x60'}
+      - {series: 'quorder_gate_requests_total{job="quorder-gate", instance="good", route="/orders", status="409"}', values: '0+300x60'}
+      - {series: 'quorder_gate_requests_total{job="quorder-gate", instance="good", route="/orders", status="503"}', values: '0+3x60'}
+      - {series: 'quorder_gate_requests_total{job="quorder-gate", instance="bad", route="/orders", status="503"}', values: '0+300x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{job="quorder-gate", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="QuorderGatewayDown", instance="down"}', value: 1}
+          - {labels: '{alertname="QuorderGatewayFails", instance="bad"}', value: 1}
+      - {expr: 'count(ALERTS{job="quorder-gate"})', eval_time: 20m}
+
   - name: the certificate of a gateway expires in ten days
     interval: 30s
     input_series:

@@ -11,6 +11,7 @@
 #include "consumers/gauges.h"
 #include "feed/feeds.h"
 #include "machine/machine.h"
+#include "orders/ages.h"
 #include "requests/metrics.h"
 #include "resources/sums.h"
 #include "retention/cleans.h"
@@ -175,6 +176,21 @@ sample_stays(const struct metrics_sources *r)
         append_line(r->out, "quorder_%s_%s{machine=\"%.*s\",state=\"%.*s\"} %.*f\n", r->name,
                     counts ? "count" : "sum", BYTES_FORMAT(row->machine), BYTES_FORMAT(row->name),
                     counts ? 0 : 6, row->sum * (counts ? 1 : 1e-6));
+    }
+}
+
+static void
+sample_state_ages(const struct metrics_sources *r)
+{
+    uint32_t count = 0;
+    const struct state_age *ages = state_ages_get(r->node->state_ages, &count);
+    int64_t now = engine_time(r->node->engine);
+    for (uint32_t i = 0; i < count; i++) {
+        int64_t age_us =
+            ages[i].has_order && ages[i].entered_at < now ? now - ages[i].entered_at : 0;
+        append_line(r->out, "quorder_%s{machine=\"%.*s\",state=\"%.*s\"} %.3f\n", r->name,
+                    BYTES_FORMAT(ages[i].machine), BYTES_FORMAT(ages[i].state),
+                    (double)age_us / 1e6);
     }
 }
 
@@ -358,6 +374,9 @@ sample_certificate_expiry(const struct metrics_sources *r)
       sample_tally(r, engine_lost_effects(n->engine), "event"))                                    \
     X("orders", "gauge", "Orders by machine and state, including final states.",                   \
       sample_tally(r, engine_orders(n->engine), "state"))                                          \
+    X("oldest_order_seconds", "gauge",                                                             \
+      "Longest time that an order has been in a state that is not final; 0 without orders.",       \
+      sample_state_ages(r))                                                                        \
     X("state_duration_seconds", "summary",                                                         \
       "Time that orders were in a state before they left it, by machine and state. Leader only.",  \
       sample_stays(r))                                                                             \

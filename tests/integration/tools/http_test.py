@@ -97,7 +97,7 @@ class Http(quorder.Test):
         metrics = self.ask(1, "/metrics")[1]
         there = set(re.findall(r"^# TYPE (\w+)", metrics, re.M))
         for name in ("alerts.yml", "dashboard.json"):
-            wanted = set(re.findall(r"\bquorder_(?!relay_)\w+", (MONITORING / name).read_text()))
+            wanted = set(re.findall(r"\bquorder_(?!relay_|gate_)\w+", (MONITORING / name).read_text()))
             self.assertLessEqual({re.sub("_(bucket|sum|count)$", "", w) for w in wanted}, there, name)
             self.assertGreater(len(wanted), 5)
         explained = set(re.findall(r"^# HELP (\w+) \w.*\.$", metrics, re.M))

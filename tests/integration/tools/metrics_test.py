@@ -62,6 +62,9 @@ class Metrics(quorder.Test):
         since = int((time.time() - HOUR) * 1e6)
         order = f"slow-{turn}"
         client.call("order.create", id=order, machine="cafe", since=since)
+        oldest = 'quorder_oldest_order_seconds{machine="cafe",state="ASKED"}'
+        for n in self.cluster.all():
+            eventually(lambda n=n: HOUR - 60 < self.cluster.metric(n, oldest) < 2 * HOUR, what=oldest)
         client.call("order.transition", id=order, event="serve", request_id="serve")
         client.call("order.transition", id=order, event="serve", request_id="serve")  # A repeat.
         self.assertEqual(self.stays("count"), count + 1)

@@ -2,12 +2,14 @@
 """
 Goal: with the files in cluster/monitoring, every query of the dashboard has a result and Prometheus
 accepts the rules.
-Method: run Prometheus with a working cluster, and send it the queries of the dashboard.
+Method: run Prometheus with a working cluster and a gateway, and send it the queries of the dashboard.
 """
 
 import json
+import re
 import shutil
 import subprocess
+import sys
 import unittest
 import urllib.parse
 import urllib.request
@@ -15,10 +17,15 @@ import urllib.request
 import quorder
 from quorder import eventually
 
+sys.path.append(str(quorder.ROOT / "tests" / "gate"))
+from gate import Gate  # noqa: E402
+
 MONITORING = quorder.ROOT / "cluster" / "monitoring"
 CONFIGURATION = """
 global: {scrape_interval: 1s, evaluation_interval: 1s}
-scrape_configs: [{job_name: quorder, static_configs: [{targets: %s}]}]
+scrape_configs:
+  - {job_name: quorder, static_configs: [{targets: %s}]}
+  - {job_name: quorder-gate, static_configs: [{targets: ['%s']}]}
 rule_files: ['%s']
 """
 SEAT = """
@@ -41,8 +48,15 @@ class Monitoring(quorder.Test):
         super().setUpClass()
         place = cls.cluster.directory / "prometheus"
         place.mkdir()
+        key = place / "webhook.key"
+        key.touch(mode=0o600)
+        key.write_text("0123456789abcdef" * 2)
+        metrics = f"127.0.0.1:{cls.cluster.base + 12}"
+        cls.gate = Gate(cls.cluster, "--metrics-listen", metrics, "--webhook-key", key,
+                        "--webhook-allow", f"http://127.0.0.1:{cls.cluster.base + 11}", port=11)
+        cls.addClassCleanup(cls.gate.stop)
         (place / "prometheus.yml").write_text(
-            CONFIGURATION % (json.dumps(cls.cluster.addresses()), MONITORING / "alerts.yml"))
+            CONFIGURATION % (json.dumps(cls.cluster.addresses()), metrics, MONITORING / "alerts.yml"))
         cls.address = f"127.0.0.1:{cls.cluster.base + 10}"
         with open(place / "log", "wb") as log:
             process = subprocess.Popen(
@@ -67,11 +81,13 @@ class Monitoring(quorder.Test):
                 for panel in panels for target in panel["targets"]]
         self.assertGreater(len(left), 20)
         client = self.cluster.client(self.rng)
+        client.call("consumer.put", name="mail", url=f"http://{self.gate.listen}/absent")
         made = iter(range(10**6))
 
         def answered():
             client.call("order.create", id=f"o-{next(made)}", machine="toggle")
             client.call("order.get", id="o-0")
+            self.gate.ask("GET", "/orders/o-0")
             self.refused(200, client.call, "order.get", id="absent")
             left[:] = [query for query in left if not (self.ask("query",
                                                                 query=query) or {}).get("result")]
@@ -79,6 +95,12 @@ class Monitoring(quorder.Test):
 
         eventually(answered, what=left)
         client.close()
+
+    def test_the_gateway_has_the_metrics_of_the_rules(self):
+        wanted = set(re.findall(r"quorder_gate_\w+", (MONITORING / "alerts.yml").read_text()))
+        self.assertTrue(wanted)
+        for name in wanted:
+            eventually(lambda name=name: (self.ask("query", query=name) or {}).get("result"), what=name)
 
     def test_rules_are_accepted(self):
         def rules():

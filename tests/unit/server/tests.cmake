@@ -20,6 +20,7 @@ qo_unit_test(server/reads LINKS ${node})
 qo_unit_test(server/resource_sums LINKS ${node})
 qo_unit_test(server/restore_history LINKS qo_backup qo_consumers ${node})
 qo_unit_test(server/sessions LINKS ${node})
+qo_unit_test(server/state_ages LINKS ${node})
 
 # The test replaces connections.
 qo_unit_test(server/wait LINKS ${node})

@@ -225,6 +225,7 @@ class Tour:
         self.call("order.history", id="p-4")
         self.show("access.remove", name="shop")
         self.show("audit.read", limit=2)
+        self.call("audit.read")
 
     def testing(self) -> None:
         node = quorder.TemporaryNode("reference-clock")

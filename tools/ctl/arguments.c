@@ -105,6 +105,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_RETRY] = STRING(retry),
     [KEY_URL] = STRING(url),
     [KEY_ENTERS] = LIST(enters, FILTERS_MAX),
+    [KEY_RESOURCE] = LIST(resources, FILTERS_MAX),
     [KEY_INCLUDE] = STRING(include),
     [KEY_CONCURRENCY] = NATURAL(concurrency, 1, QO_CONSUMER_CONCURRENCY_MAX),
     [KEY_HEADER] = LIST(headers, FILTERS_MAX),

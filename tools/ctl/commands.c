@@ -211,7 +211,7 @@ const struct command commands[] = {
      OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_RETRY) | OWN(KEY_URL) |
          OWN(KEY_FROM_SEQ) | OWN(KEY_ENTERS) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_MATCH) |
          OWN(KEY_INCLUDE) | OWN(KEY_CONCURRENCY) | OWN(KEY_HEADER) | OWN(KEY_WORKER) |
-         OWN(KEY_NEW_SECRET),
+         OWN(KEY_NEW_SECRET) | OWN(KEY_RESOURCE),
      "Create or change a consumer, whose events workers share.",
      "  quorderctl consumer put mail --machine order --enters SHIPPED --include customer_id\n"
      "  quorderctl consumer put mail --machine order --enters PAID --enters SHIPPED --retry "
@@ -339,7 +339,7 @@ const struct command commands[] = {
      "Create or change a principal.",
      "  quorderctl --secret-file FILE access put ann --may admin    the first administrator\n"
      "  quorderctl access put billing --may read,write --role payments --machine order\n"
-     "  quorderctl access put stock --may amend --machine stock\n\n"
+     "  quorderctl access put erp --may write --role warehouse --machine stock\n\n"
      "Prints a token if the principal has none. Omitted options change nothing.\n",
      run_access_put},
     {"access", "token", "NAME", 1, 1, OWN(KEY_ONLY) | OWN(KEY_REVOKE_OLD),

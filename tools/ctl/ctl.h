@@ -96,6 +96,7 @@ enum ctl_key {
     KEY_RETRY,
     KEY_URL,
     KEY_ENTERS,
+    KEY_RESOURCE,
     KEY_INCLUDE,
     KEY_CONCURRENCY,
     KEY_HEADER,
@@ -172,8 +173,8 @@ struct ctl {
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */
     /* Options of `consumer put`. */
     const char *events[FILTERS_MAX], *enters[FILTERS_MAX], *headers[FILTERS_MAX],
-        *workers[FILTERS_MAX];
-    uint32_t events_count, enters_count, headers_count, workers_count;
+        *workers[FILTERS_MAX], *resources[FILTERS_MAX];
+    uint32_t events_count, enters_count, headers_count, workers_count, resources_count;
     const char *retry, *url, *include;
     uint64_t concurrency;
     int64_t since_us;     /* For `consumer reset`. */

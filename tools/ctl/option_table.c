@@ -118,6 +118,8 @@ const struct option_spec option_specs[] = {
     {KEY_URL, 0, "url", "URL", "address to which a gateway sends the events"},
     {KEY_ENTERS, 0, "enters", "STATE",
      "only events by which an order enters this state, without\nimports; repeatable"},
+    {KEY_RESOURCE, 0, "resource", "KIND[/NAME]",
+     "only events that change the levels of these resources;\nrepeatable"},
     {KEY_INCLUDE, 0, "include", "NAME,...",
      "add the order with these attributes to each event; '*' for all"},
     {KEY_CONCURRENCY, 0, "concurrency", "N",

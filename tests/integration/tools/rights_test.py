@@ -139,6 +139,15 @@ class Operator(quorder.Test):
         self.ctl("order create o-1 order -a customer_id=c -a total_cents:=1 -a currency=EUR")
         self.ctl("order transition o-1 pay -a payment_id=p", token)
 
+    def test_the_example_erp_can_book_but_not_amend(self):
+        page = (quorder.ROOT / "docs/operate/security.md").read_text()
+        token = self.ctl(re.search(r"`quorderctl (access put erp [^`]*)`", page)[1]).stdout.strip()
+        self.ctl(f"machine put '{MACHINES / 'stock.yaml'}'")
+        self.write("count.csv", "name,capacity\nmug,7\n")
+        self.ctl("resource put count.csv --kind stock --book counted --id march", token)
+        self.assertIn("march-1", self.ctl("resource history stock/mug").stdout)
+        self.ctl("order amend march-1 --reason hide", token, status=7)
+
     def test_revoke_old_keeps_the_newest_token(self):
         newest = json.loads(self.ctl("access put till -o json").stdout)["token"]
         self.ctl("access token till --revoke-old")

@@ -141,6 +141,7 @@ set_options(struct ctl *ctl, struct qo_request *request)
     set_names(request, "states", ctl->states, ctl->states_count);
     set_names(request, "events", ctl->events, ctl->events_count);
     set_names(request, "enters", ctl->enters, ctl->enters_count);
+    set_names(request, "resources", ctl->resources, ctl->resources_count);
     if (is_removal(ctl->workers, ctl->workers_count)) {
         consumer_set_json(request, "workers", json_array());
     } else {

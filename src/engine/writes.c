@@ -36,6 +36,7 @@ struct writes {
     uint32_t in_flight; /* Batches that are not `open`. */
     uint64_t in_flight_bytes;
     uint32_t in_flight_bulk;       /* The sum of `bulk_operations` of these batches. */
+    uint32_t in_flight_light;      /* Their other operations. */
     int64_t bulk_limited_until_us; /* Light writes have arrived recently. */
     bool bulk_goes_first;          /* Light writes have left no room in the last entry. */
     uint64_t counter;
@@ -341,6 +342,7 @@ propose_entry(struct engine *engine)
     writes->in_flight++;
     writes->in_flight_bytes += batch->bytes;
     writes->in_flight_bulk += batch->bulk_operations;
+    writes->in_flight_light += batch->operations - batch->bulk_operations;
     batch->next = NULL;
     *writes->batches_end = batch;
     writes->batches_end = &batch->next;
@@ -375,6 +377,15 @@ writes_are_executed(const struct engine *engine)
     return engine->writes->batches == NULL && !has_commands(engine);
 }
 
+/* An entry costs each member as much as several operations. So under load, a few writes wait for
+ * more, or for the end of an earlier entry. */
+static bool
+is_worth_an_entry(const struct writes *writes)
+{
+    return writes->in_flight_light < QO_GROUP_COMMIT_OPERATIONS_MIN ||
+           2 * writes->pending.operations >= writes->in_flight_light;
+}
+
 void
 writes_flush(struct engine *engine)
 {
@@ -385,7 +396,8 @@ writes_flush(struct engine *engine)
         consensus_is_transferring(engine->consensus) || !knows_time(engine)) {
         return;
     }
-    while (has_commands(engine) && engine->view.ready && writes->in_flight < in_flight_max) {
+    while (has_commands(engine) && engine->view.ready && writes->in_flight < in_flight_max &&
+           is_worth_an_entry(writes)) {
         if (!propose_entry(engine)) {
             return;
         }
@@ -407,6 +419,7 @@ remove_batch(struct writes *writes, struct batch **at)
         writes->in_flight--;
         writes->in_flight_bytes -= batch->bytes;
         writes->in_flight_bulk -= batch->bulk_operations;
+        writes->in_flight_light -= batch->operations - batch->bulk_operations;
     }
     return batch;
 }
@@ -502,7 +515,7 @@ mark_batches_open(struct engine *engine)
     QO_ASSERT(count == writes->in_flight);
     writes->in_flight = 0;
     writes->in_flight_bytes = 0;
-    writes->in_flight_bulk = 0;
+    writes->in_flight_bulk = writes->in_flight_light = 0;
     if (count > 0) {
         log_line(LOG_WARN, "batch_open", "entries=%u", count);
     }

@@ -9,8 +9,9 @@
  *             QO_PENDING_LIGHT_BYTES more room, so that bulk work does not get it refused.
  * Entries     At the end of each turn of the event loop, all waiting commands are packed into one
  *             entry, or into several if they do not fit. While QO_ENTRIES_IN_FLIGHT entries are in
- *             flight, the commands continue to wait. So higher load makes larger entries, and no
- *             request waits for a timer.
+ *             flight, the commands continue to wait. They also wait if they are few compared with
+ *             those in flight (QO_GROUP_COMMIT_OPERATIONS_MIN). So higher load makes larger
+ *             entries, and no request waits for a timer.
  * Fairness    An entry takes light writes first, then bulk work. If that leaves no room for bulk
  *             work, the next entry takes it first, so neither class starves. While there are light
  *             writes, only about QO_BULK_IN_FLIGHT_OPERATIONS bulk operations are in flight.

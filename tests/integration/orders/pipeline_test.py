@@ -118,6 +118,19 @@ class Pipeline(quorder.Test):
             return self.batches_before_light_write(leader, f"direct-{turn}", 6, self.cluster.others(leader))
         self.assertLessEqual(self.cluster.repeat_after_elections(check), 2)
 
+    def test_few_writes_share_an_entry_under_load(self) -> None:
+        def check(turn: int) -> set[int]:
+            leader = self.cluster.leader()
+            with self.cluster.connect(leader, 60.0) as connection:
+                sent = []
+                with self.suspended(self.cluster.others(leader)):
+                    for number, size in enumerate((12, 1, 1, 1)):
+                        sent.append(connection.send(*batch(f"grouped-{turn}-{number}", size)))
+                        connection.call("ping")
+                        connection.call("ping")  # The iteration that read the batch has ended.
+                return {connection.wait(one)["results"][0]["receipt"]["at"] for one in sent[1:]}
+        self.assertEqual(len(self.cluster.repeat_after_elections(check)), 1, "an entry has one time")
+
     def test_light_write_overtakes_through_a_follower(self) -> None:
         def check(turn: int) -> int:
             leader = self.cluster.leader()

@@ -152,6 +152,8 @@
  * keep all writes of an entry in memory until it is executed. */
 #define QO_ENTRY_OPERATIONS_MAX 1024u
 #define QO_ENTRIES_IN_FLIGHT 4u
+/* With this many light operations in flight, a further entry needs half as many. */
+#define QO_GROUP_COMMIT_OPERATIONS_MIN 8u
 /* Queues in which the requests of connections wait for their turn (src/engine/pending.h). Derived:
  * one for each connection of three members. Further connections share a queue. */
 #define QO_CONNECTION_QUEUES (1u << 14)

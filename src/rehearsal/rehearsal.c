@@ -121,23 +121,28 @@ rehearsal_do(struct rehearsal *rehearsal, const struct operation *operation)
 }
 
 bool
+rehearsal_put_compiled(struct rehearsal *rehearsal, struct bytes compiled, struct bytes source,
+                       struct machine_error *error_out)
+{
+    const struct command command = {
+        .kind = COMMAND_DEFINITION, .compiled = compiled, .source = source};
+    const struct command_result *result = rehearsal_command(rehearsal, &command);
+    if (result->failed) {
+        const struct outcome *refusal = &result->outcomes[0];
+        error_out->line = refusal->line;
+        error_out->column = refusal->column;
+        (void)snprintf(error_out->why, sizeof error_out->why, "%s", refusal->why_machine);
+    }
+    return !result->failed;
+}
+
+bool
 rehearsal_put_machine(struct rehearsal *rehearsal, struct bytes source,
                       struct machine_error *error_out)
 {
     struct buf compiled = {0};
-    bool well = machine_compile(source, &compiled, error_out) == QO_OK;
-    if (well) {
-        const struct command command = {
-            .kind = COMMAND_DEFINITION, .compiled = buf_bytes(&compiled), .source = source};
-        const struct command_result *result = rehearsal_command(rehearsal, &command);
-        well = !result->failed;
-        if (!well) {
-            const struct outcome *refusal = &result->outcomes[0];
-            error_out->line = refusal->line;
-            error_out->column = refusal->column;
-            (void)snprintf(error_out->why, sizeof error_out->why, "%s", refusal->why_machine);
-        }
-    }
+    bool well = machine_compile(source, &compiled, error_out) == QO_OK &&
+                rehearsal_put_compiled(rehearsal, buf_bytes(&compiled), source, error_out);
     buf_free(&compiled);
     return well;
 }

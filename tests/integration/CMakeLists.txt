@@ -81,7 +81,7 @@ qo_integration_tests(members first_entry guarded_update late_transfer leftovers 
 qo_integration_tests(storage birth crash disk flips lost_writes memory)
 qo_integration_classes(storage backup)
 qo_integration_tests(tools
-    consuming examples exports files flows forms http local log metrics monitoring pages people rights runbooks service shop
+    consuming examples explore exports files flows forms http local log metrics monitoring pages people rights runbooks service shop
     abbreviations bench clusters stock tools unknown usage worker
     secured)
 # These tests preload a library, which must be loaded first. A sanitizer's library must be first too.

@@ -44,7 +44,8 @@ main(int count, char **words)
             fprintf(stderr, "%s:%u: %s\n", words[1], reader.line, why);
             return 1;
         }
-        if (step.kind != FLOW_NOTHING) {
+        /* `never` and `explore` send nothing to a cluster. */
+        if (step.kind != FLOW_NOTHING && step.kind != FLOW_NEVER && step.kind != FLOW_EXPLORE) {
             json_t *object = json_of_step(&step, &reader);
             (void)json_dumpf(object, stdout, JSON_COMPACT);
             (void)putchar('\n');

@@ -7,12 +7,14 @@ add_library(qo_ctl STATIC
     cluster/clock.c cluster/connections.c cluster/view.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
+    explore/choices.c explore/coverage.c explore/graph.c explore/lines.c explore/never.c
+    explore/report.c explore/samples.c explore/search.c explore/values.c
     files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
     files/needs.c files/refused.c files/replays.c files/send.c files/writes.c
     generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c generate/names.c
     generate/python.c generate/typescript.c generate/writer.c
     machines/cache.c machines/check.c machines/definitions.c machines/flow.c
-    machines/flow_run.c machines/kept.c machines/machines.c machines/test.c
+    machines/flow_run.c machines/kept.c machines/machines.c machines/play.c machines/test.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c
     orders/filters.c orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/refusals.c
     orders/resources.c

@@ -52,7 +52,16 @@ flow_next(struct flow_reader *reader, struct bytes *text_out)
 
 /* -- Words ----------------------------------------------------------------------------------- */
 
-enum form { FORM_PUT, FORM_WAIT, FORM_ORDER, FORM_RESOURCE, FORM_CREATE, FORM_EVENT };
+enum form {
+    FORM_PUT,
+    FORM_WAIT,
+    FORM_ORDER,
+    FORM_RESOURCE,
+    FORM_CREATE,
+    FORM_EVENT,
+    FORM_NEVER,
+    FORM_EXPLORE
+};
 static const char *const forms[] = {
     [FORM_PUT] = "put stock/mug 5",
     [FORM_WAIT] = "wait 30m",
@@ -61,6 +70,8 @@ static const char *const forms[] = {
     [FORM_CREATE] =
         "o-1 create order {total_cents: 900} by eva -> CREATED, or !! invalid_attribute",
     [FORM_EVENT] = "o-1 pay {payment_id: p-7} by eva -> PAID, or !! invalid_transition",
+    [FORM_NEVER] = "never o-1 = CANCELLED and p-1 where refunded > total",
+    [FORM_EXPLORE] = "explore, or explore 5000 o-1 p-1 allow-traps",
 };
 
 /* The state of splitting a line into words. A map in braces is one word. */
@@ -253,14 +264,13 @@ read_put(struct words *words, struct flow_step *step)
 static bool
 read_wait(struct words *words, struct flow_step *step)
 {
-    const int64_t longest = INT64_C(3650) * 86400 * 1000000; /* The limit of a timeout. */
     struct bytes span;
     words->form = FORM_WAIT;
     step->kind = FLOW_WAIT;
     if (!read_flow_word(words, "the time", &span)) {
         return false;
     }
-    if (!time_read_span(span, &step->number) || step->number > longest) {
+    if (!time_read_span(span, &step->number) || step->number > FLOW_WAIT_US_MAX) {
         return reject_flow_line(words, "a time must be at most 3650d, not '%.*s'",
                                 BYTES_FORMAT(span));
     }
@@ -349,6 +359,118 @@ read_event_line(struct words *words, struct bytes id, struct flow_step *step)
     return read_result(words, step);
 }
 
+/* -- `never` and `explore` ------------------------------------------------------------------- */
+
+/* Returns the rest of the line from the next word on, without a comment and the spaces before it.
+ * Unlike in other lines, `#` may be part of a quoted string. */
+static struct bytes
+rest_of_line(const struct words *words)
+{
+    const uint8_t *text = words->next.data;
+    size_t size = words->next.size + words->rest.size, end = 0;
+    uint8_t quote = 0;
+    for (size_t i = 0; i < size && words->next.size > 0; i++) {
+        if (quote == 0 && text[i] == '#' && is_space(text[i - 1])) {
+            break;
+        }
+        if (text[i] == quote || (quote == 0 && (text[i] == '"' || text[i] == '`'))) {
+            quote = quote == 0 ? text[i] : 0;
+        }
+        end = is_space(text[i]) ? end : i + 1;
+    }
+    return bytes_make(text, end);
+}
+
+static bool
+read_never(struct words *words, struct flow_step *step)
+{
+    json_t *parts = json_array();
+    words->form = FORM_NEVER;
+    step->kind = FLOW_NEVER;
+    json_set(step->params, "rule", json_bytes(rest_of_line(words)));
+    json_set(step->params, "parts", parts);
+    next_word(words);
+    do {
+        json_t *part = json_object();
+        json_add(parts, part);
+        if (!read_string(words, "the order", part, "id")) {
+            return false;
+        }
+        if (skip_word(words, "where")) {
+            json_set(part, "where", json_bytes(rest_of_line(words)));
+            return words->next.size > 0 || reject_flow_line(words, "the expression is missing");
+        }
+        if (!skip_word(words, "=")) {
+            return reject_flow_line(words, "`=` or `where` is missing after the order");
+        }
+        if (!read_string(words, "the state", part, "state")) {
+            return false;
+        }
+    } while (skip_word(words, "and"));
+    return check_line_end(words);
+}
+
+static bool
+is_whole_number(struct bytes word)
+{
+    size_t at = word.size > 1 && word.data[0] == '-' ? 1 : 0;
+    while (at < word.size && word.data[at] >= '0' && word.data[at] <= '9') {
+        at++;
+    }
+    return at > 0 && at == word.size;
+}
+
+static bool
+read_explore(struct words *words, struct flow_step *step)
+{
+    json_t *ids = json_array();
+    struct bytes id;
+    words->form = FORM_EXPLORE;
+    step->kind = FLOW_EXPLORE;
+    step->number = FLOW_BOUND_DEFAULT;
+    json_set(step->params, "ids", ids);
+    next_word(words);
+    if (is_whole_number(words->next) && !read_flow_number(words, "the bound", &step->number)) {
+        return false;
+    }
+    if (step->number < 1 || step->number > FLOW_BOUND_MAX) {
+        return reject_flow_line(words, "the bound must be from 1 to %d", FLOW_BOUND_MAX);
+    }
+    while (words->next.size > 0) {
+        if (skip_word(words, "allow-traps")) {
+            json_set(step->params, "allow_traps", json_true());
+            return check_line_end(words);
+        }
+        if (!read_flow_word(words, "the order", &id)) {
+            return false;
+        }
+        json_add(ids, json_bytes(id));
+    }
+    return true;
+}
+
+/* Reports whether the line begins with the keyword. An order may have the same name, but its lines
+ * have `=` as their second word, or a result. */
+static bool
+begins_with_keyword(struct words words, const char *keyword)
+{
+    if (!skip_word(&words, keyword) || skip_word(&words, "=")) {
+        return false;
+    }
+    bool is_quoted = false, has_where = false; /* An expression may have a sign in a string. */
+    for (; words.next.size > 0; next_word(&words)) {
+        if (!is_quoted && (skip_word(&words, "->") || skip_word(&words, "!!"))) {
+            return false;
+        }
+        is_quoted = is_quoted || (has_where && !is_map(&words) &&
+                                  memchr(words.next.data, '"', words.next.size) != NULL);
+        has_where = has_where || bytes_equal(words.next, bytes_text("where"));
+    }
+    return true;
+}
+
+/* -- Any line -------------------------------------------------------------------------------- */
+
 static bool
 read_line(struct words *words, struct flow_step *step)
 {
@@ -356,6 +478,12 @@ read_line(struct words *words, struct flow_step *step)
     next_word(words);
     if (words->next.size == 0) {
         return true;
+    }
+    if (begins_with_keyword(*words, "never")) {
+        return read_never(words, step);
+    }
+    if (begins_with_keyword(*words, "explore")) {
+        return read_explore(words, step);
     }
     if (skip_word(words, "put")) {
         return read_put(words, step);

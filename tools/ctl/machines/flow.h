@@ -42,7 +42,15 @@ enum flow_kind {
     FLOW_WAIT,     /* Waits for `number` microseconds. */
     FLOW_ORDER,    /* Checks the order `params.id`. */
     FLOW_RESOURCE, /* Checks that `number` units of the resource `params.name` are free. */
+    /* A rule. `params.rule` is its text, and each of `params.parts` has `id`, and `state` or
+     * `where`. */
+    FLOW_NEVER,
+    /* A search of at most `number` situations, with `params.ids` and `params.allow_traps`. */
+    FLOW_EXPLORE,
 };
+
+#define FLOW_WAIT_US_MAX (INT64_C(3650) * 86400 * 1000000) /* The limit of a timeout. */
+enum { FLOW_BOUND_DEFAULT = 100000, FLOW_BOUND_MAX = 100000000 };
 
 struct flow_step {
     enum flow_kind kind;

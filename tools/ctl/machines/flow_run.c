@@ -51,6 +51,12 @@ flow_run_close(struct flow_run *run)
     }
 }
 
+struct rehearsal *
+flow_run_rehearsal(struct flow_run *run)
+{
+    return run->rehearsal;
+}
+
 bool
 flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct bytes source,
                      struct machine_error *error_out)
@@ -67,7 +73,8 @@ flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct
         is_valid = rehearsal_put_machine(run->rehearsal, buf_bytes(&unused), error_out);
         buf_free(&unused);
     }
-    return is_valid && rehearsal_put_machine(run->rehearsal, source, error_out);
+    return is_valid &&
+           rehearsal_put_compiled(run->rehearsal, machine_compiled(machine), source, error_out);
 }
 
 /* The actual result of one step of a flow (a test case, see flow.h). It has the same form as the
@@ -413,6 +420,8 @@ flow_run_step(struct flow_run *run, const struct flow_step *step, struct buf *wh
     time_set_now(rehearsal_now(run->rehearsal));
     switch (step->kind) {
     case FLOW_NOTHING:
+    case FLOW_NEVER: /* The caller runs these two (tools/ctl/explore). */
+    case FLOW_EXPLORE:
         return true;
     case FLOW_EVENT:
         return run_event(run, step, why);

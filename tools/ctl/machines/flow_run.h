@@ -19,11 +19,14 @@
 #include "machines/flow.h"
 
 struct flow_run;
+struct rehearsal;
 
 /* Returns a new run, which has no machines, orders or resources yet. Returns NULL and sets errno if
  * its temporary store cannot be created. */
 struct flow_run *flow_run_open(void);
 void flow_run_close(struct flow_run *run); /* NULL is allowed. */
+
+struct rehearsal *flow_run_rehearsal(struct flow_run *run);
 
 /* Adds a machine. Versions of the same machine must come in ascending order. Like a cluster, the
  * rehearsal does not allow gaps between versions. So this function adds dummy definitions for the

@@ -7,9 +7,11 @@
 
 #include "commands.h"
 #include "common/log.h"
+#include "explore/report.h"
 #include "machines/definitions.h"
 #include "machines/flow.h"
 #include "machines/flow_run.h"
+#include "machines/play.h"
 #include "output.h"
 #include "tools/json.h"
 
@@ -17,8 +19,7 @@ struct file {
     const char *path;
     struct buf text;
     struct machine *machine;
-    uint32_t flows, passed, lines; /* Counts: all flows, passed flows, passed lines. */
-    json_t *failures;              /* Objects with `line` and `why`. */
+    struct played played;
 };
 
 struct test {
@@ -26,6 +27,7 @@ struct test {
     /* Sorted by version, because flow_run_add_machine() requires ascending versions. */
     const struct file **by_version;
     uint32_t count;
+    struct samples samples;
 };
 
 /* -- Files ------------------------------------------------------------------------------------- */
@@ -35,7 +37,8 @@ static int
 compile_file_with_flows(struct file *file, const char *path, const char *encoding)
 {
     struct machine_findings found;
-    *file = (struct file){.path = path, .failures = json_array()};
+    *file = (struct file){.path = path,
+                          .played = {.failures = json_array(), .explorations = json_array()}};
     if (!definition_read(path, encoding, &file->text)) {
         return EXIT_ERROR;
     }
@@ -60,6 +63,14 @@ compare_versions(const void *a, const void *b)
 }
 
 static int
+compare_names(const void *a, const void *b)
+{
+    const struct file *const *one = a, *const *other = b;
+    int order = bytes_compare(machine_name((*one)->machine), machine_name((*other)->machine));
+    return order != 0 ? order : compare_versions(a, b);
+}
+
+static int
 read_files(struct test *test, const struct ctl *ctl)
 {
     int status = EXIT_OK;
@@ -72,6 +83,11 @@ read_files(struct test *test, const struct ctl *ctl)
         test->by_version[i] = &test->files[i];
     }
     if (status == EXIT_OK) {
+        /* The result of a search must not depend on the sequence of the arguments. */
+        qsort(test->by_version, test->count, sizeof *test->by_version, compare_names);
+        for (uint32_t i = 0; i < test->count; i++) {
+            samples_add(&test->samples, buf_bytes(&test->by_version[i]->text));
+        }
         qsort(test->by_version, test->count, sizeof *test->by_version, compare_versions);
     }
     return status;
@@ -84,8 +100,10 @@ free_files(struct test *test)
         struct file *file = &test->files[i];
         machine_close(file->machine);
         buf_free(&file->text);
-        json_decref(file->failures);
+        json_decref(file->played.failures);
+        json_decref(file->played.explorations);
     }
+    samples_free(&test->samples);
     mem_free(test->files);
     mem_free(test->by_version);
 }
@@ -116,65 +134,26 @@ open_run(const struct test *test, int *status_out)
     return run;
 }
 
-static void
-add_failure(struct file *file, uint32_t line, const char *why)
-{
-    json_t *failure = json_object();
-    json_set(failure, "line", json_natural(line));
-    json_set(failure, "why", json_text(why));
-    json_add(file->failures, failure);
-    fprintf(stderr, "%s:%u: %s\n", file->path, line, why);
-}
-
-/* Runs one line of a flow. If an earlier line of the flow has failed (`is_ok` is false), only
- * checks the syntax of this one. Returns whether the flow has passed so far. */
-static bool
-run_line(struct flow_run *run, struct file *file, uint32_t line, struct bytes text, bool is_ok)
-{
-    struct flow_step step;
-    char error[FLOW_WHY_SIZE];
-    if (!flow_read(text, &step, error)) {
-        add_failure(file, line, error);
-        return false;
-    }
-    if (is_ok && step.kind != FLOW_NOTHING) {
-        struct buf why = {0};
-        is_ok = flow_run_step(run, &step, &why);
-        file->lines += is_ok ? 1 : 0;
-        if (!is_ok) {
-            buf_put_u8(&why, '\0');
-            add_failure(file, line, (const char *)why.data);
-        }
-        buf_free(&why);
-    }
-    flow_free(&step);
-    return is_ok;
-}
-
 /* Returns EXIT_OK even if flows have failed: `file` contains the failures. */
 static int
 run_file(const struct test *test, struct file *file)
 {
     struct flow_reader reader = {.rest = buf_bytes(&file->text)};
-    struct flow_run *run = NULL;
+    struct playing *playing = NULL;
     struct bytes text;
-    bool is_ok = false;
     int status = EXIT_OK;
     while (flow_next(&reader, &text)) {
-        if (reader.flow != file->flows) {
-            file->passed += is_ok ? 1 : 0;
-            flow_run_close(run);
-            run = open_run(test, &status);
+        if (reader.flow != file->played.flows) {
+            play_end(playing);
+            struct flow_run *run = open_run(test, &status);
             if (run == NULL) {
                 return status;
             }
-            file->flows = reader.flow;
-            is_ok = true;
+            playing = play_begin(run, file->path, &test->samples, &file->played);
         }
-        is_ok = run_line(run, file, reader.line, text, is_ok);
+        play_line(playing, reader.line, text);
     }
-    file->passed += is_ok ? 1 : 0;
-    flow_run_close(run);
+    play_end(playing);
     return status;
 }
 
@@ -186,11 +165,14 @@ json_of_file(const struct file *file)
     json_t *row = json_object();
     json_set(row, "file", json_text(file->path));
     json_set(row, "machine", json_bytes(machine_name(file->machine)));
-    json_set(row, "flows", json_natural(file->flows));
-    json_set(row, "passed", json_natural(file->passed));
-    json_set(row, "lines", json_natural(file->lines));
-    if (json_array_size(file->failures) > 0) {
-        json_set(row, "failures", json_incref(file->failures));
+    json_set(row, "flows", json_natural(file->played.flows));
+    json_set(row, "passed", json_natural(file->played.passed));
+    json_set(row, "lines", json_natural(file->played.lines));
+    if (json_array_size(file->played.failures) > 0) {
+        json_set(row, "failures", json_incref(file->played.failures));
+    }
+    if (json_array_size(file->played.explorations) > 0) {
+        json_set(row, "explorations", json_incref(file->played.explorations));
     }
     return row;
 }
@@ -208,10 +190,13 @@ print_result(const struct ctl *ctl, const struct test *test)
     json_t *rows = json_array();
     for (uint32_t i = 0; i < test->count; i++) {
         const struct file *file = &test->files[i];
-        flows += file->flows;
-        passed += file->passed;
-        lines += file->lines;
+        flows += file->played.flows;
+        passed += file->played.passed;
+        lines += file->played.lines;
         json_add(rows, json_of_file(file));
+        if (ctl->format == FORMAT_TABLE) {
+            report_searches(file->path, file->played.explorations);
+        }
     }
     ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);
     json_decref(rows);
@@ -229,7 +214,7 @@ print_result(const struct ctl *ctl, const struct test *test)
 int
 run_machine_test(struct ctl *ctl)
 {
-    struct test test;
+    struct test test = {.files = NULL};
     /* Flows use a real store, whose routine log messages would clutter the output. */
     log_set_level(LOG_ERROR);
     int status = read_files(&test, ctl);

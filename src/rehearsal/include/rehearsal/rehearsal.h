@@ -45,6 +45,9 @@ struct store *rehearsal_store(struct rehearsal *rehearsal);
  * `error_out`. */
 bool rehearsal_put_machine(struct rehearsal *rehearsal, struct bytes source,
                            struct machine_error *error_out);
+/* The same for a definition that is compiled already. */
+bool rehearsal_put_compiled(struct rehearsal *rehearsal, struct bytes compiled, struct bytes source,
+                            struct machine_error *error_out);
 
 /* Returns the latest version of a machine, or NULL if the machine does not exist. */
 const struct definition *rehearsal_machine(const struct rehearsal *rehearsal, struct bytes name);

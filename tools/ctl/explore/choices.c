@@ -1,0 +1,276 @@
+/* See choices.h. A *way* is an entry of an event for one state (machine/outline.h). Thread: main.
+ */
+#include "explore/choices.h"
+
+#include <stdlib.h>
+
+#include "explore/values.h"
+#include "machine/outline.h"
+
+/* The facts about one definition. */
+struct plan {
+    const struct definition *definition;
+    struct choices *choices;
+    struct value_sources *sources; /* By attribute. */
+    bool *needs_actor;             /* By way. */
+    enum choices_clock *clocks;    /* By state. */
+    struct machine_sender sender;  /* A client with every role that the definition names. */
+};
+
+struct choices {
+    const struct samples *samples;
+    struct plan *plans; /* By the number of the definition, as is `weights`. */
+    struct probe_weights *weights;
+    struct arena arena;
+    struct buf attributes;
+};
+
+/* -- Definitions ----------------------------------------------------------------------------- */
+
+static void
+plan_condition(void *context, struct bytes code)
+{
+    struct plan *plan = context;
+    struct choices *choices = plan->choices;
+    probe_weigh_code(code, &choices->weights[plan->definition->number]);
+    for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
+        values_add_condition(&plan->sources[i], code, choices->samples, &choices->arena);
+    }
+}
+
+static int
+compare_roles(const void *a, const void *b)
+{
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+static struct machine_sender
+sender_with_all_roles(const struct machine *machine, struct arena *arena)
+{
+    uint32_t count = 0;
+    for (uint32_t way = 0; way < machine_ways_count(machine); way++) {
+        count += machine_way_roles(machine, way).count;
+    }
+    struct bytes *roles = arena_alloc(arena, count * sizeof *roles), *next = roles;
+    for (uint32_t way = 0; way < machine_ways_count(machine); way++) {
+        const struct machine_roles given = machine_way_roles(machine, way);
+        for (uint32_t i = 0; i < given.count; i++) {
+            *next++ = given.list[i];
+        }
+    }
+    qsort(roles, count, sizeof *roles, compare_roles);
+    return (struct machine_sender){roles, count};
+}
+
+/* Examines the ways of one event out of one state, which begin at `first`. They are examined
+ * together, because the conditions of each decide whether the next applies. Returns their end. */
+static uint32_t
+plan_event(struct plan *plan, uint32_t first, bool effects_read_actor)
+{
+    const struct machine *machine = plan->definition->machine;
+    const struct machine_way head = machine_way(machine, first);
+    bool reads_actor = false, reads_now = false, has_effects = false;
+    uint32_t end = first;
+    while (end < machine_ways_count(machine) && machine_way(machine, end).from == head.from &&
+           machine_way(machine, end).event == head.event) {
+        const struct probe_way way = probe_way(machine, end++);
+        plan_condition(plan, way.when);
+        reads_actor = reads_actor || way.reads_actor;
+        reads_now = reads_now || probe_terms(way.when, NULL).has_now;
+        has_effects = has_effects || way.has_effects;
+    }
+    for (uint32_t way = first; way < end; way++) {
+        plan->needs_actor[way] = reads_actor || (has_effects && effects_read_actor);
+    }
+    if (reads_now && plan->clocks[head.from] != CHOICES_SHARED_CLOCK) {
+        plan->clocks[head.from] = has_effects ? CHOICES_SHARED_CLOCK : CHOICES_OWN_CLOCK;
+    }
+    return end;
+}
+
+static void
+plan_definition(struct plan *plan, bool effects_read_actor)
+{
+    const struct machine *machine = plan->definition->machine;
+    struct arena *arena = &plan->choices->arena;
+    plan->sources = arena_alloc(arena, machine_attribute_count(machine) * sizeof *plan->sources);
+    plan->needs_actor = arena_alloc(arena, machine_ways_count(machine) * sizeof(bool));
+    plan->clocks = arena_zalloc(arena, machine_state_count(machine) * sizeof *plan->clocks);
+    plan->sender = sender_with_all_roles(machine, arena);
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        plan->sources[i] = values_find_sources(machine, i, plan->choices->samples, arena);
+    }
+    for (uint32_t way = 0; way < machine_ways_count(machine);) {
+        way = plan_event(plan, way, effects_read_actor);
+    }
+}
+
+struct choices *
+choices_open(struct rehearsal *rehearsal, const struct situation *start,
+             const struct samples *samples, struct never_rules *rules)
+{
+    const struct registry *registry = store_registry(rehearsal_store(rehearsal));
+    uint32_t count = registry_count(registry, REGISTRY_STATE);
+    struct choices *choices = mem_zalloc(sizeof *choices);
+    choices->samples = samples;
+    choices->plans = arena_zalloc(&choices->arena, count * sizeof *choices->plans);
+    choices->weights = arena_zalloc(&choices->arena, count * sizeof *choices->weights);
+    bool reads_actor = false;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct definition *definition = registry_get(registry, REGISTRY_STATE, i);
+        /* The orders of flows have the latest version of their machine. */
+        if (rehearsal_machine(rehearsal, machine_name(definition->machine)) == definition) {
+            choices->plans[i] = (struct plan){.definition = definition, .choices = choices};
+            reads_actor = reads_actor || probe_reads_actor(definition->machine);
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct plan *plan = &choices->plans[i];
+        if (plan->definition != NULL) {
+            plan_definition(plan, reads_actor);
+            never_each_code(rules, start, plan->definition, plan_condition, plan);
+            probe_weigh_machine(plan->definition->machine, &choices->weights[i]);
+        }
+    }
+    return choices;
+}
+
+void
+choices_close(struct choices *choices)
+{
+    arena_free(&choices->arena);
+    buf_free(&choices->attributes);
+    mem_free(choices);
+}
+
+const struct probe_weights *
+choices_weights(const struct choices *choices)
+{
+    return choices->weights;
+}
+
+enum choices_clock
+choices_clock(const struct choices *choices, const struct situation_order *order)
+{
+    return choices->plans[order->definition->number].clocks[order->state];
+}
+
+/* -- Commands -------------------------------------------------------------------------------- */
+
+/* The choices for one attribute. They are numbered: omitted (only if `is_optional`), each value,
+ * nil (only if `is_optional`). */
+struct dial {
+    struct bytes name;
+    struct values values;
+    bool is_optional;
+    uint32_t at;
+};
+
+struct dials {
+    struct dial of[QO_DECLARED_ATTRIBUTES_MAX];
+    uint32_t count;
+};
+
+static void
+set_dials(struct dials *dials, struct choices *choices, const struct situation *situation,
+          const struct situation_order *order, uint32_t way)
+{
+    const struct machine *machine = order->definition->machine;
+    const uint16_t number = order->definition->number;
+    dials->count = 0;
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        enum probe_weight weight = choices->weights[number].of[i];
+        bool is_optional = machine_way_accepts(machine, way, i) && weight != PROBE_NOTHING;
+        if (!is_optional && !machine_way_requires(machine, way, i)) {
+            continue;
+        }
+        struct values values =
+            values_for_order(&choices->plans[number].sources[i], situation, order, &choices->arena);
+        values.count = weight == PROBE_VALUE ? values.count : 1;
+        dials->of[dials->count++] =
+            (struct dial){machine_attribute_name(machine, i), values, is_optional, 0};
+    }
+}
+
+/* Moves to the next combination. Returns false after the last one. */
+static bool
+turn_dials(struct dials *dials)
+{
+    for (uint32_t i = 0; i < dials->count; i++) {
+        struct dial *dial = &dials->of[i];
+        dial->at = (dial->at + 1) % (dial->values.count + (dial->is_optional ? 2 : 0));
+        if (dial->at != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bytes
+read_dials(const struct dials *dials, struct buf *out)
+{
+    static const uint8_t nil[] = {0xc0};
+    buf_clear(out);
+    struct attributes_builder builder = attributes_build(out);
+    for (uint32_t i = 0; i < dials->count; i++) {
+        const struct dial *dial = &dials->of[i];
+        if (dial->is_optional && dial->at == dial->values.count + 1) {
+            attributes_append(&builder, dial->name, VALUE_NIL, bytes_make(nil, sizeof nil));
+        } else if (!dial->is_optional || dial->at > 0) {
+            const struct attribute *value = &dial->values.list[dial->at - dial->is_optional];
+            attributes_append(&builder, dial->name, value->type, value->value);
+        }
+    }
+    return attributes_built(&builder);
+}
+
+enum listing { LISTED_ALL, LISTED_SOME, LISTING_STOPPED };
+
+static enum listing
+list_way(struct choices *choices, const struct situation *situation,
+         const struct situation_order *order, uint32_t way, choices_fn *each, void *context)
+{
+    const struct machine *machine = order->definition->machine;
+    const struct plan *plan = &choices->plans[order->definition->number];
+    json_t *actors = plan->needs_actor[way] ? choices->samples->actors : NULL;
+    struct trial_command command = {
+        .id = order->id,
+        .event = machine_event_name(machine, machine_way(machine, way).event),
+        .sender = &plan->sender};
+    struct dials dials;
+    uint32_t count = 0;
+    set_dials(&dials, choices, situation, order, way);
+    do {
+        command.attributes = read_dials(&dials, &choices->attributes);
+        for (size_t i = 0; i <= json_array_size(actors); i++) {
+            command.actor =
+                i == 0 ? BYTES_NONE : bytes_text(json_string_value(json_array_get(actors, i - 1)));
+            if (count++ == CHOICES_OF_ENTRY_MAX) {
+                return LISTED_SOME;
+            }
+            if (!each(context, &command)) {
+                return LISTING_STOPPED;
+            }
+        }
+    } while (turn_dials(&dials));
+    return LISTED_ALL;
+}
+
+bool
+choices_each(struct choices *choices, const struct situation *situation,
+             const struct situation_order *order, choices_fn *each, void *context)
+{
+    const struct machine *machine = order->definition->machine;
+    const struct arena_mark mark = arena_mark(&choices->arena);
+    enum listing listing = LISTED_ALL;
+    bool is_whole = true;
+    for (uint32_t way = 0; way < machine_ways_count(machine) && listing != LISTING_STOPPED; way++) {
+        const struct machine_roles roles = machine_way_roles(machine, way);
+        if (machine_way(machine, way).from == order->state && (!roles.given || roles.count > 0)) {
+            listing = list_way(choices, situation, order, way, each, context);
+            is_whole = is_whole && listing == LISTED_ALL;
+        }
+    }
+    arena_rewind(&choices->arena, mark);
+    return is_whole;
+}

@@ -1,0 +1,41 @@
+/*
+ * choices: lists the commands that a search tries on an order.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_EXPLORE_CHOICES_H
+#define CTL_EXPLORE_CHOICES_H
+
+#include "explore/never.h"
+#include "explore/samples.h"
+
+/* The most combinations of values and actors that are tried for one entry in one situation. */
+enum { CHOICES_OF_ENTRY_MAX = 10000 };
+
+struct choices;
+
+/* Examines the definitions of the rehearsal for a search from `start`. Borrows `samples`. */
+struct choices *choices_open(struct rehearsal *rehearsal, const struct situation *start,
+                             const struct samples *samples, struct never_rules *rules);
+void choices_close(struct choices *choices);
+
+/* Returns the argument for situation_digest(). */
+const struct probe_weights *choices_weights(const struct choices *choices);
+
+/* How the conditions of an order's state depend on `now`. A search moves the clock only to
+ * deadlines, so it may miss the time at which such a condition is true. */
+enum choices_clock {
+    CHOICES_NO_CLOCK,
+    CHOICES_OWN_CLOCK,
+    CHOICES_SHARED_CLOCK, /* An event with such a condition also has effects. */
+};
+enum choices_clock choices_clock(const struct choices *choices,
+                                 const struct situation_order *order);
+
+/* Calls `each` with every command for the order, until it returns false. The command is valid
+ * during the call. Returns false if some commands were omitted. */
+typedef bool choices_fn(void *context, const struct trial_command *command);
+bool choices_each(struct choices *choices, const struct situation *situation,
+                  const struct situation_order *order, choices_fn *each, void *context);
+
+#endif

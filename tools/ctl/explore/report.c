@@ -1,0 +1,84 @@
+/* See report.h. Thread: main. */
+#include "explore/report.h"
+
+#include <stdio.h>
+
+#include "tools/text.h"
+
+void
+report_flow(json_t *flow)
+{
+    for (size_t i = 0; i < json_array_size(flow); i++) {
+        fprintf(stderr, "%s\n", json_string_value(json_array_get(flow, i)));
+    }
+}
+
+/* Appends `before` and a string, if there is one. */
+static void
+put_after(struct buf *out, const char *before, json_t *string)
+{
+    if (string != NULL) {
+        text_format(out, "%s", before);
+        text_show(out, bytes_text(json_string_value(string)));
+    }
+}
+
+static void
+put_entry(struct buf *out, json_t *entry)
+{
+    json_t *from = json_object_get(entry, "from");
+    put_after(out, "  never accepted: ", json_object_get(entry, "machine"));
+    put_after(out, " ", json_object_get(entry, "event"));
+    for (size_t i = 0; i < json_array_size(from); i++) {
+        put_after(out, i == 0 ? " from " : ", ", json_array_get(from, i));
+    }
+    put_after(out, " when ", json_object_get(entry, "when"));
+    text_format(out, "\n");
+}
+
+static void
+put_effect(struct buf *out, json_t *effect)
+{
+    put_after(out, "  optional effect refused: ", json_object_get(effect, "effect"));
+    put_after(out, ", sent by ", json_object_get(effect, "machine"));
+    put_after(out, " ", json_object_get(effect, "event"));
+    put_after(out, ": ", json_object_get(effect, "code"));
+    text_format(out, "\n");
+}
+
+static void
+put_search(struct buf *out, const char *path, json_t *result)
+{
+    json_t *entries = json_object_get(result, "never_accepted");
+    json_t *effects = json_object_get(result, "refused_effects");
+    json_t *limit = json_object_get(result, "limit");
+    json_int_t count = json_integer_value(json_object_get(result, "situations"));
+    text_show(out, bytes_text(path));
+    text_format(out, ":%lld: explored %lld situation%s, %s",
+                json_integer_value(json_object_get(result, "line")), count, count == 1 ? "" : "s",
+                limit == NULL ? "complete" : "stopped at its bound");
+    if (limit != NULL && strcmp(json_string_value(limit), "situations") != 0) {
+        put_after(out, " for ", limit);
+    }
+    text_format(out, "\n");
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        put_entry(out, json_array_get(entries, i));
+    }
+    for (size_t i = 0; i < json_array_size(effects); i++) {
+        put_effect(out, json_array_get(effects, i));
+    }
+}
+
+void
+report_searches(const char *path, json_t *results)
+{
+    for (size_t i = 0; i < json_array_size(results); i++) {
+        json_t *result = json_array_get(results, i);
+        if (json_object_get(result, "reason") == NULL) {
+            struct buf out = {0};
+            put_search(&out, path, result);
+            (void)fwrite(out.data, 1, out.size, stdout);
+            buf_free(&out);
+        }
+    }
+}

@@ -1,0 +1,370 @@
+/* See values.h. Thread: main. */
+#include "explore/values.h"
+
+#include "common/level.h"
+#include "machine/outline.h"
+#include "tools/json.h"
+#include "tools/text.h"
+#include "tools/times.h"
+#include "tools/typed.h"
+#include "wire/reader.h"
+#include "wire/request.h"
+#include "wire/writer.h"
+
+#define SECOND_US INT64_C(1000000)
+#define HOUR_US (3600 * SECOND_US)
+
+/* Adds values to a list, if the type of the attribute allows them. */
+struct adder {
+    const struct machine *machine;
+    uint16_t attribute;
+    enum machine_type type;
+    struct values *values;
+    struct arena *arena;
+};
+
+static struct adder
+make_adder(const struct value_sources *sources, struct values *values, struct arena *arena)
+{
+    return (struct adder){sources->machine, sources->attribute,
+                          machine_attribute_type(sources->machine, sources->attribute), values,
+                          arena};
+}
+
+static bool
+has_value(const struct values *values, struct bytes encoded)
+{
+    for (uint32_t i = 0; i < values->count; i++) {
+        if (bytes_equal(values->list[i].value, encoded)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+add_encoded(const struct adder *adder, enum value_type type, struct bytes encoded)
+{
+    struct values *values = adder->values;
+    const struct attribute value = {.type = type, .value = encoded};
+    if (!probe_fits(adder->machine, adder->attribute, &value) || has_value(values, encoded)) {
+        return;
+    }
+    if (values->count == values->capacity) {
+        values->capacity = 2 * values->capacity + 8;
+        struct attribute *list = arena_alloc(adder->arena, values->capacity * sizeof *list);
+        for (uint32_t i = 0; i < values->count; i++) {
+            list[i] = values->list[i];
+        }
+        values->list = list;
+    }
+    values->list[values->count++] =
+        (struct attribute){.type = type, .value = arena_copy(adder->arena, encoded)};
+}
+
+/* Adds the content of the buffer, and frees it. */
+static void
+add_buffer(const struct adder *adder, enum value_type type, struct buf *encoded)
+{
+    add_encoded(adder, type, buf_bytes(encoded));
+    buf_free(encoded);
+}
+
+static void
+add_string(const struct adder *adder, struct bytes text)
+{
+    struct buf encoded = {0};
+    wire_put_text(&encoded, text);
+    add_buffer(adder, VALUE_TEXT, &encoded);
+}
+
+static void
+add_number(const struct adder *adder, double number)
+{
+    uint8_t encoded[9];
+    value_put_number(encoded, number);
+    add_encoded(adder, VALUE_NUMBER, bytes_make(encoded, sizeof encoded));
+}
+
+/* Adds `base` plus `step`, unless the sum overflows. */
+static void
+add_sum(const struct adder *adder, int64_t base, int64_t step)
+{
+    struct buf encoded = {0};
+    int64_t sum;
+    if (__builtin_add_overflow(base, step, &sum)) {
+        return;
+    }
+    if (adder->type == MACHINE_NUMBER) {
+        add_number(adder, (double)sum);
+        return;
+    }
+    wire_put_integer(&encoded, sum);
+    add_buffer(adder, VALUE_INTEGER, &encoded);
+}
+
+static void
+add_with_neighbours(const struct adder *adder, int64_t value)
+{
+    int64_t step = adder->type == MACHINE_TIMESTAMP ? SECOND_US : 1;
+    add_sum(adder, value, 0);
+    add_sum(adder, value, -step);
+    add_sum(adder, value, step);
+}
+
+/* Adds a value with which the attribute may be compared, or the strings of such a list. */
+static void
+add_operand(const struct adder *adder, struct bytes encoded)
+{
+    struct wire_reader reader = wire_reader_of(encoded);
+    struct wire_token token;
+    (void)wire_next(&reader, &token);
+    if (token.kind == WIRE_INTEGER) {
+        add_with_neighbours(adder, token.integer);
+    } else if (token.kind == WIRE_FLOAT && adder->type == MACHINE_NUMBER) {
+        add_number(adder, token.number);
+        add_number(adder, token.number - 1);
+        add_number(adder, token.number + 1);
+    } else if (token.kind == WIRE_FLOAT && token.number > -1e18 && token.number < 1e18) {
+        add_with_neighbours(adder, (int64_t)token.number);
+    } else if (token.kind == WIRE_STR) {
+        add_string(adder, token.bytes);
+    } else if (token.kind == WIRE_MAP) {
+        add_encoded(adder, VALUE_MAP, encoded);
+    } else if (token.kind == WIRE_ARRAY) {
+        while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
+            if (token.kind == WIRE_STR) {
+                add_string(adder, token.bytes);
+            }
+        }
+    }
+}
+
+/* -- Sources --------------------------------------------------------------------------------- */
+
+/* Converts a value from a flow as flow_run_step() does at the time `now`. Returns false if it is
+ * invalid for the attribute. */
+static bool
+convert_sample(const struct adder *adder, const char *name, json_t *sample, int64_t now,
+               struct attribute *value_out)
+{
+    char why[VALUE_WHY_SIZE];
+    struct buf encoded = {0};
+    struct wire_decoder decoder = {.level = LEVEL_NEWEST};
+    struct wire_failure failure;
+    json_t *converted = json_deep_copy(sample);
+    time_set_now(now);
+    bool is_valid = typed_convert(adder->machine, name, &converted, why) &&
+                    json_to_messagepack(converted, &encoded) &&
+                    wire_canonical_value(&decoder, buf_bytes(&encoded), adder->arena,
+                                         &value_out->type, &value_out->value, &failure);
+    value_out->value = is_valid ? arena_copy(adder->arena, value_out->value) : BYTES_NONE;
+    json_decref(converted);
+    wire_decoder_free(&decoder);
+    buf_free(&encoded);
+    return is_valid && value_out->type != VALUE_NIL;
+}
+
+static void
+add_samples(struct value_sources *sources, const struct samples *samples, struct arena *arena)
+{
+    const struct adder constants = make_adder(sources, &sources->constants, arena);
+    const struct adder delays = make_adder(sources, &sources->delays, arena);
+    struct buf name = {0};
+    text_format(&name, "%.*s",
+                BYTES_FORMAT(machine_attribute_name(sources->machine, sources->attribute)));
+    buf_put_u8(&name, '\0');
+    const char *key = (const char *)name.data;
+    json_t *list = json_object_get(samples->values, key);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *sample = json_array_get(list, i);
+        struct attribute value, later;
+        if (!convert_sample(&constants, key, sample, REHEARSAL_BEGIN_US, &value) ||
+            !convert_sample(&constants, key, sample, REHEARSAL_BEGIN_US + HOUR_US, &later)) {
+            continue;
+        }
+        if (!bytes_equal(value.value, later.value)) { /* A relative time, such as `in 7d`. */
+            add_sum(&delays, value_integer(value.value), -REHEARSAL_BEGIN_US);
+        } else if (value.type == VALUE_INTEGER) {
+            add_sum(&constants, value_integer(value.value), 0);
+        } else {
+            add_encoded(&constants, value.type, value.value);
+        }
+    }
+    sources->has_samples = sources->constants.count + sources->delays.count > 0;
+    buf_free(&name);
+}
+
+static void
+add_bound(struct value_sources *sources, const struct adder *adder, uint16_t bounded,
+          struct machine_bound bound)
+{
+    if (bound.given && bound.attribute == sources->attribute) {
+        sources->is_related[bounded] = true;
+    } else if (!bound.given || bounded != sources->attribute) {
+        return;
+    } else if (bound.attribute >= 0) {
+        sources->is_related[bound.attribute] = true;
+    } else if (adder->type == MACHINE_NUMBER) {
+        add_number(adder, bound.number);
+    } else {
+        add_with_neighbours(adder, bound.integer);
+    }
+}
+
+struct value_sources
+values_find_sources(const struct machine *machine, uint16_t attribute,
+                    const struct samples *samples, struct arena *arena)
+{
+    static const uint8_t booleans[] = {0xc2, 0xc3};
+    struct value_sources sources = {.machine = machine, .attribute = attribute};
+    const struct adder adder = make_adder(&sources, &sources.constants, arena);
+    add_samples(&sources, samples, arena);
+    for (uint32_t i = 0; i < machine_enum_count(machine, attribute); i++) {
+        add_string(&adder, machine_enum_value(machine, attribute, i));
+    }
+    add_encoded(&adder, VALUE_BOOLEAN, bytes_make(&booleans[0], 1));
+    add_encoded(&adder, VALUE_BOOLEAN, bytes_make(&booleans[1], 1));
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        add_bound(&sources, &adder, i, machine_attribute_min(machine, i));
+        add_bound(&sources, &adder, i, machine_attribute_max(machine, i));
+    }
+    return sources;
+}
+
+/* In a condition on a timestamp, constants are durations, as in `due_at > now + 2h`. */
+static void
+add_durations(struct value_sources *sources, struct bytes constants, struct arena *arena)
+{
+    const struct adder delays = make_adder(sources, &sources->delays, arena);
+    struct wire_reader reader = wire_reader_of(constants);
+    struct wire_token token;
+    add_with_neighbours(&delays, 0);
+    while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
+        if (token.kind == WIRE_INTEGER && token.integer >= SECOND_US) {
+            add_with_neighbours(&delays, token.integer);
+            add_with_neighbours(&delays, -token.integer);
+        }
+    }
+}
+
+void
+values_add_condition(struct value_sources *sources, struct bytes code,
+                     const struct samples *samples, struct arena *arena)
+{
+    const struct adder adder = make_adder(sources, &sources->constants, arena);
+    const struct probe_terms terms = probe_terms(code, NULL);
+    if (!terms.reads[sources->attribute] && !terms.tests[sources->attribute]) {
+        return;
+    }
+    struct buf constants = {0};
+    (void)probe_terms(code, &constants);
+    struct wire_reader reader = wire_reader_of(buf_bytes(&constants));
+    struct bytes constant;
+    while (adder.type != MACHINE_TIMESTAMP && !wire_reader_done(&reader) &&
+           wire_skip(&reader, &constant)) {
+        add_operand(&adder, constant);
+    }
+    if (adder.type == MACHINE_TIMESTAMP && terms.has_now) {
+        add_durations(sources, buf_bytes(&constants), arena);
+    }
+    for (size_t i = 0; terms.has_actor && i < json_array_size(samples->actors); i++) {
+        add_string(&adder, bytes_text(json_string_value(json_array_get(samples->actors, i))));
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(sources->machine); i++) {
+        bool is_time = machine_attribute_type(sources->machine, i) == MACHINE_TIMESTAMP;
+        sources->is_related[i] =
+            sources->is_related[i] || (terms.reads[i] && i != sources->attribute &&
+                                       is_time == (adder.type == MACHINE_TIMESTAMP));
+    }
+    sources->has_id = sources->has_id || terms.has_id;
+    buf_free(&constants);
+}
+
+/* -- The values for one order ---------------------------------------------------------------- */
+
+/* Adds the made-up value with this number, such as `driver-1`. */
+static void
+add_invented(const struct adder *adder, int64_t now, uint32_t number)
+{
+    struct buf text = {0}, encoded = {0};
+    text_format(&text, "%.*s-%u",
+                BYTES_FORMAT(machine_attribute_name(adder->machine, adder->attribute)), number);
+    if (adder->type == MACHINE_STRING) {
+        add_string(adder, buf_bytes(&text));
+    } else if (adder->type == MACHINE_TIMESTAMP) {
+        add_sum(adder, now, number * HOUR_US);
+    } else if (adder->type == MACHINE_INTEGER || adder->type == MACHINE_NUMBER) {
+        struct machine_bound min = machine_attribute_min(adder->machine, adder->attribute);
+        bool has_min = adder->type == MACHINE_INTEGER && min.given && min.attribute < 0;
+        add_sum(adder, has_min ? min.integer : 0, number);
+    } else if (adder->type == MACHINE_LIST) {
+        wire_put_array(&encoded, 1);
+        wire_put_text(&encoded, buf_bytes(&text));
+        add_buffer(adder, VALUE_LIST, &encoded);
+    } else {
+        wire_put_map(&encoded, 1);
+        wire_put_text(&encoded, buf_bytes(&text));
+        wire_put_integer(&encoded, 1);
+        add_buffer(adder, VALUE_MAP, &encoded);
+    }
+    buf_free(&text);
+}
+
+static bool
+is_in_use(const struct situation *situation, struct bytes name, struct bytes value)
+{
+    for (uint32_t i = 0; i < situation->orders_count; i++) {
+        struct attribute held;
+        if (attributes_find(situation->orders[i]->attributes, name, &held) &&
+            bytes_equal(held.value, value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds a value that is not in the list yet. For a unique attribute, no order has it either. */
+static void
+add_unused(const struct adder *adder, const struct situation *situation)
+{
+    struct values *values = adder->values;
+    struct bytes name = machine_attribute_name(adder->machine, adder->attribute);
+    uint32_t count = values->count, last = count + situation->orders_count + 1;
+    for (uint32_t number = 1; values->count == count && number <= last; number++) {
+        add_invented(adder, situation->now, number);
+        if (values->count > count && machine_attribute_unique(adder->machine, adder->attribute) &&
+            is_in_use(situation, name, values->list[count].value)) {
+            values->count--;
+        }
+    }
+}
+
+struct values
+values_for_order(const struct value_sources *sources, const struct situation *situation,
+                 const struct situation_order *order, struct arena *arena)
+{
+    const struct machine *machine = sources->machine;
+    struct values values = sources->constants;
+    values.capacity = values.count; /* The first addition copies the list. */
+    const struct adder adder = make_adder(sources, &values, arena);
+    for (uint32_t i = 0; i < sources->delays.count; i++) {
+        add_sum(&adder, situation->now, value_integer(sources->delays.list[i].value));
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct attribute held;
+        if (sources->is_related[i] &&
+            attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
+            add_operand(&adder, held.value);
+        }
+    }
+    if (sources->has_id) {
+        add_string(&adder, order->id);
+    }
+    /* A string has no neighbours, so `code != "x"` needs another source of a different value. */
+    bool needs_other = adder.type == MACHINE_STRING && !sources->has_samples;
+    if (values.count == 0 || needs_other || machine_attribute_unique(machine, sources->attribute)) {
+        add_unused(&adder, situation);
+    }
+    return values;
+}

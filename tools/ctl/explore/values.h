@@ -1,0 +1,42 @@
+/*
+ * values: chooses the values that a search sends for an attribute. "Events and values" in
+ * docs/build/explore.md lists them.
+ *
+ * Thread: main. Memory: everything is in the arena that each call is given.
+ */
+#ifndef CTL_EXPLORE_VALUES_H
+#define CTL_EXPLORE_VALUES_H
+
+#include "explore/samples.h"
+#include "rehearsal/situation.h"
+
+/* A list without duplicates. A zeroed struct is empty. */
+struct values {
+    struct attribute *list; /* The names are not set. */
+    uint32_t count, capacity;
+};
+
+/* The sources of the values of one attribute. */
+struct value_sources {
+    const struct machine *machine;
+    uint16_t attribute;
+    struct values constants;
+    struct values delays; /* For a timestamp: integers that are added to the present time. */
+    bool has_samples;
+    bool has_id;                                 /* The order's id is a value. */
+    bool is_related[QO_DECLARED_ATTRIBUTES_MAX]; /* The order's value of this attribute is one. */
+};
+
+/* Returns the sources from the flows, the type and the bounds of the attribute. */
+struct value_sources values_find_sources(const struct machine *machine, uint16_t attribute,
+                                         const struct samples *samples, struct arena *arena);
+/* Adds the operands of a condition, if it names the attribute. */
+void values_add_condition(struct value_sources *sources, struct bytes code,
+                          const struct samples *samples, struct arena *arena);
+
+/* Returns the values for one order. The list is not empty, and does not have nil. */
+struct values values_for_order(const struct value_sources *sources,
+                               const struct situation *situation,
+                               const struct situation_order *order, struct arena *arena);
+
+#endif

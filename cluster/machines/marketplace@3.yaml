@@ -9,6 +9,11 @@
 #> m-1 ship {carrier_at: in 1d} by bob !! invalid_transition
 #> m-1 ship {carrier_at: in 1d} by ann -> shipped
 #> m-1 deliver {delivered_at: in 3d} -> delivered
+#
+# An order that a seller could not deliver has not been given to a carrier.
+#> m-1 create marketplace {customer_id: c-1, seller_id: ann} -> created
+#> never m-1 = unavailable and m-1 where carrier_at != nil
+#> explore
 machine: marketplace
 version: 3
 description: Orders of a marketplace as its sellers report them

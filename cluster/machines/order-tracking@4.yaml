@@ -14,6 +14,12 @@
 #> o-1 attempt_failed -> SHIPPED {attempts: 2}
 #> o-1 out_for_delivery -> OUT_FOR_DELIVERY
 #> o-1 attempt_failed -> RETURNED {attempts: 3}
+#
+# There is no fourth attempt, and a parcel does not return before the third.
+#> o-1 create order-tracking {customer_id: c-1, order_number: A-1} -> CREATED
+#> never o-1 = OUT_FOR_DELIVERY and o-1 where attempts >= 3
+#> never o-1 = RETURNED and o-1 where attempts < 3
+#> explore
 machine: order-tracking
 version: 4
 description: An order on its way from the shop to the customer's door

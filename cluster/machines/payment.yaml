@@ -16,6 +16,12 @@
 #> p-1 create payment {customer_id: c-1, amount_cents: 900, currency: EUR} -> AUTHORISED
 #> wait 7d
 #> p-1 = VOIDED
+#
+# The refunds together never exceed the amount, and a voided payment has none.
+#> p-1 create payment {customer_id: c-1, amount_cents: 5, currency: EUR} -> AUTHORISED
+#> never p-1 where refunded_cents > amount_cents
+#> never p-1 = VOIDED and p-1 where refunded_cents > 0
+#> explore
 machine: payment
 version: 1
 description: The money for an order

@@ -41,6 +41,12 @@
 #> n-1 send_again -> DUE {tries: nil}
 #> n-1 take -> SENDING
 #> n-1 failed -> WAITING {tries: 1}
+#
+# A notice is given up after exactly five failures.
+#> n-1 create notice {about: o-1, to: c-1, text: shipped} -> DUE
+#> never n-1 = DEAD and n-1 where tries != 5
+#> never n-1 = SENDING and n-1 where tries >= 5
+#> explore
 machine: notice
 version: 1
 description: A message to a customer, with repeated attempts

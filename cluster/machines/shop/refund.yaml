@@ -7,6 +7,11 @@
 #> r-1 = DUE
 #> r-1 take -> PAYING
 #> r-1 paid -> PAID
+#
+# A refund can always be paid, and keeps the payment to which it belongs.
+#> r-1 create refund {payment_id: p-1, about: o-1} -> DUE
+#> never r-1 where payment_id != "p-1"
+#> explore
 machine: refund
 version: 1
 description: Money that a shop owes a customer
